@@ -1,44 +1,46 @@
+// Public although nobody outside sees them, as in `Units.Bytes`: else each comparison is three calls.
+
 /// A point in the store's history. Every write that changes something makes one; an empty store is
 /// at 1.
-package struct Revision: RawRepresentable, Hashable, Comparable, Sendable {
-    package var rawValue: Int64
+public struct Revision: RawRepresentable, Hashable, Comparable, Sendable {
+    public var rawValue: Int64
 
     @inlinable
-    package init(rawValue: Int64) { self.rawValue = rawValue }
+    public init(rawValue: Int64) { self.rawValue = rawValue }
 
     /// In a query: the newest. In facts: none, because the key does not exist.
-    package static let zero = Revision(rawValue: 0)
+    @inlinable public static var zero: Revision { Revision(rawValue: 0) }
     /// An empty store's.
-    package static let first = Revision(rawValue: 1)
+    @inlinable public static var first: Revision { Revision(rawValue: 1) }
 
     @inlinable
-    package static func < (left: Revision, right: Revision) -> Bool {
+    public static func < (left: Revision, right: Revision) -> Bool {
         left.rawValue < right.rawValue
     }
 
     /// The one after this.
     @inlinable
-    package var next: Revision { Revision(rawValue: rawValue + 1) }
+    public var next: Revision { Revision(rawValue: rawValue + 1) }
 }
 
 /// The name of a lease, shown as sixteen hexadecimal digits.
-package struct LeaseID: RawRepresentable, Hashable, Comparable, Sendable,
+public struct LeaseID: RawRepresentable, Hashable, Comparable, Sendable,
     CustomStringConvertible
 {
-    package var rawValue: Int64
+    public var rawValue: Int64
 
     @inlinable
-    package init(rawValue: Int64) { self.rawValue = rawValue }
+    public init(rawValue: Int64) { self.rawValue = rawValue }
 
-    package static let none = LeaseID(rawValue: 0)
+    @inlinable public static var none: LeaseID { LeaseID(rawValue: 0) }
 
-    @inlinable
-    package var description: String {
+    public var description: String {
         let digits = String(UInt64(bitPattern: rawValue), radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    package static func < (left: LeaseID, right: LeaseID) -> Bool { left.rawValue < right.rawValue }
+    @inlinable
+    public static func < (left: LeaseID, right: LeaseID) -> Bool { left.rawValue < right.rawValue }
 }
 
 /// The entry of the replicated log up to which a state was applied.

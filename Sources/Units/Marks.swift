@@ -4,8 +4,8 @@
 /// never seen. Whoever simulates the store learns from it what the simulated worlds have never made.
 ///
 /// Only a simulation counts. Elsewhere a mark costs one look at a word that never changes.
-package enum Marks {
-    @usableFromInline nonisolated(unsafe) package private(set) static var isCounting = false
+public enum Marks {
+    @usableFromInline nonisolated(unsafe) private(set) static var isCounting = false
     nonisolated(unsafe) private static var counts: [String: Int] = [:]
 
     /// Begins to count, from nothing. For programs that do one thing at a time.
@@ -18,19 +18,19 @@ package enum Marks {
         unsafe counts[situation.rawValue] ?? 0
     }
 
-    @inlinable package static func note(_ situation: some Situation) {
+    @inlinable public static func note(_ situation: some Situation) {
         if unsafe isCounting { add(situation.rawValue) }
     }
 
-    @usableFromInline package static func add(_ words: String) {
+    @usableFromInline static func add(_ words: String) {
         unsafe counts[words, default: 0] += 1
     }
 }
 
 /// What each room lists as `Rare`: a name for the code, and words for people that nothing else has.
-package protocol Situation: CaseIterable, RawRepresentable<String>, Sendable {}
+public protocol Situation: CaseIterable, RawRepresentable<String>, Sendable {}
 
 extension Situation {
     /// It is so here and now.
-    @inlinable package func mark() { Marks.note(self) }
+    @inlinable public func mark() { Marks.note(self) }
 }

@@ -3,14 +3,14 @@
 internal import CProtobuf
 package import Units
 
-package enum PermissionMode: RawRepresentable, Hashable, Sendable {
+public enum PermissionMode: RawRepresentable, Hashable, Sendable {
     case read
     case write
     case readWrite
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .read
         case 1: self = .write
@@ -19,7 +19,7 @@ package enum PermissionMode: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .read: 0
         case .write: 1
@@ -29,7 +29,7 @@ package enum PermissionMode: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum PermissionSpace: RawRepresentable, Hashable, Sendable {
+public enum PermissionSpace: RawRepresentable, Hashable, Sendable {
     /// `key` and `range_end` are keys
     case keys
     /// `key` and `range_end` are paths of the directory tree
@@ -39,7 +39,7 @@ package enum PermissionSpace: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .keys
         case 1: self = .treePaths
@@ -48,7 +48,7 @@ package enum PermissionSpace: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .keys: 0
         case .treePaths: 1
@@ -58,7 +58,7 @@ package enum PermissionSpace: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum ClusterRight: RawRepresentable, Hashable, Sendable {
+public enum ClusterRight: RawRepresentable, Hashable, Sendable {
     case noRight
     /// members, leases, digests, metrics, slow operations, statistics, quotas
     case inspect
@@ -71,7 +71,7 @@ package enum ClusterRight: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .noRight
         case 1: self = .inspect
@@ -82,7 +82,7 @@ package enum ClusterRight: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .noRight: 0
         case .inspect: 1

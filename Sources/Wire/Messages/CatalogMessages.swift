@@ -3,13 +3,13 @@
 internal import CProtobuf
 package import Units
 
-package enum ServiceTransport: RawRepresentable, Hashable, Sendable {
+public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     case tcp
     case udp
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .tcp
         case 1: self = .udp
@@ -17,7 +17,7 @@ package enum ServiceTransport: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .tcp: 0
         case .udp: 1
@@ -26,7 +26,7 @@ package enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum ServiceCondition: RawRepresentable, Hashable, Sendable {
+public enum ServiceCondition: RawRepresentable, Hashable, Sendable {
     /// Passed its checks, or has none.
     case healthy
     /// Was not found well yet.
@@ -37,7 +37,7 @@ package enum ServiceCondition: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .healthy
         case 1: self = .starting
@@ -47,7 +47,7 @@ package enum ServiceCondition: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .healthy: 0
         case .starting: 1

@@ -3,7 +3,7 @@
 internal import CProtobuf
 package import Units
 
-package enum EntryKind: RawRepresentable, Hashable, Sendable {
+public enum EntryKind: RawRepresentable, Hashable, Sendable {
     /// the first entry of a leader's term (section 3.6.2)
     case empty
     /// payload: a batch of client commands; see "Batch" below
@@ -13,7 +13,7 @@ package enum EntryKind: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .empty
         case 1: self = .commands
@@ -22,7 +22,7 @@ package enum EntryKind: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .empty: 0
         case .commands: 1
@@ -32,7 +32,7 @@ package enum EntryKind: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum Seat: RawRepresentable, Hashable, Sendable {
+public enum Seat: RawRepresentable, Hashable, Sendable {
     /// leaves when the joint configuration ends
     case noSeat
     case voter
@@ -40,7 +40,7 @@ package enum Seat: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .noSeat
         case 1: self = .voter
@@ -49,7 +49,7 @@ package enum Seat: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .noSeat: 0
         case .voter: 1

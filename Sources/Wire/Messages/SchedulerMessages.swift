@@ -4,7 +4,7 @@ internal import CProtobuf
 package import Units
 
 /// What fleet calls a unit's target state.
-package enum UnitTarget: RawRepresentable, Hashable, Sendable {
+public enum UnitTarget: RawRepresentable, Hashable, Sendable {
     /// Kept, and nowhere.
     case inactive
     /// On a machine, known to its systemd, not started.
@@ -13,7 +13,7 @@ package enum UnitTarget: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .inactive
         case 1: self = .loaded
@@ -22,7 +22,7 @@ package enum UnitTarget: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .inactive: 0
         case .loaded: 1
@@ -32,7 +32,7 @@ package enum UnitTarget: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum RolloutPhase: RawRepresentable, Hashable, Sendable {
+public enum RolloutPhase: RawRepresentable, Hashable, Sendable {
     case spreading
     /// The first have it and are well; somebody is to say that the others get it, too.
     case asking
@@ -45,7 +45,7 @@ package enum RolloutPhase: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .spreading
         case 1: self = .asking
@@ -57,7 +57,7 @@ package enum RolloutPhase: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .spreading: 0
         case .asking: 1
@@ -70,7 +70,7 @@ package enum RolloutPhase: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
+public enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
     /// To be stopped where it runs, and forgotten.
     case gone
     case held
@@ -78,7 +78,7 @@ package enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .gone
         case 1: self = .held
@@ -87,7 +87,7 @@ package enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .gone: 0
         case .held: 1
@@ -98,7 +98,7 @@ package enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
 }
 
 /// What Health= has found, beyond systemd's word.
-package enum UnitHealth: RawRepresentable, Hashable, Sendable {
+public enum UnitHealth: RawRepresentable, Hashable, Sendable {
     /// The unit has no Health=, or does not run.
     case unchecked
     /// It runs, and was not found well yet.
@@ -108,7 +108,7 @@ package enum UnitHealth: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .unchecked
         case 1: self = .unproven
@@ -118,7 +118,7 @@ package enum UnitHealth: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .unchecked: 0
         case .unproven: 1

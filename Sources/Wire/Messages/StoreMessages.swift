@@ -3,14 +3,14 @@
 internal import CProtobuf
 package import Units
 
-package enum SortOrder: RawRepresentable, Hashable, Sendable {
+public enum SortOrder: RawRepresentable, Hashable, Sendable {
     case unsorted
     case ascending
     case descending
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .unsorted
         case 1: self = .ascending
@@ -19,7 +19,7 @@ package enum SortOrder: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .unsorted: 0
         case .ascending: 1
@@ -29,7 +29,7 @@ package enum SortOrder: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum SortTarget: RawRepresentable, Hashable, Sendable {
+public enum SortTarget: RawRepresentable, Hashable, Sendable {
     case byKey
     case byVersion
     case byCreate
@@ -38,7 +38,7 @@ package enum SortTarget: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .byKey
         case 1: self = .byVersion
@@ -49,7 +49,7 @@ package enum SortTarget: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .byKey: 0
         case .byVersion: 1
@@ -61,7 +61,7 @@ package enum SortTarget: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum CompareResult: RawRepresentable, Hashable, Sendable {
+public enum CompareResult: RawRepresentable, Hashable, Sendable {
     case equal
     case greater
     case less
@@ -69,7 +69,7 @@ package enum CompareResult: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .equal
         case 1: self = .greater
@@ -79,7 +79,7 @@ package enum CompareResult: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .equal: 0
         case .greater: 1
@@ -90,7 +90,7 @@ package enum CompareResult: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum CompareTarget: RawRepresentable, Hashable, Sendable {
+public enum CompareTarget: RawRepresentable, Hashable, Sendable {
     case version
     case create
     case mod
@@ -99,7 +99,7 @@ package enum CompareTarget: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .version
         case 1: self = .create
@@ -110,7 +110,7 @@ package enum CompareTarget: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .version: 0
         case .create: 1
@@ -122,13 +122,13 @@ package enum CompareTarget: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum EventType: RawRepresentable, Hashable, Sendable {
+public enum EventType: RawRepresentable, Hashable, Sendable {
     case put
     case delete
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .put
         case 1: self = .delete
@@ -136,7 +136,7 @@ package enum EventType: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .put: 0
         case .delete: 1
@@ -145,7 +145,7 @@ package enum EventType: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum Role: RawRepresentable, Hashable, Sendable {
+public enum Role: RawRepresentable, Hashable, Sendable {
     case follower
     case candidate
     case leader
@@ -153,7 +153,7 @@ package enum Role: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .follower
         case 1: self = .candidate
@@ -163,7 +163,7 @@ package enum Role: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .follower: 0
         case .candidate: 1

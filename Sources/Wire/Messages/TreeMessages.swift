@@ -3,7 +3,7 @@
 internal import CProtobuf
 package import Units
 
-package enum TreeAction: RawRepresentable, Hashable, Sendable {
+public enum TreeAction: RawRepresentable, Hashable, Sendable {
     case get
     /// Puts a file, or an empty directory, over whatever file was there. 102 over a directory, 104,
     /// 107.
@@ -29,7 +29,7 @@ package enum TreeAction: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .get
         case 1: self = .set
@@ -44,7 +44,7 @@ package enum TreeAction: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .get: 0
         case .set: 1

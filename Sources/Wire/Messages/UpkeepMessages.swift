@@ -3,7 +3,7 @@
 internal import CProtobuf
 package import Units
 
-package enum SlowCause: RawRepresentable, Hashable, Sendable {
+public enum SlowCause: RawRepresentable, Hashable, Sendable {
     case none
     /// nobody led
     case slowNoLeader
@@ -20,7 +20,7 @@ package enum SlowCause: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .none
         case 1: self = .slowNoLeader
@@ -33,7 +33,7 @@ package enum SlowCause: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .none: 0
         case .slowNoLeader: 1
@@ -47,7 +47,7 @@ package enum SlowCause: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum AlarmKind: RawRepresentable, Hashable, Sendable {
+public enum AlarmKind: RawRepresentable, Hashable, Sendable {
     case none
     /// the member's state is as large as its quota allows
     case quota
@@ -60,7 +60,7 @@ package enum AlarmKind: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .none
         case 1: self = .quota
@@ -71,7 +71,7 @@ package enum AlarmKind: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .none: 0
         case .quota: 1
@@ -83,14 +83,14 @@ package enum AlarmKind: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum AlarmAction: RawRepresentable, Hashable, Sendable {
+public enum AlarmAction: RawRepresentable, Hashable, Sendable {
     case list
     /// the alarms of this kind and member; it comes back if its cause remains
     case clear
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .list
         case 1: self = .clear
@@ -98,7 +98,7 @@ package enum AlarmAction: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .list: 0
         case .clear: 1
@@ -107,7 +107,7 @@ package enum AlarmAction: RawRepresentable, Hashable, Sendable {
     }
 }
 
-package enum Health: RawRepresentable, Hashable, Sendable {
+public enum Health: RawRepresentable, Hashable, Sendable {
     case sound
     /// the log lost entries; it does not lead until it has them again
     case recovering
@@ -116,7 +116,7 @@ package enum Health: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .sound
         case 1: self = .recovering
@@ -125,7 +125,7 @@ package enum Health: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .sound: 0
         case .recovering: 1

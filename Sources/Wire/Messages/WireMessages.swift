@@ -3,7 +3,7 @@
 internal import CProtobuf
 package import Units
 
-package enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
+public enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     /// body: Hello
     case hello = 1
     /// body: the method's request message
@@ -24,19 +24,19 @@ package enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     case error = 9
 }
 
-package struct FrameFlags: OptionSet, Hashable, Sendable {
-    package var rawValue: UInt8
+public struct FrameFlags: OptionSet, Hashable, Sendable {
+    public var rawValue: UInt8
 
-    package init(rawValue: UInt8) { self.rawValue = rawValue }
+    @inlinable public init(rawValue: UInt8) { self.rawValue = rawValue }
 
     /// REQUEST: no answer is wanted
-    package static let oneWay = FrameFlags(rawValue: 1)
+    @inlinable public static var oneWay: FrameFlags { FrameFlags(rawValue: 1) }
     /// PING: this is the echo
-    package static let ack = FrameFlags(rawValue: 2)
+    @inlinable public static var ack: FrameFlags { FrameFlags(rawValue: 2) }
 }
 
 /// The calls. The comment names request → response; "stream" means STREAM frames come first.
-package enum Method: RawRepresentable, Hashable, Sendable {
+public enum Method: RawRepresentable, Hashable, Sendable {
     case none
     /// Keys (store.proto)
     case put
@@ -175,7 +175,7 @@ package enum Method: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .none
         case 1: self = .put
@@ -249,7 +249,7 @@ package enum Method: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .none: 0
         case .put: 1
@@ -325,7 +325,7 @@ package enum Method: RawRepresentable, Hashable, Sendable {
 }
 
 /// Each code is one way in which a caller can react.
-package enum ErrorCode: RawRepresentable, Hashable, Sendable {
+public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     case none
     /// The frame layer: the connection ends.
     case badMagic
@@ -420,7 +420,7 @@ package enum ErrorCode: RawRepresentable, Hashable, Sendable {
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
-    package init(rawValue: Int32) {
+    public init(rawValue: Int32) {
         switch rawValue {
         case 0: self = .none
         case 1: self = .badMagic
@@ -477,7 +477,7 @@ package enum ErrorCode: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    package var rawValue: Int32 {
+    public var rawValue: Int32 {
         switch self {
         case .none: 0
         case .badMagic: 1
