@@ -131,11 +131,10 @@ struct RangeCache {
         drop(place)
     }
 
-    /// So many pairs of the page were handed out.
+    /// So many pairs of the page were handed out: of an earlier revision, maybe more than it has now.
     mutating func note(_ place: Int, read count: Int) {
         precondition(count >= 0, "pairs are handed out, not taken back")
         precondition(pages.indices.contains(place), "a page that is read is known")
-        precondition(count <= pages[place].pairs?.count ?? count, "pairs are read once at a time")
         pages[place].read += count
     }
 

@@ -5,6 +5,7 @@ import Testing
 /// Every seed that the simulator ever failed with, and what it was. A seed's world changes with the
 /// simulator; what took long to find has a test of its own, too, in the room where it was mended.
 private let pastFailures: [PastFailure] = [
+    PastFailure(6, "a range had more keys at an earlier revision than were kept of it"),
     PastFailure(9, "a refusal that crossed with a copy of its batch made the batch twice"),
     PastFailure(12, "every member of a cluster restarted at once"),
     PastFailure(18, "a lost machine was replaced, which the ledger did not know of"),

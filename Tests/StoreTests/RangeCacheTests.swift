@@ -125,6 +125,20 @@ import Wire
         #expect(pairs.allSatisfy { $0.value.count == 100 })
     }
 
+    @Test func anEarlierRevisionHasWhatIsGoneFromTheKept() throws {
+        let office = Office()
+        office.lead()
+        fill(office, 0..<20)
+        let before: RangeResponse = try office.answer(.range, all.encoded)
+        office.ask(.deleteRange, DeleteRangeRequest(key: key(5), rangeEnd: key(20)).encoded)
+        office.finishAll()
+        for _ in 0..<3 { _ = try office.answer(.range, all.encoded, as: RangeResponse.self) }
+        #expect(office.store.rangeCache.pages.map(\.pairs?.count) == [5])
+        var request = all
+        request.revision = try #require(before.kvs.last).modRevision
+        #expect(try chunks(office, request).pairs == before.kvs)
+    }
+
     private func pairs(_ size: Int) -> RangeCache.Pairs {
         var pairs = RangeCache.Pairs()
         let facts = Facts(create: .first, mod: .first, version: 1, lease: .none)
