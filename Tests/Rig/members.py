@@ -347,7 +347,7 @@ def test_a_container_has_the_cluster_on_its_own_loopback():
     assert "etcdserver" not in ask("/v3/kv/range", "-d", '{"key": "AA=="}')
     until("it still knows names", lambda: "10.99.0.1" in within("getent", "ahostsv4", "n1.node.martlet"))
     node("n1", "systemctl", "stop", "container@web.service")
-    assert node("n1", "ip", "netns").stdout == "", "its network goes with it"
+    until("its network goes with it", lambda: node("n1", "ip", "netns").stdout == "")
 
 
 def test_a_member_without_its_configuration_does_not_start():
