@@ -1,3 +1,4 @@
+internal import CLinux
 internal import Glibc
 package import Units
 
@@ -7,6 +8,10 @@ package struct FileCalls: Sendable {
     package var write: @Sendable (_ file: Int32, Bytes, _ offset: Int) -> Int
     /// 0 or an error number.
     package var sync: @Sendable (_ file: Int32) -> Int32
+    /// sync_file_range(2): 0 or an error number.
+    package var writeOut: @Sendable (_ file: Int32, _ offset: Int, _ count: Int) -> Int32 = {
+        -martlet_write_out($0, Int64($1), Int64($2))
+    }
 
     package static let system = FileCalls(
         write: { file, bytes, offset in

@@ -1,4 +1,3 @@
-internal import CLinux
 internal import Glibc
 internal import Units
 
@@ -60,9 +59,13 @@ extension Descriptor {
     func syncInPieces() throws(DiskFailure) {
         let size = Int(try status.st_size)
         for offset in stride(from: 0, to: size, by: Disk.Limits.pieceBytes) {
-            let code = martlet_write_out(number, Int64(offset), Int64(Disk.Limits.pieceBytes))
-            // Where this cannot be done, or fails, the sync does it all, or tells.
-            guard code == 0 else { break }
+            let code = calls.writeOut(number, offset, Disk.Limits.pieceBytes)
+            // Where this cannot be done, the sync does it all.
+            if code == ENOSYS || code == EPERM || code == EOPNOTSUPP { break }
+            // The kernel tells of a page that is lost only once: the sync would find nothing wrong.
+            guard code == 0 else {
+                throw .syncFailed(.init(action: "sync", path: path, code: code))
+            }
         }
         try sync()
     }

@@ -198,6 +198,21 @@ import Units
         #expect(try file.read(limit: 5000).suffix(2999).elementsEqual(bytes))
     }
 
+    @Test func aPieceThatIsLostFailsTheSync() throws {
+        func sync(answering code: Int32) throws(DiskFailure) {
+            var calls = faults.calls
+            calls.writeOut = { _, _, _ in code }
+            try Descriptor(opening: scratch.path("f"), O_RDWR, calls: calls).syncInPieces()
+        }
+        Scratch.write(scratch.path("f"), [1])
+        for code in [EIO, ENOSPC] {
+            let fault = DiskFailure.Fault(action: "sync", path: scratch.path("f"), code: code)
+            #expect(throws: DiskFailure.syncFailed(fault)) { try sync(answering: code) }
+        }
+        try sync(answering: ENOSYS)
+        #expect(faults.syncs == 1)
+    }
+
     @Test func missingDirectoryAndFile() throws {
         #expect(throws: DiskFailure.self) { try SegmentFiles(scratch.path("nowhere")) }
         #expect(throws: DiskFailure.self) { try open().load(9) }
