@@ -24,7 +24,8 @@ internal import Units
         let flags = MDB_NOSUBDIR | MDB_NOTLS | access
         var size = max(mapBytes, Environment.fileSize(path) * Disk.Limits.mapGrowth)
         var opened = unsafe Environment.open(path, size, flags)
-        while unsafe opened.code == ENOMEM && size > Environment.smallestMap {
+        // Of a map that is too large, valgrind says EINVAL.
+        while unsafe [ENOMEM, EINVAL].contains(opened.code) && size > Environment.smallestMap {
             size /= 2
             unsafe opened = unsafe Environment.open(path, size, flags)
         }
