@@ -18,6 +18,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 enum { most_events = 64, most_descriptors = 16 };
@@ -187,7 +188,20 @@ void martlet_give_back(void) {
     dl_iterate_phdr(give_back, NULL);
 }
 
+int martlet_ticker(uint64_t period) {
+    int descriptor = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (descriptor < 0) return -errno;
+    struct timespec span = {.tv_sec = period / 1000000000, .tv_nsec = period % 1000000000};
+    timerfd_settime(descriptor, 0, &(struct itimerspec){.it_interval = span, .it_value = span}, NULL);
+    return descriptor;
+}
+
 int martlet_write_out(int descriptor, int64_t offset, int64_t count) {
     int how = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     return sync_file_range(descriptor, offset, count, how) == 0 ? 0 : -errno;
+}
+
+void martlet_pass_cache(int descriptor, bool passes) {
+    int flags = fcntl(descriptor, F_GETFL);
+    if (flags >= 0) fcntl(descriptor, F_SETFL, passes ? flags | O_DIRECT : flags & ~O_DIRECT);
 }

@@ -34,7 +34,9 @@ extension Disk {
         package static let partPages = 2_048
         /// What is written on a sheet of events, unless one event is more: with what LMDB adds, 16 pages.
         static let sheetBytes = (1 << 16) - 20
-        /// How much is zero-filled by one call.
+        /// The log is written in multiples of this.
+        static let blockBytes = 4096
+        /// How much of a segment is written by one call.
         static let fillBytes = 1 << 20
         /// At a start the pages that lead to the records are looked at if they are no more than these:
         /// a few ms. Those of 1,000,000 small keys are some 3,000.

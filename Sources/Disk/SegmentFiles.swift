@@ -18,11 +18,11 @@ package final class SegmentFiles: @unchecked Sendable {
 
     private final class Open {
         let number: UInt64
-        let file: Descriptor
+        var appender: Appender
 
         init(_ number: UInt64, _ file: consuming Descriptor) {
             self.number = number
-            self.file = file
+            appender = Appender(file)
         }
     }
 
@@ -68,8 +68,8 @@ package final class SegmentFiles: @unchecked Sendable {
         switch write {
         case .prepare(let segment, let bytes): try prepare(segment, bytes: bytes)
         case .write(let segment, let offset, let bytes):
-            try open(segment).file.write(bytes.span, at: offset)
-        case .sync(let segment): try open(segment).file.sync()
+            try open(segment).appender.write(bytes.span, at: offset)
+        case .sync(let segment): try open(segment).appender.file.sync()
         case .drop(let segment): try drop(segment)
         }
     }

@@ -89,13 +89,14 @@ package final class Spares: Sendable {
     }
 
     private func fill(_ name: String, _ inPieces: Bool) throws(DiskFailure) {
-        let file = try Descriptor(
-            opening: folder.path(of: name), O_RDWR | O_CREAT | O_TRUNC, calls: calls)
+        var appender = Appender(
+            try Descriptor(opening: folder.path(of: name), O_RDWR | O_CREAT | O_TRUNC, calls: calls)
+        )
         let zeros = [UInt8](repeating: 0, count: min(segmentBytes, Disk.Limits.fillBytes))
         for offset in stride(from: 0, to: segmentBytes, by: zeros.count) {
             let count = min(zeros.count, segmentBytes - offset)
-            try file.write(zeros.span.extracting(0..<count), at: offset)
-            if inPieces || offset + count == segmentBytes { try file.sync() }
+            try appender.write(zeros.span.extracting(0..<count), at: offset)
+            if inPieces || offset + count == segmentBytes { try appender.file.sync() }
         }
     }
 }

@@ -8,7 +8,8 @@ extension Journal {
         /// contents do not matter (zeros or a recycled segment); its size and name are durable
         /// before the next step.
         case prepare(segment: UInt64, bytes: Int)
-        /// Put these bytes there; always inside the segment.
+        /// Put these bytes there; always inside the segment. What lies behind them does not matter, and
+        /// may be zeroed.
         case write(segment: UInt64, offset: Int, bytes: [UInt8])
         /// All bytes written to this segment so far are durable before the next step.
         case sync(segment: UInt64)

@@ -1,5 +1,6 @@
 #ifndef MARTLET_LINUX_H
 #define MARTLET_LINUX_H
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -50,11 +51,17 @@ int64_t martlet_connections(uint16_t port, int *is_heard);
 /// Writes what is dirty of a range of a file to the disk, and waits for it. Nothing is durable by that alone.
 int martlet_write_out(int descriptor, int64_t offset, int64_t count);
 
+/// Sets or clears O_DIRECT, where the file system knows it.
+void martlet_pass_cache(int descriptor, bool passes);
+
 /// Keeps up to 128 MiB of freed memory for what comes next, where the kernel would clear each page anew.
 void martlet_keep_memory(void);
 
 /// Gives back what of programs and libraries was only read so far, and freed memory. Whatever is used
 /// again comes back by itself, from the page cache.
 void martlet_give_back(void);
+
+/// A descriptor that becomes readable every so many nanoseconds from now (timerfd_create(2)).
+int martlet_ticker(uint64_t period);
 
 #endif
