@@ -28,7 +28,7 @@ package final class Timer: Handle {
     /// Once, at `instant`. Forgets what was set before.
     package func start(at instant: Instant) {
         period = nil
-        arm(at: instant)
+        if instant != due { arm(at: instant) }
     }
 
     /// Every `span` from now on. Beats that were missed are skipped.

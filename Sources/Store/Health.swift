@@ -41,8 +41,7 @@ extension Store {
     /// `stream`: RESPONSE when a majority confirmed it, else ERROR.
     package mutating func probe(stream: UInt32, deadline: Instant, at now: Instant) {
         precondition(stream != 0, "somebody waits for the answer")
-        self.now = max(self.now, now)
-        recorder.note(process, at: self.now)
+        takeNews(at: now)
         recorder.note(probe: stream, deadline: deadline, at: self.now)
         let call = Call(
             session: .probe, stream: stream, method: 0, deadline: deadline, arrived: self.now)

@@ -24,8 +24,7 @@ extension Store {
             return true
         }
         if let speaker, message.from != speaker.rawValue { return false }
-        self.now = max(self.now, now)
-        recorder.note(process, at: self.now)
+        takeNews(at: now)
         recorder.note(message: bytes, at: self.now)
         precondition(raftEffects.isEmpty, "all that Raft asked for was done")
         receive(message, bytes.count)

@@ -17,13 +17,12 @@ extension Store {
         at now: Instant
     ) {
         precondition(!performing, "requests come between steps")
-        self.now = max(self.now, now)
+        takeNews(at: now)
         metrics.came(body.count)
         let call = Call(
             session: session, stream: stream, method: method, deadline: deadline,
             arrived: self.now)
         precondition(raftEffects.isEmpty, "all that Raft asked for was done")
-        recorder.note(process, at: self.now)
         recorder.note(request: call, body, at: self.now)
         do throws(Refusal) {
             try Request.check(length: body, of: method)

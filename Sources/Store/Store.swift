@@ -45,6 +45,8 @@ package struct Store {
     /// What the shell is to do, in order within each kind. The shell takes it after every turn.
     package var effects = Effects()
 
+    /// Something was taken since the last turn ended.
+    private var hasNews = true
     var raftEffects: [Raft::Effect] = []
     var performing = false
     var persistence = Persistence()
@@ -226,13 +228,24 @@ package struct Store {
         return mayApply || isServing || !digestWalks.isEmpty || wantsToSendRecording
     }
 
+    /// A turn would find nothing to do.
+    package var isIdle: Bool { !hasNews && !wantsTurn && effects.isEmpty }
+
     // MARK: Entry points
+
+    /// How all begins that comes from outside.
+    mutating func takeNews(at now: Instant) {
+        precondition(!performing, "news come between steps")
+        precondition(raftEffects.isEmpty, "all that Raft asked for was done")
+        self.now = max(self.now, now)
+        hasNews = true
+        recorder.note(process, at: self.now)
+    }
 
     /// Takes one event. Effects are complete only after `endTurn`.
     package mutating func step(_ event: Event, at now: Instant) {
         precondition(!performing, "one event at a time")
-        self.now = max(self.now, now)
-        recorder.note(process, at: self.now)
+        takeNews(at: now)
         recorder.note(event, at: self.now)
         precondition(raftEffects.isEmpty, "all that Raft asked for was done")
         switch event {
@@ -267,6 +280,7 @@ package struct Store {
         precondition(!performing, "a turn ends between steps")
         self.now = max(self.now, now)
         recorder.note(process, at: self.now)
+        hasNews = false
         turnWork = TurnWork()
         raiseVersion()
         submitKeepAlives()

@@ -236,6 +236,9 @@ final class Shell {
     // MARK: Turns
 
     private func endTurn() {
+        defer { (bustle, arrivals) = (bustle / 2 + Double(arrivals), 0) }
+        // The loop has a turn before it waits, too, and as a rule nothing came since the one before.
+        guard !Shell.look(at: &store, { $0.isIdle }) else { return }
         let now = loop.now
         store.process.wallClock = Loop.wallClock.nanoseconds
         decide(at: now)
@@ -244,8 +247,6 @@ final class Shell {
             perform()
             effects.clear()
         }
-        bustle = bustle / 2 + Double(arrivals)
-        arrivals = 0
         let (wantsTurn, deadline) = Shell.look(at: &store) { ($0.wantsTurn, $0.deadline) }
         if wantsTurn { loop.nextTurn {} }
         if deadline == .never { timer?.stop() } else { timer?.start(at: deadline) }

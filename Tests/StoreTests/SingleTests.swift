@@ -23,6 +23,30 @@ import Wire
         #expect(response.header?.memberID == 1)
     }
 
+    /// The shell leaves out the turns of a store that is idle.
+    @Test func whateverComesIsWorthATurn() {
+        let office = Office()
+        office.lead()
+        let (now, put) = (office.now, PutRequest(key: [107]).encoded)
+        let news: [(inout Store) -> Void] = [
+            { $0.step(.tick, at: now) },
+            { $0.probe(stream: 1, deadline: now + .seconds(1), at: now) },
+            {
+                $0.request(
+                    session: SessionID(rawValue: 1), stream: 99,
+                    method: UInt32(Wire::Method.put.rawValue), deadline: nil, body: put.span,
+                    at: now)
+            },
+        ]
+        for tell in news {
+            office.finishAll()
+            #expect(office.store.isIdle)
+            tell(&office.store)
+            #expect(!office.store.isIdle)
+            office.turn()
+        }
+    }
+
     @Test func oneGroupAtATime() {
         let office = Office()
         office.lead()
