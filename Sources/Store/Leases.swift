@@ -36,12 +36,9 @@ struct KeepAlives {
         static let nobody = Speaker(user: "", revision: 0)
     }
 
-    struct Wish: Hashable {
+    struct Wish {
         var speaker: Speaker
         var lease: Int64
-
-        /// Few speak for one lease, and a name is hashed slowly.
-        func hash(into hasher: inout Hasher) { hasher.combine(lease) }
     }
 
     /// Leases that one speaker wants kept alive.
@@ -82,32 +79,17 @@ struct KeepAlives {
         checkInvariants()
         precondition(limit > 0 && !collecting.isEmpty, "somebody leaves")
         var next = Departure()
-        var seats: [Wish: Seat] = [:]
-        seats.reserveCapacity(min(limit, collecting.count))
-        var places: [Speaker: Int32] = [:]
-        var size = 0
-        for asker in collecting {
-            guard size < limit else { break }
-            next.askers.append(asker)
-            let wish = asker.wish
-            if let seat = seats[wish] {
-                Rare.leaseWishedTwice.mark()
-                next.askers[next.askers.count - 1].seat = seat
-                continue
-            }
-            if next.groups.last?.speaker != wish.speaker, places[wish.speaker] == nil {
-                places[wish.speaker] = Int32(next.groups.count)
-                next.groups.append(Group(speaker: wish.speaker, leases: []))
-                size += wish.speaker == .nobody ? 0 : 2 + (wish.speaker.user.utf8.count + 7) / 8
-            }
-            let group = next.groups.count == 1 ? 0 : places[wish.speaker]!
-            let seat = Seat(group: group, place: Int32(next.groups[Int(group)].leases.count))
-            next.groups[Int(group)].leases.append(wish.lease)
-            seats[wish] = seat
-            next.askers[next.askers.count - 1].seat = seat
-            size += 1
+        swap(&next.askers, &collecting)
+        var seating = Seating(expecting: min(limit, next.askers.count))
+        var seated = 0
+        while seated < next.askers.count, seating.size < limit {
+            next.askers[seated].seat = seating.seat(for: next.askers[seated].wish)
+            seated += 1
         }
-        collecting.removeFirst(next.askers.count)
+        next.groups = seating.groups
+        collecting.reserveCapacity(next.askers.count)
+        collecting += next.askers[seated...]
+        next.askers.removeLast(collecting.count)
         due = collecting.lazy.map(\.leaves).min() ?? .never
         precondition(
             !next.askers.isEmpty && !next.groups.isEmpty, "somebody leaves with their leases")
@@ -172,6 +154,47 @@ struct KeepAlives {
             deadline = min(deadline, asker.deadline)
             return true
         }
+    }
+}
+
+/// Where each lease stands in a command that is being put together.
+private struct Seating {
+    private(set) var groups: [KeepAlives.Group] = []
+    /// In leases.
+    private(set) var size = 0
+    private var groupNumbers: [KeepAlives.Speaker: Int] = [:]
+    /// For each group, by lease.
+    private var seats: [[Int64: Int32]] = []
+    private let expected: Int
+
+    init(expecting count: Int) { expected = count }
+
+    mutating func seat(for wish: KeepAlives.Wish) -> KeepAlives.Seat {
+        let group = group(of: wish.speaker)
+        precondition(seats[group].count == groups[group].leases.count, "each lease has one seat")
+        let free = Int32(groups[group].leases.count)
+        if let taken = seats[group].updateValue(free, forKey: wish.lease) {
+            Rare.leaseWishedTwice.mark()
+            precondition(taken < free, "a seat is in its group")
+            seats[group][wish.lease] = taken
+            return KeepAlives.Seat(group: Int32(group), place: taken)
+        }
+        groups[group].leases.append(wish.lease)
+        size += 1
+        return KeepAlives.Seat(group: Int32(group), place: free)
+    }
+
+    private mutating func group(of speaker: KeepAlives.Speaker) -> Int {
+        precondition(seats.count == groups.count, "each group has its seats")
+        // Mostly all have the same speaker, and a name is hashed slowly.
+        if !groups.isEmpty, groups[0].speaker == speaker { return 0 }
+        if let known = groupNumbers[speaker] { return known }
+        groupNumbers[speaker] = groups.count
+        seats.append(Dictionary(minimumCapacity: groups.isEmpty ? expected : 0))
+        groups.append(KeepAlives.Group(speaker: speaker, leases: []))
+        size += speaker == .nobody ? 0 : 2 + (speaker.user.utf8.count + 7) / 8
+        precondition(groupNumbers.count == groups.count, "each speaker has one group")
+        return groups.count - 1
     }
 }
 
@@ -283,10 +306,11 @@ extension Store {
                 renewed(group) { refusals[.init(group: Int32(number), place: Int32($0))] = $1 })
         }
         precondition(times.count == groups.count, "every speaker is heard")
-        let header = header
+        var header: [UInt8] = []
+        if !askers.isEmpty { Hot.appendHeader(field: 1, self.header, to: &header) }
         for asker in askers {
             let time = times[Int(asker.seat.group)][Int(asker.seat.place)]
-            answer(asker, time, header, refusals[asker.seat])
+            answer(asker, time, header.span, time > 0 ? nil : refusals[asker.seat])
         }
         keepAlives.checkInvariants()
         effects.checkInvariants()
@@ -322,7 +346,7 @@ extension Store {
     }
 
     private mutating func answer(
-        _ asker: KeepAlives.Asker, _ time: Int64, _ header: ResponseHeader, _ refusal: Refusal?
+        _ asker: KeepAlives.Asker, _ time: Int64, _ header: Bytes, _ refusal: Refusal?
     ) {
         precondition(asker.stream != 0, "somebody waits for the answer")
         precondition(time >= 0, "no lease lives less than not at all")
@@ -332,7 +356,7 @@ extension Store {
             return refuse(asker.session, asker.stream, method, refusal ?? Refusal(notFound))
         }
         let start = effects.bytes.count
-        Hot.appendHeader(field: 1, header, to: &effects.bytes)
+        effects.bytes.append(header)
         Hot.appendVarintField(field: 2, asker.wish.lease, to: &effects.bytes)
         Hot.appendVarintField(field: 3, time, to: &effects.bytes)
         proposals.acknowledged += 1

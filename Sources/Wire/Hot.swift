@@ -14,6 +14,7 @@ package struct PutView: Equatable, Sendable {
         do { try read(body) } catch { throw MessageFault(error, in: "PutRequest") }
     }
 
+    @inline(__always)
     private mutating func read(_ body: Bytes) throws(FieldFault) {
         var reader = FieldReader(0..<body.count)
         while let field = try reader.next(in: body) {
@@ -68,6 +69,7 @@ package struct RangeView: Equatable, Sendable {
         do { try read(body) } catch { throw MessageFault(error, in: "RangeRequest") }
     }
 
+    @inline(__always)
     private mutating func read(_ body: Bytes) throws(FieldFault) {
         var reader = FieldReader(0..<body.count)
         while let field = try reader.next(in: body) {
@@ -98,6 +100,24 @@ package struct RangeView: Equatable, Sendable {
             && !keysOnly && !countOnly && !chunked
             && sortOrder == .unsorted && sortTarget == .byKey
             && (minModRevision | maxModRevision | minCreateRevision | maxCreateRevision) == 0
+    }
+}
+
+extension LeaseKeepAliveRequest {
+    /// Whatever is odd: nil.
+    static func read(quickly body: Bytes) -> LeaseKeepAliveRequest? {
+        var request = LeaseKeepAliveRequest()
+        var reader = FieldReader(0..<body.count)
+        do {
+            while let field = try reader.next(in: body) {
+                switch field.number {
+                case 1: request.id = try field.integer
+                case 2 where field.value <= UInt32.max: request.patienceMs = UInt32(try field.count)
+                default: return nil
+                }
+            }
+        } catch { return nil }
+        return request
     }
 }
 

@@ -42,6 +42,16 @@ import Units
         #expect(quick > 100)
     }
 
+    @Test func quickKeepAlivesAreThoseOfTheStruct() {
+        var quick = 0
+        bodies(LeaseKeepAliveRequest.self) { body in
+            guard let request = LeaseKeepAliveRequest.read(quickly: body.span) else { return }
+            quick += 1
+            #expect(request == (try? LeaseKeepAliveRequest.built(body.span)), "\(body)")
+        }
+        #expect(quick > 100)
+    }
+
     @Test func quickTransactionsAreThoseOfTheStruct() {
         var quick = 0
         bodies(TxnRequest.self) { body in
