@@ -100,15 +100,23 @@ static uint64_t mix(uint64_t a, uint64_t b) {
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
+/// Fewer than eight bytes, zeros behind them.
+static uint64_t load_short(const unsigned char *p, size_t n) {
+    uint64_t word = 0;
+    while (n > 0)
+        word = word << 8 | p[--n];
+    return word;
+}
+
 uint64_t martlet_hash64(uint64_t seed, const void *bytes, size_t length) {
     const unsigned char *p = bytes;
     uint64_t hash = mix(seed, length);
     size_t left = length;
     for (; left >= 16; p += 16, left -= 16)
         hash = mix(hash ^ load64(p), load64(p + 8));
-    unsigned char tail[16] = {0};
-    memcpy(tail, p, left);
-    hash = mix(hash ^ load64(tail), load64(tail + 8));
+    uint64_t low = left >= 8 ? load64(p) : load_short(p, left);
+    uint64_t high = left > 8 ? load64(p + left - 8) >> 8 * (16 - left) : 0;
+    hash = mix(hash ^ low, high);
     return mix(hash, length);
 }
 

@@ -30,6 +30,13 @@ import Units
         }
     }
 
+    /// Hashes stand on disks, and members compare theirs.
+    @Test func hashesOfEveryLengthStayWhatTheyAre() {
+        let bytes = [UInt8](200..<250)
+        let hash = bytes.indices.reduce(0) { Hash64.of(Array(bytes[..<$1]), seed: $0) }
+        #expect(hash == 6_347_988_006_914_691_124)
+    }
+
     @Test func hashTellsLengthsApart() {
         #expect(Hash64.of([0]) != Hash64.of([0, 0]))
         #expect(Hash64.of([]) != Hash64.of([0]))
