@@ -294,10 +294,12 @@ private struct Draft {
     /// Writes a record behind the others, wherever it belongs.
     private mutating func add(_ key: Bytes, _ value: Bytes) {
         let start = bytes.count
-        bytes.append(little: UInt16(key.count))
-        bytes.append(key)
-        bytes.append(value)
-        bytes.append(little: Transaction.checksum(key, value))
+        bytes.append(addingCapacity: key.count + value.count + 6) { out in
+            out.append(little: UInt16(key.count))
+            out.append(key)
+            out.append(value)
+            out.append(little: Transaction.checksum(key, value))
+        }
         places.append(start..<bytes.count)
         isChanged = true
     }

@@ -150,6 +150,7 @@ package struct Checkpoint: Sendable {
     private func write(_ number: UInt32, into tables: some WritableTables) {
         let key = overlay.versions.key(of: number)
         var record: [UInt8] = []
+        record.reserveCapacity(Layout.Header.size + Int(overlay.versions[number].valueCount))
         append(number, to: &record)
         tables.put(.current, key, record.span)
         let header = Layout.Header(overlay.versions[number])

@@ -35,14 +35,13 @@ enum Layout {
         }
 
         func append(to bytes: inout [UInt8]) {
-            let words: InlineArray<4, UInt64> = [
-                UInt64(bitPattern: facts.create.rawValue), UInt64(bitPattern: facts.mod.rawValue),
-                UInt64(bitPattern: facts.version), UInt64(bitPattern: facts.lease.rawValue),
-            ]
-            bytes.append(addingCapacity: Self.size) { span in
-                for index in words.indices { Layout.append(words[index], to: &span) }
-                Layout.append(sub, to: &span)
-                span.append(kind.rawValue)
+            bytes.append(addingCapacity: Self.size) { out in
+                out.append(little: facts.create.rawValue)
+                out.append(little: facts.mod.rawValue)
+                out.append(little: facts.version)
+                out.append(little: facts.lease.rawValue)
+                out.append(little: sub)
+                out.append(kind.rawValue)
             }
         }
     }
@@ -120,16 +119,6 @@ enum Layout {
     static func append(_ order: Order, to key: inout [UInt8]) {
         key.append(little: order.revision.rawValue.byteSwapped)
         key.append(little: order.sub.byteSwapped)
-    }
-
-    fileprivate static func append<Word: FixedWidthInteger>(
-        _ word: Word, to span: inout OutputSpan<UInt8>
-    ) {
-        var rest = word
-        for _ in 0..<(Word.bitWidth / 8) {
-            span.append(UInt8(truncatingIfNeeded: rest))
-            rest >>= 8
-        }
     }
 
     static let beginning = Order(revision: .zero, sub: 0)

@@ -201,10 +201,14 @@ extension Layout {
             _ kind: EventKind, _ key: Bytes, next: Order?, into bytes: inout [UInt8]
         ) {
             bytes.removeAll(keepingCapacity: true)
-            bytes.append(kind.rawValue | wholeMark)
-            Layout.append(next ?? Layout.beginning, to: &bytes)
-            bytes.append(little: UInt16(key.count))
-            bytes.append(key)
+            let next = next ?? Layout.beginning
+            bytes.append(addingCapacity: headSize + key.count) { out in
+                out.append(kind.rawValue | wholeMark)
+                out.append(little: next.revision.rawValue.byteSwapped)
+                out.append(little: next.sub.byteSwapped)
+                out.append(little: UInt16(key.count))
+                out.append(key)
+            }
         }
 
         static func isWellFormed(_ record: Bytes) -> Bool {

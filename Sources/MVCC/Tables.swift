@@ -1,7 +1,7 @@
 package import Units
 
 /// The ordered tables below the state. Numbers are on disk and in snapshots: never renumber.
-package enum Table: UInt8, CaseIterable, Sendable {
+public enum Table: UInt8, CaseIterable, Sendable {
     /// "state" → where things stand (see `Meta`); "membership" → opaque bytes.
     case meta = 0
     /// key → its newest version. A deleted key stays, as a tombstone, until compaction passes it.

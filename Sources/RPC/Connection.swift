@@ -301,9 +301,8 @@ package final class Connection {
         _ type: FrameType, flags: FrameFlags = FrameFlags(), stream number: UInt32, method: Method,
         deadline: UInt32 = 0, body: Bytes
     ) -> Bool {
-        let isLong = body.count >= Limits.longBody && body.count <= session.longestBody
-        if isLong, type == .response {
-            return answer(number, method, atLength: body)
+        if type == .response, body.count <= session.longestBody {
+            return answer(number, method, body)
         }
         return send(type, flags: flags, stream: number, method: method, deadline: deadline) {
             $0.append(body)
@@ -317,19 +316,21 @@ package final class Connection {
         return !isEnd || session.close(number)
     }
 
-    private func answer(_ number: UInt32, _ method: Method, atLength body: Bytes) -> Bool {
+    private func answer(_ number: UInt32, _ method: Method, _ body: Bytes) -> Bool {
         guard admits(.response, number) else { return false }
-        write(.response, number, method, atLength: body)
+        write(.response, number, method, body)
         if isDraining { endDrain() }
         return true
     }
 
-    private func write(
-        _ type: FrameType, _ number: UInt32, _ method: Method, atLength body: Bytes
-    ) {
-        var head: [UInt8] = []
-        head.appendHead(type: type, stream: number, method: method, of: body)
-        stream.send(head.span, body)
+    private func write(_ type: FrameType, _ number: UInt32, _ method: Method, _ body: Bytes) {
+        if body.count < Limits.longBody {
+            stream.send { $0.appendFrame(type: type, stream: number, method: method, body: body) }
+        } else {
+            var head: [UInt8] = []
+            head.appendHead(type: type, stream: number, method: method, of: body)
+            stream.send(head.span, body)
+        }
         checkOutput()
     }
 
@@ -337,11 +338,7 @@ package final class Connection {
     /// himself: a member that many watch sends little else.
     package func sendPaid(_ number: UInt32, _ method: Method, _ body: Bytes) {
         guard !isClosed, session.phase == .open, body.count <= session.longestBody else { return }
-        guard body.count < Limits.longBody else {
-            return write(.stream, number, method, atLength: body)
-        }
-        stream.send { $0.appendFrame(type: .stream, stream: number, method: method, body: body) }
-        checkOutput()
+        write(.stream, number, method, body)
     }
 
     /// Ends a call with an error.

@@ -29,7 +29,7 @@ package enum Effect: Equatable, Sendable {
     case recovered
 }
 
-package enum Role: UInt8, Equatable, Sendable {
+public enum Role: UInt8, Equatable, Sendable {
     /// → `preCandidate` when no leader is heard of.
     case follower
     /// → `candidate` when a majority would vote for it, → `follower` when not or on a leader.

@@ -14,9 +14,11 @@ struct Batch: Equatable {
     mutating func append(_ method: UInt32, _ body: Bytes) {
         checkInvariants()
         precondition(bytes.count >= Batch.headerSize, "a batch begins with its header")
-        bytes.append(little: UInt32(body.count))
-        bytes.append(little: method)
-        bytes.append(body)
+        bytes.append(addingCapacity: 8 + body.count) { out in
+            out.append(little: UInt32(body.count))
+            out.append(little: method)
+            out.append(body)
+        }
         count += 1
         precondition(bytes.count >= Batch.headerSize + 8 * Int(count), "every command has its head")
         checkInvariants()

@@ -57,8 +57,11 @@ struct Recorder {
         precondition(size > 0, "an event takes room")
         guard isOn, box?.isSealed != true else { return false }
         makeRoom(for: size)
-        open.bytes.append(kind.rawValue)
-        put(now.nanoseconds - min(now.nanoseconds, time))
+        let pause = now.nanoseconds - min(now.nanoseconds, time)
+        open.bytes.append(addingCapacity: 11) { out in
+            out.append(kind.rawValue)
+            out.append(varint: pause)
+        }
         time = max(time, now.nanoseconds)
         open.count += 1
         checkInvariants()
@@ -244,16 +247,21 @@ extension Recorder {
     private mutating func note(_ call: Call, _ body: Bytes, _ now: Instant) {
         guard begin(.request, at: now, size: body.count + 64) else { return }
         put(call)
-        put(call.deadline.map { $0.since(now).nanoseconds &+ 1 } ?? 0)
-        open.bytes.append(counted: body)
+        open.bytes.append(addingCapacity: 20 + body.count) { out in
+            out.append(varint: call.deadline.map { $0.since(now).nanoseconds &+ 1 } ?? 0)
+            out.append(varint: UInt64(body.count))
+            out.append(body)
+        }
         precondition(open.bytes.count > body.count, "the request is in the newest block")
         checkInvariants()
     }
 
     private mutating func put(_ call: Call) {
-        put(call.session.rawValue)
-        put(UInt64(call.stream))
-        put(UInt64(call.method))
+        open.bytes.append(addingCapacity: 20) { out in
+            out.append(varint: call.session.rawValue)
+            out.append(varint: UInt64(call.stream))
+            out.append(varint: UInt64(call.method))
+        }
     }
 
     mutating func note(message: Bytes, at now: Instant) {
@@ -271,8 +279,8 @@ extension Recorder {
 
     /// What the shell looked up, if it is new; a status may tell of it.
     mutating func note(_ found: ProcessFacts, at now: Instant) {
-        defer { showOpen() }
         guard found != facts, begin(.facts, at: now) else { return }
+        defer { showOpen() }
         facts = found
         open.bytes.append(little: UInt64(bitPattern: found.diskBytes))
         open.bytes.append(little: UInt64(bitPattern: found.residentBytes))

@@ -628,15 +628,7 @@ struct RecordReader {
 
 extension [UInt8] {
     mutating func append(varint number: UInt64) {
-        append(addingCapacity: 10) { span in
-            var rest = number
-            while rest >= 0x80 {
-                span.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-                rest >>= 7
-            }
-            precondition(rest < 0x80, "the last byte ends the number")
-            span.append(UInt8(rest))
-        }
+        append(addingCapacity: 10) { $0.append(varint: number) }
     }
 
     mutating func append(counted bytes: borrowing Bytes) {

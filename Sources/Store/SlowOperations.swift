@@ -253,7 +253,7 @@ extension Store {
             switch Method(rawValue: Int32(truncatingIfNeeded: method)) {
             case .put: key = body.extracting(try PutView(body).key).array
             case .deleteRange: key = try DeleteRangeRequest(decoding: body).key
-            case .range: key = try RangeRequest(decoding: body).key
+            case .range: key = body.extracting(try RangeView(body).key).array
             default: key = []
             }
         } catch {

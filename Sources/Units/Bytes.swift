@@ -64,13 +64,51 @@ extension [UInt8] {
     /// Adds the little-endian bytes of `word`.
     @inlinable
     public mutating func append<Word: FixedWidthInteger & BitwiseCopyable>(little word: Word) {
-        unsafe Swift.withUnsafeBytes(of: word.littleEndian) { unsafe append(contentsOf: $0) }
+        append(addingCapacity: MemoryLayout<Word>.size) { $0.append(little: word) }
     }
 
     /// Adds a copy of `bytes`.
     @inlinable
     public mutating func append(_ bytes: borrowing Swift.Span<UInt8>) {
         unsafe bytes.withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
+    }
+}
+
+// Each `append` to an array asks whether it is shared and has room. What has many parts asks once, by
+// `append(addingCapacity:)`, and writes them with these.
+extension OutputSpan<UInt8> {
+    /// Adds the little-endian bytes of `word`.
+    @inlinable @inline(__always)
+    public mutating func append<Word: FixedWidthInteger & BitwiseCopyable>(little word: Word) {
+        unsafe Swift.withUnsafeBytes(of: word.littleEndian) { unsafe append(raw: $0) }
+    }
+
+    /// Adds a copy of `bytes`.
+    @inlinable @inline(__always)
+    public mutating func append(_ bytes: borrowing Swift.Span<UInt8>) {
+        unsafe bytes.withUnsafeBytes { unsafe append(raw: $0) }
+    }
+
+    /// Adds seven bits a byte, lowest first: ten bytes at most.
+    @inlinable @inline(__always)
+    public mutating func append(varint number: UInt64) {
+        var rest = number
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(rest))
+    }
+
+    @inlinable @inline(__always)
+    mutating func append(raw bytes: UnsafeRawBufferPointer) {
+        precondition(bytes.count <= freeCapacity, "store past the end")
+        unsafe withUnsafeMutableBufferPointer { buffer, count in
+            guard let from = bytes.baseAddress, let start = buffer.baseAddress else { return }
+            unsafe UnsafeMutableRawPointer(start + count)
+                .copyMemory(from: from, byteCount: bytes.count)
+            count += bytes.count
+        }
     }
 }
 

@@ -133,8 +133,11 @@ extension [UInt8] {
         deadline: UInt32 = 0,
         body: Bytes
     ) {
-        let start = beginFrame()
-        append(body)
+        let start = count
+        append(addingCapacity: FrameHeader.size + body.count) { out in
+            out.append(repeating: 0, count: FrameHeader.size)
+            out.append(body)
+        }
         endFrame(
             at: start, type: type, flags: flags, stream: stream, method: method,
             deadline: deadline)
@@ -202,7 +205,12 @@ extension [UInt8] {
                 | UInt32(type.rawValue) << 16 | UInt32(flags.rawValue) << 24,
             UInt32(length), stream, UInt32(bitPattern: method.rawValue), deadline,
         ]
-        for index in words.indices { store(words[index], at: start + 4 * index) }
+        unsafe withUnsafeMutableBytes { bytes in
+            for index in words.indices {
+                unsafe bytes.storeBytes(
+                    of: words[index].littleEndian, toByteOffset: start + 4 * index, as: UInt32.self)
+            }
+        }
     }
 
     @inline(__always)
