@@ -151,7 +151,7 @@ let package = Package(
         program(
             "martlet-load",
             [
-                "RPC", "EventLoop", "TLS", "Wire", "Units",
+                "RPC", "EventLoop", "TLS", "Wire", "Units", "CLinux",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         room("Simulation", ["Store", "Raft", "MVCC", "Journal", "Wire", "Units"]),

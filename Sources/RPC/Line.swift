@@ -1,6 +1,6 @@
 package import EventLoop
 package import TLS
-internal import Units
+package import Units
 
 /// How a connection is made secret: with whose papers, and whom we want at the other end.
 package struct Security {
@@ -29,7 +29,7 @@ package enum Peer: Equatable, Sendable {
 }
 
 /// The TLS of one connection, between its stream and its reader.
-final class Line {
+package final class Line {
     private let stream: EventLoop.Stream
     private let keyring: Keyring
     private var session: TLS::Session
@@ -37,7 +37,7 @@ final class Line {
     private var inbox: [UInt8] = []
     private var isParting = false
 
-    init(_ stream: EventLoop.Stream, _ side: Session.Side, _ security: Security) {
+    package init(_ stream: EventLoop.Stream, _ side: Session.Side, _ security: Security) {
         self.stream = stream
         keyring = security.keyring
         var first: [UInt8] = []
@@ -52,18 +52,18 @@ final class Line {
         stream.sendSealed { $0 += first }
     }
 
-    var state: TLS::Session.State { session.state }
+    package var state: TLS::Session.State { session.state }
     var certificate: Certificate? { session.peer }
     var hasInput: Bool { !inbox.isEmpty }
 
     /// Takes what came from the network; what it means waits for `show`.
-    func receive(_ bytes: Bytes) {
+    package func receive(_ bytes: Bytes) {
         if inbox.capacity == 0 { inbox = keyring.takeBuffer() }
         stream.sendSealed { session.receive(bytes, plain: &inbox, out: &$0) }
     }
 
     /// Shows all plain bytes that are there to `reader`, which says how many of them it used.
-    func show(_ reader: (Bytes) -> Int) {
+    package func show(_ reader: (Bytes) -> Int) {
         var bytes: [UInt8] = []
         swap(&bytes, &inbox)
         let used = reader(bytes.span)

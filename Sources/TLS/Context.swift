@@ -7,6 +7,7 @@ internal import CTLS
     package let authorities: [Certificate]
     private let revoked: [RevocationList]
     let wantsClientCertificate: Bool
+    let offer: String
 
     /// - Parameters:
     ///   - papers: ours; a client may have none, if its server lets it.
@@ -14,9 +15,10 @@ internal import CTLS
     ///   - revoked: what authorities have taken back.
     ///   - wantsClientCertificate: as a server, whether clients without one are refused. One that
     ///     is given is checked in any case.
+    ///   - offer: as a client, the protocol that is asked for (RFC 7301). A server speaks ours alone.
     package init(
         papers: Papers?, authorities: [Certificate], revoked: [RevocationList] = [],
-        wantsClientCertificate: Bool = true
+        wantsClientCertificate: Bool = true, offering offer: String = ALPN.name
     ) throws(PaperFault) {
         guard !authorities.isEmpty else { throw .noCertificate }
         unsafe raw = SSL_CTX_new(TLS_method())!
@@ -24,6 +26,7 @@ internal import CTLS
         self.authorities = authorities
         self.revoked = revoked
         self.wantsClientCertificate = wantsClientCertificate
+        self.offer = offer
         setRules()
         try trust()
         if let papers { try use(papers) }
@@ -47,7 +50,8 @@ internal import CTLS
         // No tickets; and 10,000 idle connections should not hold 34 KiB each.
         unsafe ctls_set_options(raw)
         unsafe SSL_CTX_set_verify_depth(raw, Int32(Limits.chain))
-        unsafe SSL_CTX_set_alpn_protos(raw, ALPN.wire, UInt32(ALPN.wire.count))
+        let offers = [UInt8(offer.utf8.count)] + offer.utf8
+        unsafe SSL_CTX_set_alpn_protos(raw, offers, UInt32(offers.count))
         unsafe SSL_CTX_set_alpn_select_cb(raw, Context.choose, nil)
     }
 

@@ -132,10 +132,10 @@ package import Units
         var name: UnsafePointer<UInt8>?
         var count: UInt32 = 0
         unsafe SSL_get0_alpn_selected(raw, &name, &count)
-        guard count == ALPN.name.utf8.count else {
+        guard count == context.offer.utf8.count else {
             state = .failed(
                 .noCommonGround(
-                    "the other side speaks TLS, but not '\(ALPN.name)'; is the address right?"))
+                    "the other side speaks TLS, but not '\(context.offer)'; is the address right?"))
             return
         }
         state = .open
@@ -188,7 +188,7 @@ package import Units
             return .noCommonGround("the other side does not speak TLS 1.3; upgrade it")
         case SSL_R_NO_APPLICATION_PROTOCOL:
             return .noCommonGround(
-                "the other side speaks TLS, but not '\(ALPN.name)'; is the address right?")
+                "the other side speaks TLS, but not '\(context.offer)'; is the address right?")
         case SSL_AD_REASON_OFFSET...(SSL_AD_REASON_OFFSET + 255):
             return .refusedByThem(Alert(number: UInt8(reason - SSL_AD_REASON_OFFSET)))
         default: return .broken(Library.lastWords())

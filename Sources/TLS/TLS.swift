@@ -31,7 +31,5 @@
 /// Imports: `CTLS` (nobody else does), `Units`, the C library for addresses as text. Never: sockets,
 /// files, what a byte means.
 package enum ALPN {
-    /// As it goes over the wire: its length, then the name.
-    static let wire: [UInt8] = [9] + Array(name.utf8)
     package static let name = "martlet/1"
 }

@@ -1,4 +1,5 @@
 import EventLoop
+import RPC
 import Units
 import Wire
 
@@ -28,13 +29,17 @@ final class EtcdSpeaker: Speaker {
     var onEvent: (Bytes) -> Void = { _ in }
     var onLost: (String) -> Void = { _ in }
 
-    init(_ stream: Stream) {
+    init(_ stream: Stream, _ security: Security?) {
         let server = stream.peer
         headers = Dictionary(
             uniqueKeysWithValues: Method.allCases.map { method in
-                (method, EtcdSpeaker.headers("/etcdserverpb.\(method.rawValue)", to: server))
+                (
+                    method,
+                    EtcdSpeaker.headers(
+                        "/etcdserverpb.\(method.rawValue)", to: server, security != nil)
+                )
             })
-        http = HTTP2(stream)
+        http = HTTP2(stream, security)
         http.onReady = { [unowned self] in onReady() }
         http.onMessage = { [unowned self] in heard($0, $1) }
         http.onEnd = { [unowned self] in ended($0, $1) }
@@ -54,10 +59,9 @@ final class EtcdSpeaker: Speaker {
             Hot.appendBytesField(field: 1, key.span, to: &body)
             if isSerializable { Hot.appendVarintField(field: 7, Int64(1), to: &body) }
             return call(.range, body)
-        case .range(let from, let limit):
+        case .range(let from, let end):
             Hot.appendBytesField(field: 1, from.span, to: &body)
-            Hot.appendBytesField(field: 2, [UInt8(0)].span, to: &body)
-            Hot.appendVarintField(field: 3, Int64(limit), to: &body)
+            Hot.appendBytesField(field: 2, end.span, to: &body)
             return call(.range, body)
         case .txn(let key, let value):
             EtcdSpeaker.txn(key, value, to: &body)
@@ -135,9 +139,9 @@ final class EtcdSpeaker: Speaker {
         Hot.appendBytesField(field: 2, operation.span, to: &out)
     }
 
-    /// HPACK (RFC 7541) without its table: POST and http by their numbers, the rest spelled out.
-    private static func headers(_ path: String, to server: String) -> [UInt8] {
-        var block: [UInt8] = [0x83, 0x86]
+    /// HPACK (RFC 7541) without its table: POST and the scheme by their numbers, the rest spelled out.
+    private static func headers(_ path: String, to server: String, _ isSecure: Bool) -> [UInt8] {
+        var block: [UInt8] = [0x83, isSecure ? 0x87 : 0x86]
         func spell(_ name: [UInt8], _ value: String) {
             block += name + [UInt8(value.utf8.count)] + Array(value.utf8)
         }

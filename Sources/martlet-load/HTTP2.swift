@@ -1,4 +1,6 @@
 import EventLoop
+import RPC
+import TLS
 import Units
 
 /// As much of HTTP/2 (RFC 9113) as a gRPC client needs that knows its server: no negotiation, headers
@@ -37,6 +39,7 @@ final class HTTP2 {
     private static let largestWindow = Int(Int32.max)
 
     private let stream: Stream
+    private let line: Line?
     private var exchanges: [UInt32: Exchange] = [:]
     private var next: UInt32 = 1
     private var room = window
@@ -52,9 +55,10 @@ final class HTTP2 {
     var onEnd: (UInt32, Bool) -> Void = { _, _ in }
     var onLost: (String) -> Void = { _ in }
 
-    init(_ stream: Stream) {
+    init(_ stream: Stream, _ security: Security?) {
         self.stream = stream
-        stream.onRead = { [unowned self] in read($0) }
+        line = security.map { Line(stream, .caller, $0) }
+        stream.onRead = { [unowned self] in receive($0) }
         stream.onEnd = { [unowned self] _ in onLost("the server ended the connection") }
         stream.send { out in
             out += Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
@@ -122,6 +126,14 @@ final class HTTP2 {
     }
 
     // MARK: In
+
+    private func receive(_ bytes: Bytes) -> Int {
+        guard let line else { return read(bytes) }
+        line.receive(bytes)
+        line.show(read)
+        if case .failed(let failure) = line.state { onLost("\(failure)") }
+        return bytes.count
+    }
 
     private func read(_ bytes: Bytes) -> Int {
         var used = 0

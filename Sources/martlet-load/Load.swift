@@ -70,6 +70,7 @@ final class Load {
     private let value: [UInt8]
     private var nextKey = 0
     private var made = 0
+    private var pace: Metronome?
     /// Transactions, made before they are needed: making them is not what is measured.
     private lazy var plans = (0..<max(1, plan.keys / Load.planLength)).map { transaction($0) }
     static let planLength = 4_096
@@ -109,6 +110,7 @@ final class Load {
             plan.dial(place, on: loop, then: use) { self.fail($0, fatal: true) }
         }
         _ = loop.run(for: .seconds(3600)) { self.isOver }
+        pace = nil
     }
 
     private func use(_ speaker: any Speaker) {
@@ -130,8 +132,11 @@ final class Load {
         guard workers.count == plan.connections, workers.allSatisfy(\.speaker.isReady) else {
             return
         }
-        if let rate = plan.rate { return keepPace(rate) }
-        for worker in workers { for _ in 0..<plan.depth { ask(worker, due: loop.now) } }
+        if let rate = plan.rate {
+            keepPace(rate)
+        } else {
+            for worker in workers { for _ in 0..<plan.depth { ask(worker, due: loop.now) } }
+        }
         if plan.shape.isEachOnce { measure() } else { warmUp() }
     }
 
@@ -145,21 +150,12 @@ final class Load {
 
     /// Makes each call that is due, in turns on all connections.
     private func keepPace(_ rate: Int) {
-        let start = loop.now
-        let pause = Instant.Span(nanoseconds: 1_000_000)
-        let timer = Timer(on: loop) { timer in
-            guard !self.isOver else { return timer.close() }
-            while true {
-                let after = UInt64(self.made) * 1_000_000_000 / UInt64(rate)
-                let due = start + Instant.Span(nanoseconds: after)
-                guard due <= self.loop.now else { break }
-                self.ask(self.workers[self.made % self.workers.count], due: due)
-                self.made += 1
-            }
-            timer.start(after: pause)
+        pace = Metronome(on: loop, rate: rate) { due in
+            guard !self.isOver else { return }
+            self.ask(self.workers[self.made % self.workers.count], due: due)
+            self.made += 1
         }
-        timer.start(after: pause)
-        warmUp()
+        if pace == nil { fail("no timer could be made; see 'ulimit -n'", fatal: true) }
     }
 
     private func measure() {
@@ -208,7 +204,7 @@ final class Load {
         case .getSerializable: return .get(key: key(any), isSerializable: true)
         case .range:
             let from = Int(chance.below(UInt64(max(1, plan.keys - 1000))))
-            return .range(from: key(from), limit: 1000)
+            return .range(from: key(from), below: key(from + 1000))
         case .txn: return .txn(key: key(any), value: value)
         case .mixed:
             return chance.below(10) == 0
@@ -267,8 +263,10 @@ final class Load {
             longestGap = max(longestGap, loop.now.since(lastAnswer))
             lastAnswer = loop.now
         }
-        guard !isOver, plan.rate == nil else { return }
-        ask(worker, due: loop.now)
-        if plan.shape.isEachOnce, workers.allSatisfy(\.due.isEmpty) { finish() }
+        guard !isOver else { return }
+        if plan.rate == nil { ask(worker, due: loop.now) }
+        if plan.shape.isEachOnce, answered == (plan.shape == .fill ? plan.keys : plan.leases) {
+            finish()
+        }
     }
 }

@@ -19,6 +19,7 @@ struct MartletLoad: ParsableCommand {
               martlet-load lease --leases 1000000 --ttl 30
               martlet-load put --codec etcd --host 127.0.0.1:2379 --connections 64
               martlet-load mixed --connections 10 --rate 20000
+              martlet-load put --connections 64 --depth 16 --plot put.svg --beside 127.0.0.1:2379
               martlet-load put --ca ca.crt --cert client-a.crt --key client-a.key
             """)
 
@@ -90,26 +91,56 @@ struct MartletLoad: ParsableCommand {
         help: "Process ids of the members, with commas between, to account for their CPU time.")
     var processes: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Where the members serve their metrics, with commas between, to count their syncs.",
+            valueName: "addresses"))
+    var metrics = ""
+
+    @Option(
+        help: ArgumentHelp(
+            "Run with 1, 2, 4, … calls under way, up to 'depth' on all connections, "
+                + "and draw latency over throughput (SVG).",
+            valueName: "file"))
+    var plot: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --plot: the members of a store that speaks the other codec, for a second curve.",
+            valueName: "addresses"))
+    var beside = ""
+
     @Flag(help: "One line of JSON instead of words.")
     var json = false
 
     func validate() throws {
-        guard Shape(rawValue: shape) != nil else {
+        guard let kind = Shape(rawValue: shape) else {
             let known = Shape.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("'\(shape)' is no shape of load; known are \(known)")
         }
         guard let language = Language(rawValue: codec) else {
             throw ValidationError("'\(codec)' is no codec; known are martlet and etcd")
         }
-        guard language == .martlet || (ca == nil && shape != "plan" && shape != "lease") else {
+        guard (language == .martlet && beside.isEmpty) || (kind != .plan && kind != .lease) else {
+            throw ValidationError("for etcd there is no shape plan and no shape lease")
+        }
+        guard plot != nil || beside.isEmpty else { throw ValidationError("--beside needs --plot") }
+        let isApart = [.watch, .lease, .failover].contains(kind)
+        guard plot == nil || (rate == nil && !kind.isEachOnce && !isApart) else {
             throw ValidationError(
-                "with --codec etcd there is no TLS, no shape plan and no shape lease")
+                "--plot needs a shape that repeats one call, as put, and no --rate")
+        }
+        guard metrics.isEmpty || !isApart else {
+            throw ValidationError(
+                "syncs are not counted in the shape \(shape); leave out --metrics")
         }
         guard (rate ?? 1) > 0 else { throw ValidationError("a rate must be above zero") }
         guard [connections, depth, keys, keySize, watchers, leases].allSatisfy({ $0 > 0 }),
             valueSize >= 0, seconds > 0
         else { throw ValidationError("numbers must be above zero") }
-        guard !host.isEmpty else { throw ValidationError("--host names no address") }
+        guard host.contains(where: { $0 != "," }) else {
+            throw ValidationError("--host names no address")
+        }
         guard depth <= 16_000 else { throw ValidationError("a connection takes 16,000 calls") }
     }
 
@@ -117,7 +148,7 @@ struct MartletLoad: ParsableCommand {
         var plan = Plan()
         plan.shape = Shape(rawValue: shape)!
         plan.language = Language(rawValue: codec)!
-        plan.addresses = try host.split(separator: ",").map { try address($0) }
+        plan.addresses = try addresses(host)
         plan.connections = connections
         plan.depth = depth
         plan.keys = keys
@@ -129,23 +160,75 @@ struct MartletLoad: ParsableCommand {
         plan.leases = leases
         plan.ttl = ttl
         plan.rate = rate ?? (plan.shape == .failover ? 1_000 : nil)
-        plan.keyring = try keyring()
+        plan.keyring = try keyring(for: plan.language)
         let members = (processes ?? "").split(separator: ",").compactMap { Int32($0) }
         switch plan.shape {
         case .watch: return try fanOut(plan, members)
         case .lease: return try expire(plan, members)
         default: break
         }
+        let ours = Subject(plan: plan, members: members, metrics: try addresses(metrics))
+        guard let plot else {
+            _ = try measure(ours)
+            return
+        }
+        plan.language = plan.language == .etcd ? .martlet : .etcd
+        plan.addresses = try addresses(beside)
+        plan.keyring = try keyring(for: plan.language)
+        try draw(plan.addresses.isEmpty ? [ours] : [ours, Subject(plan: plan)], into: plot)
+    }
+
+    /// A store, its load, and where to see what that costs it.
+    private struct Subject {
+        var plan: Plan
+        var members: [Int32] = []
+        var metrics: [Address] = []
+    }
+
+    private func measure(_ subject: Subject) throws -> Figures {
+        let (plan, members) = (subject.plan, subject.members)
+        let synced = try Syncs.count(at: subject.metrics)
         let load = Load(plan, on: Loop())
         var before = Usage(of: members)
         load.onMeasure = { before = Usage(of: members) }
         load.run()
-        let figures = Figures(load, Usage(of: members).since(before), counted: !members.isEmpty)
+        let usage = Usage(of: members).since(before)
+        let syncs = subject.metrics.isEmpty ? nil : try Syncs.count(at: subject.metrics) - synced
+        let figures = Figures(load, usage, counted: !members.isEmpty, syncs: syncs)
         print(json ? figures.json : figures.words)
         if load.errors > 0, plan.shape != .failover {
             let first = load.firstError ?? ""
             throw Failure(description: "\(load.errors) calls failed, first: \(first)")
         }
+        return figures
+    }
+
+    private func draw(_ subjects: [Subject], into path: String) throws {
+        // Before the runs, which take a while; what is there stays until they are over.
+        try write("", to: path, mode: "a")
+        var curves = subjects.map { Plot.Curve(name: $0.plan.language.rawValue) }
+        let most = connections * depth
+        for calls in sequence(first: 1, next: { $0 < most ? min(2 * $0, most) : nil }) {
+            for (place, var subject) in subjects.enumerated() {
+                subject.plan.depth = (calls + connections - 1) / connections
+                subject.plan.connections = calls / subject.plan.depth
+                let figures = try measure(subject)
+                guard figures.p50 > 0 else {
+                    throw Failure(description: "no call ended in time; try more '--seconds'")
+                }
+                curves[place].runs.append(figures)
+            }
+        }
+        try write(Plot(shape, curves).svg, to: path, mode: "w")
+    }
+
+    private func write(_ text: String, to path: String, mode: String) throws {
+        if let file = unsafe fopen(path, mode) {
+            let isWritten = unsafe fputs(text, file) >= 0
+            if unsafe fclose(file) == 0, isWritten { return }
+        }
+        let reason = unsafe String(cString: strerror(errno))
+        throw Failure(description: "cannot write '\(path)': \(reason)")
     }
 
     private func fanOut(_ plan: Plan, _ members: [Int32]) throws {
@@ -166,6 +249,7 @@ struct MartletLoad: ParsableCommand {
                 ("events_per_second", "\(rate(fanout.received, told))"),
                 ("p50_ms", milliseconds(fanout.latencies.percentile(0.5))),
                 ("p99_ms", milliseconds(fanout.latencies.percentile(0.99))),
+                ("p999_ms", milliseconds(fanout.latencies.percentile(0.999))),
                 ("max_ms", milliseconds(fanout.latencies.longest)),
                 ("server_us_per_event", each(usage.members, fanout.received)),
                 ("client_us_per_event", each(usage.own, fanout.received)),
@@ -211,7 +295,7 @@ struct MartletLoad: ParsableCommand {
         "\(round3(Double(microseconds) / Double(max(1, count))))"
     }
 
-    private func keyring() throws -> Keyring? {
+    private func keyring(for language: Language) throws -> Keyring? {
         guard let ca else {
             guard cert == nil, key == nil else {
                 throw ValidationError("--cert and --key need --ca")
@@ -226,7 +310,9 @@ struct MartletLoad: ParsableCommand {
                     key: PrivateKey(pem: read(key).span))
             }
             return Keyring(
-                try Context(papers: papers, authorities: Certificate.all(pem: read(ca).span)))
+                try Context(
+                    papers: papers, authorities: Certificate.all(pem: read(ca).span),
+                    offering: language == .etcd ? "h2" : ALPN.name))
         } catch {
             throw ValidationError("cannot use the certificates: \(error)")
         }
@@ -242,9 +328,9 @@ struct MartletLoad: ParsableCommand {
         }
     }
 
-    private func address(_ text: Substring) throws -> Address {
-        do throws(Address.Fault) {
-            return try Address(String(text))
+    private func addresses(_ text: String) throws -> [Address] {
+        do {
+            return try text.split(separator: ",").map { try Address(String($0)) }
         } catch {
             throw ValidationError("\(error)")
         }
@@ -255,80 +341,3 @@ struct MartletLoad: ParsableCommand {
 struct Failure: Error, CustomStringConvertible {
     let description: String
 }
-
-/// Figures by name, as a line of JSON or of words.
-struct Row {
-    let figures: [(name: String, value: String)]
-
-    init(_ figures: [(String, String)]) { self.figures = figures }
-
-    func text(json: Bool) -> String {
-        json
-            ? "{" + figures.map { "\"\($0.name)\":\($0.value)" }.joined(separator: ",") + "}"
-            : figures.map { "\($0.name) \($0.value)" }.joined(separator: ", ")
-    }
-}
-
-/// CPU microseconds so far.
-struct Usage {
-    var members: UInt64
-    var own: UInt64
-    var machine: UInt64
-
-    init(of processes: [Int32]) {
-        members = processes.reduce(0) { $0 + (Accounting.time(of: $1) ?? 0) }
-        own = Accounting.own()
-        machine = Accounting.machine()
-    }
-
-    func since(_ earlier: Usage) -> Usage {
-        var result = self
-        result.members -= min(members, earlier.members)
-        result.own -= min(own, earlier.own)
-        result.machine -= min(machine, earlier.machine)
-        return result
-    }
-
-    /// What others than the members and we have used.
-    func foreignCores(in span: Instant.Span) -> Double {
-        Double(machine - min(machine, own + members)) * 1000 / Double(max(1, span.nanoseconds))
-    }
-}
-
-/// What came of a run.
-struct Figures {
-    let json: String
-    let words: String
-
-    init(_ load: Load, _ usage: Usage, counted: Bool) {
-        let count = load.latencies.count
-        let time = max(1, load.ended.since(load.began).nanoseconds)
-        let rate = Double(count) * 1e9 / Double(time)
-        let each = Double(max(1, count))
-        let plan = load.plan
-        let shape = "\(plan.shape.rawValue) \(plan.connections)x\(plan.depth)"
-        let foreign = usage.foreignCores(in: load.ended.since(load.began))
-        let gap = Double(load.longestGap.nanoseconds) / 1e6
-        let points = [0.5, 0.99, 0.999].map { Double(load.latencies.percentile($0)) / 1e6 }
-        let server = counted ? Double(usage.members) / each : 0
-        let client = Double(usage.own) / each
-        json =
-            "{\"shape\":\"\(plan.shape.rawValue)\",\"connections\":\(plan.connections),"
-            + "\"depth\":\(plan.depth),\"ops\":\(count),\"errors\":\(load.errors),"
-            + "\"answered\":\(load.answered),"
-            + "\"seconds\":\(round3(Double(time) / 1e9)),\"rate\":\(round3(rate)),"
-            + "\"p50_ms\":\(round3(points[0])),\"p99_ms\":\(round3(points[1])),"
-            + "\"p999_ms\":\(round3(points[2])),"
-            + "\"max_ms\":\(round3(Double(load.latencies.longest) / 1e6)),\"gap_ms\":\(round3(gap)),"
-            + "\"server_us\":\(round3(server)),\"client_us\":\(round3(client)),"
-            + "\"foreign_cores\":\(round3(foreign))}"
-        words =
-            "\(shape): \(Int(rate)) ops/s, p50 \(round3(points[0])) ms, p99 \(round3(points[1])) ms, "
-            + "p99.9 \(round3(points[2])) ms, longest without an answer \(round3(gap)) ms, "
-            + "errors \(load.errors)"
-            + (counted ? ", server \(round3(server)) us/op" : "")
-            + ", client \(round3(client)) us/op, others used \(round3(foreign)) cores"
-    }
-}
-
-private func round3(_ number: Double) -> Double { (number * 1000).rounded() / 1000 }

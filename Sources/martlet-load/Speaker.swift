@@ -8,8 +8,8 @@ import Wire
 enum Question {
     case put(key: [UInt8], value: [UInt8])
     case get(key: [UInt8], isSerializable: Bool)
-    /// Pairs from this key on.
-    case range(from: [UInt8], limit: Int)
+    /// With an end and no limit: beyond a limit, etcd would count each key that is left.
+    case range(from: [UInt8], below: [UInt8])
     /// If the key is there, it is put.
     case txn(key: [UInt8], value: [UInt8])
     /// A transaction that is written down already.
@@ -47,7 +47,7 @@ enum Language: String, CaseIterable {
     func speaker(on stream: Stream, _ keyring: Keyring?, dialling address: Address) -> any Speaker {
         switch self {
         case .martlet: MartletSpeaker(stream, Security(keyring, dialling: address))
-        case .etcd: EtcdSpeaker(stream)
+        case .etcd: EtcdSpeaker(stream, Security(keyring, dialling: address))
         }
     }
 }
@@ -120,9 +120,9 @@ final class MartletSpeaker: Speaker {
                 Hot.appendBytesField(field: 1, key.span, to: &out)
                 Hot.appendVarintField(field: 5, UInt64(isSerializable ? 1 : 0), to: &out)
             }
-        case .range(let from, let limit):
+        case .range(let from, let end):
             connection.open(.range) {
-                RangeRequest(key: from, rangeEnd: [0], limit: Int64(limit)).encode(into: &$0)
+                RangeRequest(key: from, rangeEnd: end).encode(into: &$0)
             }
         case .txn(let key, let value):
             connection.open(.txn) {

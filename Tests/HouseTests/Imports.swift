@@ -81,8 +81,7 @@ enum Floors {
             "Simulation", "ClusterSimulation", "Store", "Units", "ArgumentParser", "Glibc",
         ],
         "martlet-load": [
-            "Client", "RPC", "EventLoop", "TLS", "Wire", "Units", "ArgumentParser", "Glibc",
-            "Archive", "Disk", "Salvage",
+            "RPC", "EventLoop", "TLS", "Wire", "Units", "ArgumentParser", "Glibc", "CLinux",
         ],
     ]
     /// Rooms whose values are replayed: no iteration in an order that nobody chose.
