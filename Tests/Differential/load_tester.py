@@ -3,57 +3,93 @@
 usage: load_tester.py FOLDER-OF-ETCD
 """
 
-import base64
-import json
+import contextlib
 import os
 import signal
+import subprocess
 import sys
 import tempfile
-import urllib.request
+import xml.etree.ElementTree as xml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path[:0] = [os.path.join(ROOT, "compose", "parts"), os.path.join(ROOT, "Tests", "Python")]
-from stores import Cluster, Etcd  # noqa: E402
+from stores import Cluster, Etcd, SealedCluster, SealedEtcd  # noqa: E402
 
 KEYS = 2_000
+BRIEFLY = ["--seconds", "1", "--warm-up", "0"]
 SHAPES = ["put", "get", "get-serializable", "range", "txn", "mixed", "lease-keepalive", "failover"]
 
 
-def pairs_of_etcd(store):
-    everything = json.dumps({"key": "AA==", "range_end": "AA=="}).encode()
-    with urllib.request.urlopen(f"http://127.0.0.1:{store.clients[0]}/v3/kv/range", everything, timeout=10) as page:
-        return [tuple(base64.b64decode(pair[part]) for part in ("key", "value"))
-                for pair in json.load(page)["kvs"]]
+@contextlib.contextmanager
+def running(ours, theirs, size):
+    with tempfile.TemporaryDirectory() as one, tempfile.TemporaryDirectory() as other, contextlib.ExitStack() as stack:
+        pair = [ours(size, one)]
+        stack.callback(pair[0].stop)
+        pair += [theirs(size, other, sys.argv[1])]
+        stack.callback(pair[1].stop)
+        yield pair
 
 
-def pairs_of_ours(store):
-    with store.client() as client:
-        return [(pair.key, pair.value) for pair in client.range(b"0", b"1").kvs]
+def both_are_told_the_same(pair, *more):
+    for store in pair:
+        assert store.load("fill", 4, 8, "--keys", str(KEYS), *more)["ops"] == KEYS
+    ours, theirs = (store.pairs(0, b"0", b"1") for store in pair)
+    assert len(ours) == KEYS and ours == theirs, "the two were not told the same"
+
+
+def every_shape_is_answered(store):
+    store.load("lease-grant", 2, 8, "--leases", "100", "--ttl", "3600")
+    for shape in SHAPES:
+        row = store.load(shape, 2, 8, "--keys", str(KEYS), "--leases", "100", *BRIEFLY)
+        assert row["errors"] == 0, f"{store.name} fails calls of '{shape}'"
+    row = store.load("watch", 2, 1, "--watchers", "50", *BRIEFLY)
+    assert row["events"] > 0 and row["missing"] == 0, f"{store.name}: watches miss events: {row}"
+    assert store.leader() == 0, f"{store.name}: its only member does not lead"
+    assert store.recover(signal.SIGKILL) < 30
+
+
+def each_lone_put_is_synced(store):
+    row = store.load("put", 1, 1, *BRIEFLY)
+    assert row["errors"] == 0 and row["syncs_per_1000"] >= 1_000, f"{store.name}: {row}"
+
+
+def curves_are_drawn(ours, etcd):
+    path = os.path.join(ours.folder, "put.svg")
+    subprocess.run(ours.tester("put", 2, 1, *BRIEFLY, "--plot", path, "--beside", etcd.hosts), check=True)
+    drawing = xml.parse(path).getroot()
+    assert [len(line.get("points").split()) for line in drawing.findall("{*}polyline")] == [2] * 4
+    assert {"martlet", "etcd"} <= {text.text for text in drawing}
+
+
+def mistakes_are_told(store):
+    for words, told in ((["--plot", "/proc/no/put.svg"], "cannot write"), (["--beside", store.hosts], "needs --plot"),
+                        (["--metrics", "127.0.0.1:1"], "does not tell")):
+        done = subprocess.run(store.tester("get", 1, 1, *words), capture_output=True, text=True)
+        assert done.returncode > 0 and told in done.stderr, done
+
+
+def a_loss_would_be_seen(store):
+    honest = store.puts
+    store.puts = lambda place, key, value: key.endswith(b"/0/0") or honest(place, key, value)
+    assert store.kill_and_check(100)[1] == 1
 
 
 def main():
-    with tempfile.TemporaryDirectory() as folder:
-        os.chmod(folder, 0o700)
-        pair = []
-        try:
-            pair += [Cluster(1, folder)]
-            pair += [Etcd(1, folder, sys.argv[1])]
-            for store in pair:
-                store.load("fill", 4, 8, "--keys", str(KEYS))
-            ours, theirs = pairs_of_ours(pair[0]), pairs_of_etcd(pair[1])
-            assert len(ours) == KEYS and ours == theirs, "the two were not told the same"
-            for store in pair:
-                store.load("lease-grant", 2, 8, "--leases", "100", "--ttl", "3600")
-                for shape in SHAPES:
-                    row = store.load(shape, 2, 8, "--keys", str(KEYS), "--leases", "100", "--seconds", "1")
-                    assert row["errors"] == 0, f"{store.name} fails calls of '{shape}'"
-                row = store.load("watch", 2, 1, "--watchers", "50", "--seconds", "1")
-                assert row["events"] > 0 and row["missing"] == 0, f"{store.name}: watches miss events: {row}"
-                assert store.leader() == 0, f"{store.name}: its only member does not lead"
-                assert store.recover(signal.SIGKILL) < 30
-        finally:
-            for store in pair:
-                store.stop()
+    with running(Cluster, Etcd, 1) as pair:
+        both_are_told_the_same(pair)
+        both_are_told_the_same(pair, "--rate", "4000", "--value-size", "10")
+        for store in pair:
+            every_shape_is_answered(store)
+        curves_are_drawn(*pair)
+        mistakes_are_told(pair[0])
+    with running(SealedCluster, SealedEtcd, 1) as pair:
+        for store in pair:
+            each_lone_put_is_synced(store)
+    with running(Cluster, Etcd, 3) as pair:
+        for store in pair:
+            acknowledged, lost = store.kill_and_check(100)
+            assert acknowledged > 0 and lost == 0, f"{store.name} lost {lost} of {acknowledged}"
+        a_loss_would_be_seen(pair[0])
 
 
 if __name__ == "__main__":

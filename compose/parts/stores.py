@@ -1,12 +1,15 @@
 """Clusters of stores on this machine, ours and etcd's, that are started, loaded and asked alike."""
 
 import base64
+import http.client
+import itertools
 import json
 import os
 import re
 import resource
 import socket
 import subprocess
+import threading
 import time
 import urllib.request
 
@@ -23,6 +26,10 @@ def free_ports(count):
     return ports
 
 
+def spelled(data):
+    return base64.b64encode(data).decode()
+
+
 class Members:
     """Processes that are one store together. A kind of them names itself and what it speaks, starts them one by
     one, and knows who leads and whether it answers."""
@@ -35,6 +42,8 @@ class Members:
 
     def begin(self, size):
         """Starts all; who is interrupted meanwhile leaves none behind."""
+        ports = free_ports(3 * size)
+        self.clients, self.peers, self.metrics = ports[:size], ports[size:2 * size], ports[2 * size:]
         self.members = [None] * size
         try:
             for place in range(size):
@@ -48,25 +57,26 @@ class Members:
     def hosts(self):
         return ",".join(f"127.0.0.1:{port}" for port in self.clients)
 
-    def load(self, shape, connections, depth, *more, host=None):
-        """One run of martlet-load; calls that failed are counted in it."""
+    def tester(self, shape, connections, depth, *more, host=None):
+        """How martlet-load is called for it."""
         pids = ",".join(str(member.pid) for member in self.members)
-        words = [os.path.join(BINARIES, "martlet-load"), shape, "--codec", self.codec, "--host", host or self.hosts,
-                 "--connections", str(connections), "--depth", str(depth), "--pid", pids, "--json", *self.words, *more]
-        done = subprocess.run(words, capture_output=True, text=True, timeout=3600)
+        if shape in ("put", "txn"):
+            more += ("--metrics", ",".join(f"127.0.0.1:{port}" for port in self.metrics))
+        return [os.path.join(BINARIES, "martlet-load"), shape, "--codec", self.codec, "--host", host or self.hosts,
+                "--connections", str(connections), "--depth", str(depth), "--pid", pids, *self.words, *more]
+
+    def load(self, shape, *more, host=None):
+        """One run of martlet-load; calls that failed are counted in it."""
+        done = subprocess.run(self.tester(shape, *more, "--json", host=host), capture_output=True, text=True,
+                              timeout=3600)
         row = json.loads(done.stdout or "{}")
         if not row or row.get("ops") == 0:
             raise Failure(f"{self.name} did not bear the load '{shape}': {done.stderr.strip()}")
         return row
 
-    def syncs(self):
-        """How often the log was made durable, on all members together."""
-        total = 0
-        for port in self.metrics:
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=5) as page:
-                found = re.search(r"^etcd_disk_wal_fsync_duration_seconds_count (\d+)", page.read().decode(), re.M)
-            total += int(found[1])
-        return total
+    def papers(self, place):
+        """What a member needs for TLS."""
+        return []
 
     def memory(self):
         """MiB resident, and of those not backed by a file, of each member."""
@@ -95,9 +105,46 @@ class Members:
         began = time.monotonic()
         for place in range(len(self.members)):
             self.start(place)
-        while not self.reads(self.clients[0]):
-            time.sleep(0.002)
+        self.wait_for_reads(0)
         return time.monotonic() - began
+
+    def kill_and_check(self, count):
+        """Kills all members amid puts, when so many are acknowledged, and asks a quorum without the leader for them.
+        How many were acknowledged, and how many of those are lost."""
+        leader, prefix = self.known_leader(), f"kill-{time.monotonic_ns()}".encode()
+        acknowledged, enough = [], threading.Event()
+
+        def write(writer):
+            for number in itertools.count():
+                key = b"%s/%d/%d" % (prefix, writer, number)
+                if not self.puts(writer % len(self.members), key, key):
+                    return enough.set()
+                acknowledged.append(key)
+                if len(acknowledged) >= count:
+                    enough.set()
+
+        writers = [threading.Thread(target=write, args=[number]) for number in range(24)]
+        for writer in writers:
+            writer.start()
+        enough.wait()
+        self.stop()
+        for writer in writers:
+            writer.join()
+        others = [place for place in range(len(self.members)) if place != leader]
+        for place in others:
+            self.start(place)
+        self.wait_for_reads(others[0])
+        found = self.pairs(others[0], prefix + b"/", prefix + b"0")
+        self.start(leader)
+        self.wait_for_reads(leader)
+        return len(acknowledged), sum(found.get(key) != key for key in acknowledged)
+
+    def wait_for_reads(self, place):
+        deadline = time.monotonic() + 600
+        while not self.reads(self.clients[place]):
+            if self.members[place].poll() is not None or time.monotonic() > deadline:
+                raise Failure(f"{self.name} does not come back")
+            time.sleep(0.002)
 
     def known_leader(self):
         """Its place, as soon as there is one."""
@@ -122,12 +169,10 @@ class Etcd(Members):
     """Debian's etcd, or another in `programs`, as it is by itself but for its quota."""
 
     name = codec = "etcd"
+    scheme = "http"
     forgetting = ("--auto-compaction-mode", "periodic", "--auto-compaction-retention", "1m")
 
     def __init__(self, size, folder, programs, more=()):
-        ports = free_ports(2 * size)
-        self.clients = self.metrics = ports[:size]
-        self.peers = ports[size:]
         self.folder, self.programs, self.more = folder, programs, more
         self.begin(size)
 
@@ -135,20 +180,21 @@ class Etcd(Members):
         return os.path.join(self.folder, f"e{place}")
 
     def start(self, place):
-        listing = ",".join(f"e{place}=http://127.0.0.1:{port}" for place, port in enumerate(self.peers))
-        client, peer = (f"http://127.0.0.1:{ports[place]}" for ports in (self.clients, self.peers))
+        listing = ",".join(f"e{place}={self.scheme}://127.0.0.1:{port}" for place, port in enumerate(self.peers))
+        client, peer = (f"{self.scheme}://127.0.0.1:{ports[place]}" for ports in (self.clients, self.peers))
         with open(os.path.join(self.folder, f"e{place}.log"), "a") as log:
             self.members[place] = subprocess.Popen(
                 [os.path.join(self.programs, "etcd"), "--name", f"e{place}",
                  "--data-dir", self.home(place), "--listen-client-urls", client,
                  "--advertise-client-urls", client, "--listen-peer-urls", peer,
                  "--initial-advertise-peer-urls", peer, "--initial-cluster", listing,
+                 "--listen-metrics-urls", f"http://127.0.0.1:{self.metrics[place]}", *self.papers(place),
                  "--quota-backend-bytes", str(16 << 30), "--log-level", "error", *self.more],
                 stdout=log, stderr=log)
 
     def wait(self):
         deadline = time.monotonic() + 120
-        for port in self.clients:
+        for port in self.metrics:
             while not self.is_healthy(port):
                 if time.monotonic() > deadline:
                     raise Failure("etcd does not begin")
@@ -160,11 +206,21 @@ class Etcd(Members):
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/v3/{path}", json.dumps(question).encode(),
                                         timeout=5) as page:
                 return json.load(page)
-        except OSError:
+        except (OSError, http.client.HTTPException):
             return None
 
+    def puts(self, place, key, value):
+        """Whether it was acknowledged."""
+        return self.ask(self.clients[place], "kv/put", key=spelled(key), value=spelled(value)) is not None
+
+    def pairs(self, place, key, end):
+        answer = self.ask(self.clients[place], "kv/range", key=spelled(key), range_end=spelled(end))
+        if answer is None:
+            raise Failure("etcd does not tell what it holds")
+        return {base64.b64decode(pair["key"]): base64.b64decode(pair["value"]) for pair in answer.get("kvs", [])}
+
     def reads(self, port):
-        return self.ask(port, "kv/range", key=base64.b64encode(b"0" * 32).decode()) is not None
+        return self.ask(port, "kv/range", key=spelled(b"0" * 32)) is not None
 
     def leader(self):
         """Place of the leader, or None."""
@@ -188,10 +244,6 @@ class Cluster(Members):
 
     def __init__(self, size, folder, more=()):
         self.folder, self.more = folder, more
-        ports = free_ports(3 * size)
-        self.clients = ports[:size]
-        self.peers = ports[size:2 * size]
-        self.metrics = ports[2 * size:]
         self.begin(size)
 
     def home(self, place):
@@ -214,10 +266,6 @@ class Cluster(Members):
                  "--metrics-address", f"127.0.0.1:{self.metrics[place]}", *self.papers(place), *self.more],
                 stderr=log)
 
-    def papers(self, place):
-        """What a member needs for TLS."""
-        return []
-
     def martlet(self, *words):
         return subprocess.run([os.path.join(BINARIES, "martlet"), "--host", self.hosts, *self.words, *words],
                               capture_output=True, timeout=120)
@@ -225,6 +273,20 @@ class Cluster(Members):
     def client(self, place=0, timeout=30.0):
         import martlet_client
         return martlet_client.Client(f"127.0.0.1:{self.clients[place]}", timeout=timeout)
+
+    def puts(self, place, key, value):
+        """Whether it was acknowledged."""
+        import martlet_client
+        try:
+            with self.client(place, 5.0) as client:
+                client.put(key, value)
+                return True
+        except (OSError, martlet_client.CallError, martlet_client.Closed):
+            return False
+
+    def pairs(self, place, key, end):
+        with self.client(place) as client:
+            return {pair.key: pair.value for pair in client.range_in_parts(key, end)[0]}
 
     def reads(self, port):
         import martlet_client
@@ -250,25 +312,42 @@ class Cluster(Members):
         return None
 
 
-class SealedCluster(Cluster):
-    """Speaks TLS, among its members too."""
+class Sealed:
+    """Speaks TLS, among its members too, and wants a certificate of everybody."""
 
-    name = "with TLS"
-
-    def __init__(self, size, folder):
+    def __init__(self, size, folder, *more):
+        self.name += "+TLS"
         self.pki = os.path.join(folder, "pki")
         for words in (["ca", self.pki], ["client", "load", "--dir", self.pki],
                       *(["member", f"m{place}", "--dir", self.pki, "--address", "127.0.0.1"] for place in range(size))):
             subprocess.run([os.path.join(BINARIES, "martlet"), "cert", *words], capture_output=True, check=True)
         self.words = self.told("client-load", "cert", "key", "ca")
-        super().__init__(size, folder)
+        super().__init__(size, folder, *more)
 
     def told(self, owner, *flags):
         files = [f"{owner}.crt", f"{owner}.key", "ca.crt"]
         return [word for flag, file in zip(flags, files) for word in (f"--{flag}", os.path.join(self.pki, file))]
 
+
+class SealedCluster(Sealed, Cluster):
     def papers(self, place):
         return self.told(f"member-m{place}", "cert-file", "key-file", "ca-file")
+
+
+class SealedEtcd(Sealed, Etcd):
+    scheme = "https"
+
+    def papers(self, place):
+        words = []
+        for side in ("", "peer-"):
+            words += self.told(f"member-m{place}", f"{side}cert-file", f"{side}key-file", f"{side}trusted-ca-file")
+            words += [f"--{side}client-cert-auth"]
+        # With TLS, gRPC that shares its port with HTTP is served in a slower way.
+        apart = "--listen-client-http-urls"
+        if apart in subprocess.run([os.path.join(self.programs, "etcd"), "--help"], stdout=subprocess.PIPE,
+                                   stderr=subprocess.STDOUT, text=True).stdout:
+            words += [apart, "https://127.0.0.1:0"]
+        return words
 
 
 class Benchmarked:
@@ -277,7 +356,7 @@ class Benchmarked:
     name = "benchmark"
 
     def __init__(self, etcd, program):
-        self.etcd, self.program, self.syncs = etcd, program, etcd.syncs
+        self.etcd, self.program = etcd, program
 
     def load(self, shape, connections, depth, *words, host=None):
         # About as many as etcd bears here.
@@ -293,7 +372,7 @@ class Benchmarked:
         if not all(found.values()) or "Error distribution" in done.stdout:
             raise Failure(f"etcd's own load tester failed: {done.stdout[-500:]}{done.stderr[-500:]}")
         rate, *latencies = (float(each[1]) for each in found.values())
-        return {"ops": count, "answered": count, "errors": 0,
+        return {"ops": count, "errors": 0,
                 "rate": rate, "p50_ms": 1000 * latencies[0], "p99_ms": 1000 * latencies[1],
                 "server_us": 1e6 * members / count, "client_us": 1e6 * client / count,
                 "foreign_cores": (machine - members - client) * rate / count}
