@@ -108,8 +108,8 @@ final class EtcdSpeaker: Speaker {
             return onAnswer(answeredPulse + 1, lives ? nil : "a lease is gone")
         }
         // WatchResponse: created 3, events 11.
+        if Fields.eachValue(ofEvents: 11, in: message, onEvent) { return }
         if Fields.last(3, in: message) != nil { onWatching() }
-        Fields.eachValue(ofEvents: 11, in: message) { onEvent($0) }
     }
 
     private func ended(_ stream: UInt32, _ isAnswered: Bool) {

@@ -20,17 +20,23 @@ struct Fields {
         end = range.upperBound
     }
 
-    /// What was put, of each event in a WatchResponse; etcd's and ours number the rest alike.
-    static func eachValue(ofEvents number: UInt64, in message: Bytes, _ visit: (Bytes) -> Void) {
+    /// What was put, of each event in a WatchResponse; etcd's and ours number the rest alike. False
+    /// when it has no events.
+    static func eachValue(ofEvents number: UInt64, in message: Bytes, _ visit: (Bytes) -> Void)
+        -> Bool
+    {
+        var hasEvents = false
         // Event: kv 2; KeyValue: value 5.
         var events = Fields(message.indices)
         while let event = events.next(number, in: message) {
+            hasEvents = true
             var pairs = Fields(event)
             while let pair = pairs.next(2, in: message) {
                 var values = Fields(pair)
                 while let value = values.next(5, in: message) { visit(message.extracting(value)) }
             }
         }
+        return hasEvents
     }
 
     /// A number; nil when it is not there, which is 0.
@@ -74,6 +80,7 @@ struct Fields {
         return byte < 0x80 ? UInt64(byte) : longVarint(message, UInt64(byte & 0x7F))
     }
 
+    @inline(__always)
     private mutating func longVarint(_ message: Bytes, _ first: UInt64) -> UInt64? {
         var value = first
         var shift: UInt64 = 7

@@ -69,6 +69,9 @@ final class Load {
     private var chance: Chance
     private let value: [UInt8]
     private var nextKey = 0
+    /// The last key, whose memory serves the next one, and the most digits that any had.
+    private var digits: [UInt8]
+    private var longest = 0
     private var made = 0
     private var pace: Metronome?
     /// Transactions, made before they are needed: making them is not what is measured.
@@ -99,6 +102,7 @@ final class Load {
     init(_ plan: Plan, on loop: Loop) {
         self.plan = plan
         self.loop = loop
+        digits = [UInt8](repeating: 0x30, count: plan.keySize)
         chance = Chance(seed: plan.seed, name: "load")
         var bytes = Chance(seed: plan.seed, name: "value")
         value = (0..<plan.valueSize).map { _ in UInt8(truncatingIfNeeded: bytes.next()) }
@@ -242,15 +246,15 @@ final class Load {
 
     /// Key number `number`: digits, padded at the left to the size that is wanted.
     private func key(_ number: Int) -> [UInt8] {
-        var key = [UInt8](repeating: 0x30, count: plan.keySize)
         var rest = number
         var place = plan.keySize - 1
-        while rest > 0, place >= 0 {
-            key[place] = 0x30 + UInt8(rest % 10)
+        while place >= 0, rest > 0 || plan.keySize - place <= longest {
+            digits[place] = 0x30 + UInt8(rest % 10)
             rest /= 10
             place -= 1
         }
-        return key
+        longest = plan.keySize - 1 - place
+        return digits
     }
 
     private func answered(_ worker: Worker, _ number: UInt32, _ fault: String?) {

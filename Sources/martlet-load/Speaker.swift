@@ -159,8 +159,8 @@ final class MartletSpeaker: Speaker {
         case .stream:
             connection.consumed(body.count, on: header.stream)
             // WatchResponse: created 2, events 3.
+            if Fields.eachValue(ofEvents: 3, in: body, onEvent) { return }
             if Fields.last(2, in: body) != nil { onWatching() }
-            Fields.eachValue(ofEvents: 3, in: body) { onEvent($0) }
         default: break
         }
     }
