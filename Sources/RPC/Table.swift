@@ -13,10 +13,14 @@ public struct Table<Value> {
     package var count: Int { held }
     package var isEmpty: Bool { held == 0 }
 
-    /// Multiplication scatters numbers that a caller may have chosen to collide.
+    /// Multiplication scatters numbers that a caller may have chosen to collide. Four that follow each other
+    /// stay together, since they are used together.
     @inlinable
     func home(_ key: UInt32) -> Int {
-        Int(truncatingIfNeeded: (UInt64(key) &* 0x9E37_79B9_7F4A_7C15) >> 32) & (keys.count - 1)
+        let four =
+            (UInt64(key >> 2) &* 0x9E37_79B9_7F4A_7C15)
+            &>> UInt64(keys.count.leadingZeroBitCount + 3)
+        return Int(four) << 2 | Int(key & 3)
     }
 
     @inlinable
