@@ -144,6 +144,9 @@ def report(name, fault, tally):
     print("failed:" if fault else "passed:", name, flush=True)
     if fault:
         print("".join(traceback.format_exception(fault)), flush=True)
+        # Of a stage only its end is shown, and this line.
+        place = traceback.extract_tb(fault.__traceback__)[1]
+        name += f": line {place.lineno}: {repr(fault)[:300]}"
     if tally:
         with open(tally, "a") as file:
             file.write(f"{'failed' if fault else 'passed'} 1 {name}\n")
