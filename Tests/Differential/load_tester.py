@@ -3,37 +3,29 @@
 usage: load_tester.py FOLDER-OF-ETCD
 """
 
-import contextlib
 import os
 import signal
 import subprocess
 import sys
-import tempfile
 import xml.etree.ElementTree as xml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path[:0] = [os.path.join(ROOT, "compose", "parts"), os.path.join(ROOT, "Tests", "Python")]
-from stores import Cluster, Etcd, SealedCluster, SealedEtcd  # noqa: E402
+from stores import Cluster, Etcd, SealedCluster, SealedEtcd, running  # noqa: E402
 
 KEYS = 2_000
 BRIEFLY = ["--seconds", "1", "--warm-up", "0"]
 SHAPES = ["put", "get", "get-serializable", "range", "txn", "mixed", "lease-keepalive", "failover"]
 
 
-@contextlib.contextmanager
-def running(ours, theirs, size):
-    with tempfile.TemporaryDirectory() as one, tempfile.TemporaryDirectory() as other, contextlib.ExitStack() as stack:
-        pair = [ours(size, one)]
-        stack.callback(pair[0].stop)
-        pair += [theirs(size, other, sys.argv[1])]
-        stack.callback(pair[1].stop)
-        yield pair
+def pair_of(ours, theirs, size):
+    return running(lambda folder: ours(size, folder), lambda folder: theirs(size, folder, sys.argv[1]))
 
 
 def both_are_told_the_same(pair, *more):
     for store in pair:
         assert store.load("fill", 4, 8, "--keys", str(KEYS), *more)["ops"] == KEYS
-    ours, theirs = (store.pairs(0, b"0", b"1") for store in pair)
+    ours, theirs = list(pair[0].pairs(0, b"0", b"1").items()), list(pair[1].pairs(0, b"\0", b"\0").items())
     assert len(ours) == KEYS and ours == theirs, "the two were not told the same"
 
 
@@ -75,17 +67,17 @@ def a_loss_would_be_seen(store):
 
 
 def main():
-    with running(Cluster, Etcd, 1) as pair:
+    with pair_of(Cluster, Etcd, 1) as pair:
         both_are_told_the_same(pair)
         both_are_told_the_same(pair, "--rate", "4000", "--value-size", "10")
         for store in pair:
             every_shape_is_answered(store)
         curves_are_drawn(*pair)
         mistakes_are_told(pair[0])
-    with running(SealedCluster, SealedEtcd, 1) as pair:
+    with pair_of(SealedCluster, SealedEtcd, 1) as pair:
         for store in pair:
             each_lone_put_is_synced(store)
-    with running(Cluster, Etcd, 3) as pair:
+    with pair_of(Cluster, Etcd, 3) as pair:
         for store in pair:
             acknowledged, lost = store.kill_and_check(100)
             assert acknowledged > 0 and lost == 0, f"{store.name} lost {lost} of {acknowledged}"

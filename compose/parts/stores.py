@@ -1,6 +1,7 @@
 """Clusters of stores on this machine, ours and etcd's, that are started, loaded and asked alike."""
 
 import base64
+import contextlib
 import http.client
 import itertools
 import json
@@ -9,11 +10,12 @@ import re
 import resource
 import socket
 import subprocess
+import tempfile
 import threading
 import time
 import urllib.request
 
-from ground import BINARIES, seconds_used
+from ground import BINARIES, STATE, seconds_used
 
 
 def free_ports(count):
@@ -28,6 +30,20 @@ def free_ports(count):
 
 def spelled(data):
     return base64.b64encode(data).decode()
+
+
+@contextlib.contextmanager
+def running(*kinds):
+    """A store of each kind; nothing is left of them."""
+    os.makedirs(STATE, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="versus-", dir=STATE) as folder, contextlib.ExitStack() as stack:
+        stores = []
+        for number, kind in enumerate(kinds):
+            own = os.path.join(folder, str(number))
+            os.mkdir(own, 0o700)
+            stores.append(kind(own))
+            stack.callback(stores[-1].stop)
+        yield stores
 
 
 class Members:
