@@ -86,6 +86,8 @@ public struct Arena: Sendable {
             let offset = Offset(steps: UInt32(index << 19 | filled >> 3))
             unsafe UnsafeMutableRawPointer(chunks[index] + filled)
                 .copyMemory(from: start, byteCount: bytes.count)
+            // Where the next but one will be, if it is alike: nobody was there for long.
+            if room < 1024 { unsafe prefetchMemory(chunks[index] + filled + 2 * room, room) }
             filled += room
             used += room
             return offset

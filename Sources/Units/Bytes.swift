@@ -22,6 +22,9 @@ extension Swift.Span<UInt8> {
     @inlinable
     public func head(at offset: Int) -> UInt64 {
         if count - offset >= 8 { return little(UInt64.self, at: offset).byteSwapped }
+        if count >= 8 {
+            return little(UInt64.self, at: count - 8).byteSwapped << (8 * (offset + 8 - count))
+        }
         var word: UInt64 = 0
         var index = offset
         while index < offset + 8 {
@@ -36,8 +39,17 @@ extension Swift.Span<UInt8> {
     public func sharedPrefix(with other: borrowing Swift.Span<UInt8>) -> Int {
         let shared = Swift.min(count, other.count)
         var index = 0
+        while index + 8 <= shared, head(at: index) == other.head(at: index) { index += 8 }
         while index < shared && self[index] == other[index] { index += 1 }
         return index
+    }
+
+    /// Asks for bytes that will soon be read. It does no harm when some are past the end.
+    @inlinable
+    public func prefetch(at offset: Int, count: Int) {
+        unsafe withUnsafeBytes {
+            if let start = $0.baseAddress { unsafe prefetchMemory(start + offset, count) }
+        }
     }
 
     /// A copy that may be kept.

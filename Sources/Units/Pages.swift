@@ -21,7 +21,9 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         makeUnique()
         if size == storage.capacity { storage.grow() }
         size += 1
-        unsafe storage.address(of: size - 1).initialize(to: element)
+        let place = unsafe storage.address(of: size - 1)
+        unsafe place.initialize(to: element)
+        unsafe prefetchMemory(place + 8, 1)
     }
 
     @inlinable
@@ -37,11 +39,11 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         }
     }
 
-    /// Asks for an element that will soon be read.
+    /// Asks for an element, or a block, that will soon be read.
     @inlinable
-    public func prefetch(_ index: Int) {
+    public func prefetch(_ index: Int, count: Int = 1) {
         precondition(index >= 0 && index < size, "no such element")
-        unsafe prefetchMemory(storage.address(of: index), MemoryLayout<Element>.size)
+        unsafe prefetchMemory(storage.address(of: index), count * MemoryLayout<Element>.size)
     }
 
     /// Adds a block: `count` copies of `element` that fit into what is left of a page.

@@ -89,4 +89,13 @@ import Units
     func sharedPrefix(left: [UInt8], right: [UInt8], expected: Int) {
         #expect(left.span.sharedPrefix(with: right.span) == expected)
     }
+
+    @Test(arguments: 0...20)
+    func longerThanAWord(offset: Int) {
+        let bytes = [UInt8](1...19)
+        let padded = (bytes + [UInt8](repeating: 0, count: 9))[offset..<offset + 8]
+        #expect(bytes.span.head(at: offset) == padded.reduce(0) { $0 << 8 | UInt64($1) })
+        let other = Array(bytes.prefix(offset)) + [UInt8](repeating: 0, count: 20)
+        #expect(bytes.span.sharedPrefix(with: other.span) == min(offset, 19))
+    }
 }
