@@ -11,7 +11,21 @@ package struct PutView: Equatable, Sendable {
 
     /// Takes what `PutRequest(decoding:)` takes, and refuses what it refuses.
     package init(_ body: Bytes) throws(MessageFault) {
+        guard !read(plain: body) else { return }
         do { try read(body) } catch { throw MessageFault(error, in: "PutRequest") }
+    }
+
+    /// Nearly all are a short key and a value of less than 16 KiB; false for any other.
+    @inline(__always)
+    private mutating func read(plain body: Bytes) -> Bool {
+        let key = Hot.key(of: body)
+        let tag = key.upperBound
+        guard !key.isEmpty, tag + 3 <= body.count, body[tag] == 0x12 else { return false }
+        let (low, high) = (Int(body[tag + 1]), Int(body[tag + 2]))
+        let (start, length) = low < 0x80 ? (tag + 2, low) : (tag + 3, low & 0x7F | high << 7)
+        guard length < 1 << 14, start + length == body.count else { return false }
+        (self.key, value) = (key, start..<body.count)
+        return true
     }
 
     @inline(__always)

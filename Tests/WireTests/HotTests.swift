@@ -22,6 +22,17 @@ import Units
         }
     }
 
+    @Test(arguments: [1, 127, 128], [0, 1, 127, 128, 16_383, 16_384])
+    func putViewAtTheEdgesOfPlainOnes(key: Int, value: Int) {
+        let whole = PutRequest(
+            key: .init(repeating: 0x12, count: key), value: .init(repeating: 0x80, count: value)
+        ).encoded
+        for body in [whole, whole.dropLast(), whole + [0], whole + [0x20, 1]] {
+            let view = try? PutView(body.span)
+            #expect(view?.message(in: body.span) == (try? PutRequest(decoding: body.span)))
+        }
+    }
+
     @Test func rangeViewSeesTheRangeRequest() {
         bodies(RangeRequest.self) { body in
             let view = Result { () throws(MessageFault) in try RangeView(body.span) }
