@@ -8,7 +8,8 @@ internal import Synchronization
 package final class Worker<State> {
     private let loop: Loop
     private let bell: Wakeup
-    private let desk: Desk<State>
+    private let desk: Desk
+    private let state: Slot<State>
     private var thread: uv_thread_t
     private var waiting: [() -> Void] = []
     private var heard = 0
@@ -18,17 +19,18 @@ package final class Worker<State> {
     /// `name` is what tools show, at most 15 bytes of it.
     package init(on loop: Loop, name: String, _ make: @escaping @Sendable () -> State) {
         self.loop = loop
-        let desk = Desk<State>(name: name, make)
-        self.desk = desk
+        let state = Slot<State>()
+        let desk = Desk(name: name, begin: { state.value = make() }, end: { state.value = nil })
+        (self.state, self.desk) = (state, desk)
         thread = uv_thread_t()
         let relay = Relay()
         bell = Wakeup(on: loop) { relay.heard?() }
         bell.closesOnStop = false
         desk.done.withLock { $0.bell = bell.sender }
-        let argument = unsafe Unmanaged.passRetained(desk as AnyDesk).toOpaque()
+        let argument = unsafe Unmanaged.passRetained(desk).toOpaque()
         let status = unsafe uv_thread_create(
             &thread,
-            { unsafe Unmanaged<AnyDesk>.fromOpaque($0!).takeRetainedValue().work() }, argument)
+            { unsafe Unmanaged<Desk>.fromOpaque($0!).takeRetainedValue().work() }, argument)
         precondition(status == 0, "cannot start the thread '\(name)': \(status)")
         // Until it is closed the worker stays, as a handle does.
         relay.heard = { self.hear() }
@@ -49,8 +51,8 @@ package final class Worker<State> {
         guard !isClosing else { return }
         precondition(pending < Limits.workerQueue, "a worker's queue is full")
         let slot = Slot<Outcome>()
-        waiting.append { then(slot.take()) }
-        desk.add { state in slot.put(job(&state)) }
+        waiting.append { then(slot.value.take()!) }
+        desk.add { [state] in slot.value = job(&state.value!) }
     }
 
     /// What was given is still done and heard of; then the thread ends and `closed` is called.
@@ -88,19 +90,16 @@ package final class Worker<State> {
     }
 }
 
-/// What a job left behind for the loop. The bell orders the two threads' use of it.
-private final class Slot<Outcome: Sendable>: @unchecked Sendable {
-    private var outcome: Outcome?
-    func put(_ outcome: Outcome) { self.outcome = outcome }
-    func take() -> Outcome { outcome.take()! }
+/// The thread's state, or what a job left behind for the loop: the bell orders the two threads' use of that.
+private final class Slot<Value>: @unchecked Sendable {
+    var value: Value?
 }
 
-private class AnyDesk: @unchecked Sendable {
-    func work() {}
-}
+/// Between the two threads: jobs go in, counts of finished ones come out. It knows nothing of their types, which
+/// would be looked up anew for each.
+@safe private final class Desk: @unchecked Sendable {
+    typealias Job = @Sendable () -> Void
 
-/// Between the two threads: jobs go in, counts of finished ones come out.
-@safe private final class Desk<State>: AnyDesk, @unchecked Sendable {
     struct Done: Sendable {
         var count = 0
         var ended = false
@@ -108,15 +107,17 @@ private class AnyDesk: @unchecked Sendable {
     }
     let done = Mutex(Done())
     private let name: String
-    private let make: @Sendable () -> State
+    private let begin: Job
+    private let end: Job
     private let lock: UnsafeMutablePointer<uv_mutex_t>
     private let arrived: UnsafeMutablePointer<uv_cond_t>
-    private var jobs: [@Sendable (inout State) -> Void] = []
+    private var jobs: [Job] = []
     private var isClosing = false
 
-    init(name: String, _ make: @escaping @Sendable () -> State) {
+    init(name: String, begin: @escaping Job, end: @escaping Job) {
         self.name = name
-        self.make = make
+        self.begin = begin
+        self.end = end
         unsafe lock = .allocate(capacity: 1)
         unsafe arrived = .allocate(capacity: 1)
         unsafe uv_mutex_init(lock)
@@ -130,7 +131,7 @@ private class AnyDesk: @unchecked Sendable {
         unsafe lock.deallocate()
     }
 
-    func add(_ job: @escaping @Sendable (inout State) -> Void) {
+    func add(_ job: @escaping Job) {
         unsafe uv_mutex_lock(lock)
         jobs.append(job)
         unsafe uv_mutex_unlock(lock)
@@ -146,27 +147,28 @@ private class AnyDesk: @unchecked Sendable {
     }
 
     /// The next jobs, or none when it is time to go.
-    private func take(into batch: inout [@Sendable (inout State) -> Void]) {
+    private func take(into batch: inout [Job]) {
         unsafe uv_mutex_lock(lock)
         while jobs.isEmpty && !isClosing { unsafe uv_cond_wait(arrived, lock) }
         swap(&jobs, &batch)
         unsafe uv_mutex_unlock(lock)
     }
 
-    override func work() {
+    func work() {
         ThreadName.set(name)
+        begin()
         serve()
+        end()
         report { $0.ended = true }
     }
 
     private func serve() {
-        var state = make()
-        var batch: [@Sendable (inout State) -> Void] = []
+        var batch: [Job] = []
         while true {
             take(into: &batch)
             if batch.isEmpty { return }
             for job in batch {
-                job(&state)
+                job()
                 report { $0.count += 1 }
             }
             batch.removeAll(keepingCapacity: true)
