@@ -82,6 +82,8 @@ extension KeyTree {
             path.places[level] = Int32(child)
             node = children[Int(node) * Self.width + child]
         }
+        leaves.heads.prefetch(Int(node) * Self.width, count: Self.width)
+        leaves.slots.prefetch(Int(node) * Self.width, count: Self.width)
         let place = leaves.place(of: key, in: node, keys)
         return Position(leaf: node, index: place.index, path: path)
     }
@@ -312,9 +314,9 @@ extension KeyTree.Nodes {
     /// Reads the heads anew.
     private mutating func setSkip(of node: UInt32, to skip: Int, _ keys: Keys) {
         infos[Int(node)].skip = Int16(skip)
-        for index in 0..<count(node) {
-            let place = Int(node) * KeyTree.width + index
-            heads[place] = keys.bytes(of: slots[place]).head(at: skip)
-        }
+        let places = Int(node) * KeyTree.width..<Int(node) * KeyTree.width + count(node)
+        for place in places { keys.prefetchEntry(of: slots[place]) }
+        for place in places { keys.prefetchBytes(of: slots[place]) }
+        for place in places { heads[place] = keys.bytes(of: slots[place]).head(at: skip) }
     }
 }
