@@ -174,6 +174,7 @@ struct Databases: Sendable {
             || Table.allCases.contains { name == Array("table-\($0.rawValue)".utf8) }
     }
 
+    static let current = name(Int(Table.current.rawValue))
     private static let others = ["long", "values", "sheets"]
     static let count = UInt32(Table.allCases.count + others.count + 1)
 

@@ -182,7 +182,7 @@ struct Parts {
     private typealias Stand = (database: MDB_dbi, cursor: OpaquePointer)
     /// The table that was last written to at its end.
     private var last: Stand?
-    /// The table that is written to in order of its keys.
+    /// The table that is gone through in order of its keys.
     private var walk: Stand?
     /// Set when a part of what it writes is committed.
     private var parts: Parts?
@@ -198,7 +198,10 @@ struct Parts {
         trailer = environment.bearsChecksums ? MemoryLayout<UInt32>.size : 0
     }
 
-    deinit { unsafe mdb_txn_abort(pointer) }
+    deinit {
+        if !isWriting { walk(nil) }
+        unsafe mdb_txn_abort(pointer)
+    }
 
     /// The checksum of a value and of what it is filed under.
     static func checksum(_ label: Bytes, _ value: Bytes) -> UInt32 {
@@ -291,6 +294,7 @@ struct Parts {
 
     /// A reading one moves on to what was committed last.
     func renew() throws(DiskFailure) {
+        walk(nil)
         unsafe mdb_txn_reset(pointer)
         let code = unsafe mdb_txn_renew(pointer)
         guard code == 0 else { throw .of("read", path, code) }
@@ -413,6 +417,33 @@ struct Parts {
     /// The file that it reads, whatever its name is now.
     func file() throws(DiskFailure) -> SharedFile { try environment.file() }
 
+    /// Where the pages of a table lie in the map; nil when they are not worth a `Scout`. To be asked before anything
+    /// is written.
+    func terrain(of table: String) -> Terrain? {
+        var (main, found) = unsafe (MDB_dbi(), MDB_val())
+        guard unsafe mdb_dbi_open(pointer, nil, 0, &main) == 0 else { return nil }
+        let name = Array(table.utf8)
+        let code = unsafe withValue(name.span) { key in
+            var key = unsafe key
+            return unsafe mdb_get(pointer, main, &key, &found)
+        }
+        guard code == 0, unsafe found.mv_size == PageTree.size else { return nil }
+        let tree = PageTree(unsafe bytes(found), at: 0)
+        guard tree.leaves >= Disk.Limits.vastLeaves, let file = try? PageFile(file()),
+            let meta = file.meta(of: isWriting ? number - 1 : number)
+        else { return nil }
+        // LMDB does not say where its map begins; but each page begins with its number.
+        let page = unsafe Int(bitPattern: found.mv_data) & ~(meta.pageBytes - 1)
+        guard unsafe UnsafePointer<UInt64>(bitPattern: page)?.pointee == meta.main.root else {
+            return nil
+        }
+        let start = page - Int(meta.main.root) * meta.pageBytes
+        let pages = min(meta.lastPage + 1, file.pages(meta.pageBytes))
+        return unsafe Terrain(
+            tree: tree, pageBytes: meta.pageBytes,
+            map: MDB_val(mv_size: Int(pages) * meta.pageBytes, mv_data: .init(bitPattern: start)))
+    }
+
     /// Bytes of pages that a table takes.
     func pageBytes(of database: MDB_dbi) -> UInt64 {
         let facts = facts(of: database)
@@ -447,6 +478,17 @@ struct Parts {
         if code == 0 { return true }
         if code == MDB_NOTFOUND || failure != nil { return false }
         fatalError("cannot read '\(path)': \(words(for: code))")
+    }
+}
+
+/// A table as it was committed, and the map that it lies in; good while the file is open.
+@safe struct Terrain {
+    fileprivate let tree: PageTree
+    fileprivate let pageBytes: Int
+    fileprivate let map: MDB_val
+
+    var scout: Scout {
+        @_lifetime(immortal) get { Scout(tree, in: unsafe bytes(map), pageBytes: pageBytes) }
     }
 }
 
@@ -540,7 +582,7 @@ struct Parts {
         unsafe prefetchMemory(start, Cursor.pageBytes)
     }
 
-    fileprivate static let pageBytes = 4096
+    static let pageBytes = 4096
 }
 
 private func withValue<R>(_ bytes: Bytes, _ body: (MDB_val) -> R) -> R {

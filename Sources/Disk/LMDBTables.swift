@@ -8,11 +8,19 @@ package final class LMDBTables: Tables {
     private let engine: Engine
     private let transaction: Transaction
     private let trie: Trie
+    private(set) var terrain: Terrain?
 
     init(_ engine: Engine) throws(DiskFailure) {
         self.engine = engine
         transaction = try engine.environment.begin(writing: false)
         trie = Trie(transaction: transaction, databases: engine.databases)
+        survey()
+    }
+
+    private func survey() {
+        terrain = transaction.terrain(of: Databases.current)
+        // Keys often come in order, and where they do not it costs two comparisons.
+        transaction.walk(engine.databases[.current])
     }
 
     /// Looks at the checksum of every record that is read.
@@ -25,7 +33,10 @@ package final class LMDBTables: Tables {
     package var damage: Int { transaction.damage }
 
     /// Moves on to the newest checkpoint; to be called after each commit, or the file grows.
-    package func renew() throws(DiskFailure) { try transaction.renew() }
+    package func renew() throws(DiskFailure) {
+        try transaction.renew()
+        survey()
+    }
 
     /// Bytes of pages in use; the file may hold more, which later checkpoints use again.
     package var usedBytes: UInt64 {
@@ -44,6 +55,12 @@ package final class LMDBTables: Tables {
     }
 
     package func overlook() { transaction.isOverlooked = true }
+
+    package var isVast: Bool { terrain != nil }
+
+    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
+        if let terrain { terrain.scout.prefetch(keys, pages: toWrite) }
+    }
 }
 
 /// The transaction of one checkpoint. The first failure is kept until `commit`; what comes after it
@@ -51,6 +68,8 @@ package final class LMDBTables: Tables {
 package final class LMDBWriter: WritableTables {
     private let transaction: Transaction
     private let trie: Trie
+    /// As the checkpoint before left it: so are all pages that this one has not come to.
+    private let terrain: Terrain?
     private var desk: SheetDesk
     /// Tables at whose ends this transaction writes: all that a snapshot brings.
     private var growing = [Bool](repeating: true, count: Table.allCases.count)
@@ -64,6 +83,7 @@ package final class LMDBWriter: WritableTables {
         self.transaction = transaction
         self.partPages = partPages
         trie = Trie(transaction: transaction, databases: databases)
+        terrain = transaction.terrain(of: Databases.current)
         desk = SheetDesk(transaction, databases)
     }
 
@@ -75,6 +95,12 @@ package final class LMDBWriter: WritableTables {
     package func walk(_ table: Table?) { transaction.walk(table.map { trie.databases[$0] }) }
 
     package func pause() { transaction.pause(after: partPages) }
+
+    package var isVast: Bool { terrain != nil }
+
+    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
+        if let terrain { terrain.scout.prefetch(keys, pages: toWrite) }
+    }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
         if table == Sheet.table { desk.file() }

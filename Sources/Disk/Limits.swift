@@ -30,10 +30,13 @@ extension Disk {
         package static let restoreBytes = 16 << 20
         /// How much of a checkpoint the disk is given at a time: a sync of the log waits for no more.
         static let pieceBytes = 1 << 18
-        /// So many pages of a checkpoint are gathered in memory, and then handed to the system.
-        package static let partPages = 2_048
-        /// What is written on a sheet of events, unless one event is more: with what LMDB adds, 16 pages.
-        static let sheetBytes = (1 << 16) - 20
+        /// So many pages of a checkpoint are gathered in memory, and then handed to the system: while the
+        /// processor still has them in its cache.
+        package static let partPages = 256
+        /// A sheet of events takes no more pages than these, unless one event is more.
+        static let sheetPages = 16
+        /// From so many leaves on (16 MiB), keys are looked for by a `Scout` first.
+        static let vastLeaves: UInt64 = 4_096
         /// The log is written in multiples of this.
         static let blockBytes = 4096
         /// How much of a segment is written by one call.

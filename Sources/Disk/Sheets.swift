@@ -156,9 +156,8 @@ struct SheetDesk {
         }
         var draft = take(for: key)
         if draft.isFull(before: key, value) {
-            let next = draft.next
-            file(draft)
-            draft = Draft(label: key.array, next: next)
+            file(&draft)
+            draft.turn(to: key)
         }
         draft.put(key, value)
         self.draft = draft
@@ -195,26 +194,26 @@ struct SheetDesk {
 
     /// To be called before anything is read.
     mutating func file() {
-        if let draft = draft.take() { file(draft) }
+        if var draft = draft.take() { file(&draft) }
     }
 
     private func isOnSheets(_ key: Bytes) -> Bool { key.compared(to: lastPlain.span) > 0 }
 
-    private func file(_ draft: consuming Draft) {
+    private func file(_ draft: inout Draft) {
         guard draft.isChanged else { return }
         let label = draft.label
         guard !draft.isEmpty else { return transaction.delete(sheets, label.span) }
         let isLast = draft.next == nil && !draft.isFiled
-        let sheet = draft.sealed()
-        transaction.put(sheets, label.span, sheet.span, if: isLast ? .last : .none)
+        draft.seal()
+        transaction.put(sheets, label.span, draft.bytes.span, if: isLast ? .last : .none)
     }
 
     /// The sheet on which `key` is, or would be. A damaged one stays as it is: whoever looks for damage is to
     /// find it.
     private mutating func take(for key: Bytes) -> Draft {
-        if let draft = draft.take() {
+        if var draft = draft.take() {
             if draft.holds(key) { return draft }
-            file(draft)
+            file(&draft)
         }
         guard var cursor = transaction.cursor(sheets) else { return Draft(label: key.array) }
         cursor.seek(upTo: key)
@@ -230,11 +229,11 @@ struct SheetDesk {
 /// A sheet that is being written on.
 private struct Draft {
     /// Where it is filed, and where the next one is; nil when none is.
-    let label: [UInt8]
+    private(set) var label: [UInt8]
     var next: [UInt8]?
-    let isFiled: Bool
+    private(set) var isFiled: Bool
     private(set) var isChanged = false
-    private var bytes: [UInt8] = []
+    private(set) var bytes: [UInt8] = []
     /// Where each record is in `bytes`, in order of their keys.
     private var places: [Range<Int>] = []
     /// The records lie in this order, and nothing between them.
@@ -244,13 +243,11 @@ private struct Draft {
         self.label = label
         self.next = next
         isFiled = false
-        bytes.reserveCapacity(Disk.Limits.sheetBytes)
     }
 
     init(_ sheet: borrowing Sheet, label: [UInt8]) {
         self.label = label
         isFiled = true
-        bytes.reserveCapacity(Disk.Limits.sheetBytes)
         for index in 0..<sheet.count { add(sheet.record(index)) }
     }
 
@@ -268,9 +265,14 @@ private struct Draft {
         return isFull(with: key, value)
     }
 
+    /// A sheet ends with the first page at which no more than an eighth of it is blank. One page fits wherever one
+    /// is free; for several in a row LMDB goes through all that are, and a large state has hundreds of thousands.
     private func isFull(with key: Bytes, _ value: Bytes) -> Bool {
-        let size = bytes.count + key.count + value.count + 6 + 4 * (places.count + 2)
-        return size > Disk.Limits.sheetBytes
+        let size = bytes.count + 4 * (places.count + 2)
+        let pages = LongValue.pages(size, of: Cursor.pageBytes)
+        let wanted = LongValue.pages(size + key.count + value.count + 10, of: Cursor.pageBytes)
+        guard wanted > pages else { return false }
+        return wanted > Disk.Limits.sheetPages || 8 * size >= 7 * pages * Cursor.pageBytes
     }
 
     /// Puts a record behind the others; false when it belongs elsewhere.
@@ -326,15 +328,24 @@ private struct Draft {
         isChanged = true
     }
 
-    /// As `Sheet` reads it.
-    consuming func sealed() -> [UInt8] {
+    /// Makes `bytes` what `Sheet` reads; nothing more is written on this one.
+    mutating func seal() {
         if !isTidy {
-            var tidy = Draft(label: label)
+            var tidy = Draft(label: label, next: next)
             for place in places { tidy.add(bytes.span.extracting(place)) }
             self = tidy
         }
-        for place in places { bytes.append(little: UInt32(place.lowerBound)) }
-        bytes.append(little: UInt32(places.count))
-        return bytes
+        bytes.append(addingCapacity: 4 * (places.count + 1)) { [places] out in
+            for place in places { out.append(little: UInt32(place.lowerBound)) }
+            out.append(little: UInt32(places.count))
+        }
+    }
+
+    /// A blank one behind this, in the same memory.
+    mutating func turn(to label: Bytes) {
+        self.label = label.array
+        (isFiled, isChanged, isTidy) = (false, false, true)
+        bytes.removeAll(keepingCapacity: true)
+        places.removeAll(keepingCapacity: true)
     }
 }

@@ -51,6 +51,15 @@ struct Trie {
     }
 
     func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
+        guard table != Sheet.table, table != .history, key.count <= Trie.reach else {
+            return search(table, key, body)
+        }
+        return transaction.get(databases[table], key, body)
+    }
+
+    /// Apart from `get`: the type `R?` is looked up whenever this is entered.
+    @inline(never)
+    private func search<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
         if table == Sheet.table, let found = getFromSheet(key, body) { return found }
         if table == .history, key.count <= Trie.reach {
             return transaction.get(databases[table], key) { stored in

@@ -24,7 +24,7 @@ package struct Checkpoint: Sendable {
         let replaced = writeKeys(from: &cursor, into: tables, keeping: limit)
         // Once: when all of this is written again, what was there is replaced already.
         if before.revision < meta.revision { writeEvents(replaced, into: tables) }
-        while let number = overlay.next(&cursor) {
+        while let number = overlay.next(&cursor, for: tables) {
             write(number, into: tables)
             tables.pause()
         }
@@ -53,13 +53,17 @@ package struct Checkpoint: Sendable {
         private var records = Arena()
         /// Where each is, and its length; nil while the tables have it.
         private var places: [(offset: Arena.Offset, count: UInt32)?]
+        private var count = 0
 
         init(keys: Int) { places = .init(repeating: nil, count: keys) }
 
         var byteCount: Int { records.count }
+        /// Of all keys.
+        var isWhole: Bool { count == places.count }
 
         mutating func keep(_ record: Bytes, of key: UInt32) {
             places[Int(key)] = (records.append(record), UInt32(record.count))
+            count += 1
         }
 
         /// Empty when the key is a new one.
@@ -80,7 +84,7 @@ package struct Checkpoint: Sendable {
         from cursor: inout Overlay.Cursor, into tables: some WritableTables, keeping limit: Int
     ) -> Replaced {
         var replaced = Replaced(keys: overlay.versions.keys.count)
-        while replaced.byteCount < limit, let number = overlay.next(&cursor) {
+        while replaced.byteCount < limit, let number = overlay.next(&cursor, for: tables) {
             visitReplaced(overlay.versions.key(of: number), in: tables) {
                 replaced.keep($0, of: overlay.versions[number].key)
             }
@@ -93,9 +97,11 @@ package struct Checkpoint: Sendable {
     private func writeEvents(_ replaced: Replaced, into tables: some WritableTables) {
         let next = successors()
         var event: [UInt8] = []
+        var landmarks = Landmarks()
         for number in 0..<UInt32(overlay.versions.count) {
             overlay.versions.prefetch(behind: number)
             prefetch(replaced, behind: number)
+            if Int(number) % Foresight.limit == 0 { prefetch(from: number, replaced, tables) }
             let version = overlay.versions[number]
             let key = overlay.versions.key(of: number)
             Layout.Event.encode(version.kind, key, next: next[Int(number)], into: &event)
@@ -106,8 +112,12 @@ package struct Checkpoint: Sendable {
             } else {
                 visitReplaced(key, in: tables) { event.append($0) }
             }
-            tables.put(event: event.span, at: Layout.Header(version).order)
+            landmarks.put(event: event.span, at: Layout.Header(version).order, into: tables)
+            tables.pause()
         }
+        tables.walk(.history)
+        landmarks.file(in: tables)
+        tables.walk(.current)
     }
 
     /// Asks for what the tables had of a key that comes soon after this version.
@@ -116,6 +126,22 @@ package struct Checkpoint: Sendable {
         guard near < UInt32(overlay.versions.count) else { return }
         let version = overlay.versions[near]
         if version.previous == Version.none { replaced.prefetch(version.key) }
+    }
+
+    /// Asks the tables for what the next versions replace, as far as that is still there.
+    private func prefetch(
+        from first: UInt32, _ replaced: borrowing Replaced, _ tables: some Tables
+    ) {
+        guard !replaced.isWhole, tables.isVast else { return }
+        var keys = KeyHandful()
+        for number in (first..<UInt32(overlay.versions.count)).prefix(Foresight.limit) {
+            let version = overlay.versions[number]
+            guard version.previous == Version.none, replaced.record(of: version.key) == nil else {
+                continue
+            }
+            keys.append(overlay.versions.key(of: number))
+        }
+        tables.prefetch(keys, toWrite: false)
     }
 
     /// When the key of each version was written next.

@@ -52,15 +52,13 @@ struct Keys: Sendable {
         arena.prefetch(entry.start, count: Int(entry.count))
     }
 
-    private static func hash(_ key: Bytes) -> UInt32 {
+    static func hash(_ key: Bytes) -> UInt32 {
         UInt32(truncatingIfNeeded: Hash64.of(key) >> 32)
     }
 
-    /// Asks for where the search for a key begins; returns its hash.
-    func prefetchSlot(of key: Bytes) -> UInt32 {
-        let hash = Self.hash(key)
+    /// Asks for where the search for a key begins.
+    func prefetchSlot(_ hash: UInt32) {
         if !slots.isEmpty { slots.prefetch(Int(hash) & (slots.count - 1)) }
-        return hash
     }
 
     /// The first key that has this hash, most likely the only one, if there is one.

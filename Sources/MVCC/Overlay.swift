@@ -45,6 +45,17 @@ struct Overlay: Sendable {
         return cursor.ahead[cursor.next - 1]
     }
 
+    /// The same, for who writes each key into the tables: they hear of a handful beforehand.
+    func next(_ cursor: inout Cursor, for tables: some Tables) -> UInt32? {
+        guard let number = next(&cursor) else { return nil }
+        if cursor.next == 1, tables.isVast {
+            var keys = KeyHandful()
+            for index in 0..<cursor.count { keys.append(versions.key(of: cursor.ahead[index])) }
+            tables.prefetch(keys, toWrite: true)
+        }
+        return number
+    }
+
     private func lookAhead(_ cursor: inout Cursor) {
         // Many walks end soon.
         let wanted = min(2 * cursor.count + 2, Versions.Handful.count)

@@ -129,15 +129,34 @@ extension Tables {
     }
 }
 
+/// Those of events that were written, until they are filed together: each page of `history` is then written once.
+struct Landmarks {
+    private typealias Landmark = (hash: UInt64, order: Layout.Order)
+    private var list: [Landmark] = []
+
+    /// Writes an event, as `Layout.Event` has it, and notes it if it is one.
+    mutating func put(event: Bytes, at order: Layout.Order, into tables: some WritableTables) {
+        let place = Layout.event(order)
+        tables.put(.events, place.span, event)
+        guard Layout.isLandmark(place: place.span) else { return }
+        list.append((Hash64.of(Layout.Event(event).key), order))
+    }
+
+    consuming func file(in tables: some WritableTables) {
+        list.sort { ($0.order.era, $0.hash) < ($1.order.era, $1.hash) }
+        for (hash, order) in list {
+            let landmark = Layout.landmark(hash, order, in: order.era)
+            tables.put(.history, landmark.span, Bytes())
+        }
+    }
+}
+
 extension WritableTables {
     /// - Parameter event: as `Layout.Event` has it.
     func put(event: Bytes, at order: Layout.Order) {
-        let place = Layout.event(order)
-        put(.events, place.span, event)
-        guard Layout.isLandmark(place: place.span) else { return }
-        let hash = Hash64.of(Layout.Event(event).key)
-        let landmark = Layout.landmark(hash, order, in: order.era)
-        put(.history, landmark.span, Bytes())
+        var landmarks = Landmarks()
+        landmarks.put(event: event, at: order, into: self)
+        landmarks.file(in: self)
     }
 
     /// Removes the landmark that the event at `order` is, of a key with this hash.

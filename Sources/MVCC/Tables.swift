@@ -45,10 +45,17 @@ package protocol Tables: AnyObject {
     /// Said by a visitor of `scan`: of the record that it was shown it took the key alone. The engine may
     /// then spare itself the look whether the value is whole.
     func overlook()
+
+    /// `current` is too large for the processor's cache: it pays to `prefetch`.
+    var isVast: Bool { get }
+    /// A hint that these keys of `current` will soon be read, or written.
+    func prefetch(_ keys: KeyHandful, toWrite: Bool)
 }
 
 extension Tables {
     package func overlook() {}
+    package var isVast: Bool { false }
+    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {}
 }
 
 /// Tables as seen by the transaction that writes a checkpoint or a snapshot; it reads its own writes.

@@ -157,7 +157,7 @@ extension Store {
 
     /// Asks the memory for what the next commands will look at.
     private func foresee(_ cursor: inout BatchCursor, in batch: Bytes) {
-        var foresight = Foresight()
+        var foresight = mvcc.foresight()
         while !foresight.isFull, let command = cursor.next(in: batch) {
             let body = batch.extracting(command.body)
             mvcc.foresee(body.extracting(Hot.key(of: body)), in: &foresight)

@@ -137,7 +137,7 @@ extension Store {
     /// Asks the memory for what the next reads will look at.
     private func foresee(_ next: ArraySlice<Reads.Waiting>) {
         precondition(!next.isEmpty, "somebody reads next")
-        var foresight = Foresight()
+        var foresight = mvcc.foresight()
         for read in next.prefix(Foresight.limit) {
             let body = read.body.span
             mvcc.foresee(body.extracting(Hot.key(of: body)), in: &foresight)

@@ -122,6 +122,23 @@ import Units
         #expect(reading.count(of: sheets) == 0 && reading.count(of: events) == 0)
     }
 
+    /// Bytes of an event, and the pages of a sheet of them.
+    @Test(arguments: [(30, 1), (350, 1), (2_500, 2), (17_000, 9), (33_000, 9), (70_000, 18)])
+    func aSheetEndsWhereLittleIsBlank(size: Int, pages: Int) throws {
+        let engine = try open()
+        let value = [UInt8](repeating: 1, count: size)
+        try engine.transact { writer in
+            for key in (0..<100).map(Self.event) { writer.put(.events, key.span, value.span) }
+        }
+        let reading = try engine.environment.begin(writing: false)
+        let first = Self.event(0)
+        let bytes = reading.get(try #require(engine.databases.sheets), first.span) {
+            $0?.count ?? 0
+        }
+        #expect(LongValue.pages(bytes + reading.trailer, of: 4096) == pages)
+        #expect(bytes + size + 40 > 4096 * pages)
+    }
+
     @Test func aSheetOfAnythingCanBeRead() {
         var chance = Chance(seed: 1, name: "any sheet")
         for _ in 0..<20_000 {

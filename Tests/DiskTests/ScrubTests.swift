@@ -51,9 +51,9 @@ import Units
         try fill(engine)
         let (whole, _) = try pass(engine)
         #expect(whole.damaged == 0)
-        // Every record, those of history in two parts and those of events on one sheet, the empty one, the
+        // Every record, those of history in two parts and those of events on three sheets, the empty one, the
         // long one, and the two labels that lead to it.
-        #expect(whole.checked == Table.allCases.count * 20 + 1 + 1 + 1 + 2)
+        #expect(whole.checked == Table.allCases.count * 20 + 3 + 1 + 1 + 2)
         let (pieces, parts) = try pass(engine, limit: 1000)
         #expect(pieces.checked == whole.checked && pieces.bytes == whole.bytes && parts > 20)
     }
@@ -89,7 +89,7 @@ import Units
         do {
             let engine = try open()
             try engine.transact { writer in
-                for number in UInt8(1)...20 { writer.put(.events, [number].span, value.span) }
+                for number in UInt8(1)...4 { writer.put(.events, [number].span, value.span) }
             }
         }
         let bytes = Scratch.read(scratch.path + "/state")
@@ -97,8 +97,8 @@ import Units
         Scratch.change(scratch.path + "/state") { $0[place + 300] ^= 0x20 }
         let engine = try open()
         try engine.transact { writer in
-            for number in UInt8(1)...5 { writer.delete(.events, [number].span) }
-            for number in UInt8(21)...30 { writer.put(.events, [number].span, value.span) }
+            for number in UInt8(1)...2 { writer.delete(.events, [number].span) }
+            for number in UInt8(5)...30 { writer.put(.events, [number].span, value.span) }
         }
         #expect(try pass(engine).0.damaged == 1)
         let keys = EngineTests.scan(try engine.tables(), .events).map { $0[0][0] }
