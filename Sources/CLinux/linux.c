@@ -180,7 +180,7 @@ static int give_back(struct dl_phdr_info *object, size_t size, void *context) {
 
 void martlet_keep_memory(void) {
     mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 128 << 20);
+    mallopt(M_TRIM_THRESHOLD, 1 << 30);
 }
 
 void martlet_give_back(void) {

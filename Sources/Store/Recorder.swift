@@ -282,13 +282,15 @@ extension Recorder {
         guard found != facts, begin(.facts, at: now) else { return }
         defer { showOpen() }
         facts = found
-        open.bytes.append(little: UInt64(bitPattern: found.diskBytes))
-        open.bytes.append(little: UInt64(bitPattern: found.residentBytes))
-        open.bytes.append(little: found.started.nanoseconds)
-        open.bytes.append(little: found.wallClock)
-        open.bytes.append(little: found.stateBytes)
-        open.bytes.append(little: found.fileBytes)
-        open.bytes.append(little: found.freeBytes)
+        open.bytes.append(addingCapacity: 56) { out in
+            out.append(little: found.diskBytes)
+            out.append(little: found.residentBytes)
+            out.append(little: found.started.nanoseconds)
+            out.append(little: found.wallClock)
+            out.append(little: found.stateBytes)
+            out.append(little: found.fileBytes)
+            out.append(little: found.freeBytes)
+        }
         precondition(open.count > 0, "the event is in the newest block")
         checkInvariants()
     }

@@ -198,8 +198,12 @@ extension Store {
 
     /// Why this entry must not be carried out here: another program would do what this one cannot.
     func unknownPart(of payload: Bytes) -> String? {
+        // It has waited for the disks, and each command says where the next one is.
+        payload.prefetch(at: 0, count: min(payload.count, Limits.batch))
         var cursor = BatchCursor()
+        let put = Method.put.number
         while let command = cursor.next(in: payload) {
+            guard command.method != put else { continue }
             if command.method == InternalMethod.clusterVersion, command.body.count == 4 {
                 let wanted = ClusterVersion(
                     rawValue: payload.little(at: command.body.lowerBound))

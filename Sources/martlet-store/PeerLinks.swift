@@ -175,8 +175,10 @@ final class PeerLinks {
 
     /// Sends, or loses, one message.
     func send(_ body: Bytes, to member: MemberID, _ lane: OutgoingMessage.Lane) {
-        guard let link = links.first(where: { $0.member.id == member }) else { return }
-        let dialer = lane == .bulk ? link.bulk : link.small
+        guard let place = links.indices.first(where: { links[$0].member.id == member }) else {
+            return
+        }
+        let dialer = lane == .bulk ? links[place].bulk : links[place].small
         guard let connection = dialer.connection, connection.buffered <= PeerLinks.mostUnsent else {
             return
         }
