@@ -193,9 +193,13 @@ struct MartletLoad: ParsableCommand {
         load.onMeasure = { before = Usage(of: members) }
         load.run()
         let usage = Usage(of: members).since(before)
-        let syncs = subject.metrics.isEmpty ? nil : try Syncs.count(at: subject.metrics) - synced
-        let figures = Figures(load, usage, counted: !members.isEmpty, syncs: syncs)
+        // A member that is gone by now does not take the other figures with it.
+        let syncs = Result {
+            subject.metrics.isEmpty ? nil : try Syncs.count(at: subject.metrics) - synced
+        }
+        let figures = Figures(load, usage, counted: !members.isEmpty, syncs: try? syncs.get())
         print(json ? figures.json : figures.words)
+        _ = try syncs.get()
         if load.errors > 0, plan.shape != .failover {
             let first = load.firstError ?? ""
             throw Failure(description: "\(load.errors) calls failed, first: \(first)")
