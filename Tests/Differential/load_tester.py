@@ -11,7 +11,7 @@ import xml.etree.ElementTree as xml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path[:0] = [os.path.join(ROOT, "compose", "parts"), os.path.join(ROOT, "Tests", "Python")]
-from stores import Cluster, Etcd, SealedCluster, SealedEtcd, running  # noqa: E402
+from stores import Cluster, Etcd, Floor, SealedCluster, SealedEtcd, running  # noqa: E402
 
 KEYS = 2_000
 BRIEFLY = ["--seconds", "1", "--warm-up", "0"]
@@ -66,7 +66,14 @@ def a_loss_would_be_seen(store):
     assert store.kill_and_check(100)[1] == 1
 
 
+def the_floor_answers(floor):
+    for shape, connections, depth, host in (("put", 1, 1, "leader"), ("lease-keepalive", 100, 10, None)):
+        assert floor.load(shape, connections, depth, *BRIEFLY, host=host)["rate"] > 0
+
+
 def main():
+    with running(Floor) as [floor]:
+        the_floor_answers(floor)
     with pair_of(Cluster, Etcd, 1) as pair:
         both_are_told_the_same(pair)
         both_are_told_the_same(pair, "--rate", "4000", "--value-size", "10")

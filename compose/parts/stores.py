@@ -8,6 +8,7 @@ import json
 import os
 import re
 import resource
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -400,3 +401,36 @@ class Benchmarked:
             fields = [int(word) for word in file.readline().split()[1:]]
         return (seconds_used(self.etcd.members), usage.ru_utime + usage.ru_stime,
                 sum(fields[:3] + fields[5:7]) / os.sysconf("SC_CLK_TCK"))
+
+
+class Floor:
+    """Three members that make the system calls of ours and do nothing else: floor.c."""
+
+    name = "floor"
+    hosts = "leader,follower,follower"
+    # About the bytes of a request, of what the log has of it, and of its answer.
+    sizes = {"put": (317, 301, 52), "lease-keepalive": (27, 8, 59)}
+
+    def __init__(self, folder):
+        self.folder, self.program = folder, os.path.join(folder, "floor")
+        compiler = next(filter(shutil.which, ("cc", "clang")), None)
+        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "floor.c")
+        if not compiler or subprocess.run([compiler, "-O2", "-pthread", source, "-o", self.program]).returncode != 0:
+            raise Failure(f"cannot compile '{source}'. It needs 'cc', or the 'clang' that comes with Swift, in PATH.")
+
+    def stands_for(self, cell):
+        return cell.members == 3 and cell.shape in self.sizes and not cell.words and cell.through != "a follower"
+
+    def known_leader(self):
+        return 0
+
+    def load(self, shape, connections, depth, *words, host=None):
+        """What other processes take meanwhile is not measured."""
+        numbers = (words[words.index("--seconds") + 1], 1 if host else 3, connections, depth, *self.sizes[shape])
+        done = subprocess.run([self.program, self.folder, *map(str, numbers)], capture_output=True, text=True)
+        if done.returncode != 0:
+            raise Failure(f"the floor did not bear the load '{shape}': {done.stderr.strip() or 'no answer came'}")
+        return json.loads(done.stdout) | {"errors": 0}
+
+    def stop(self):
+        """Its members end with each run."""
