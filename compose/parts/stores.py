@@ -84,10 +84,11 @@ class Members:
 
     def load(self, shape, *more, host=None):
         """One run of martlet-load; calls that failed are counted in it."""
-        done = subprocess.run(self.tester(shape, *more, "--json", host=host), capture_output=True, text=True,
-                              timeout=3600)
+        words = self.tester(shape, *more, "--json", host=host)
+        done = subprocess.run(words, capture_output=True, text=True, timeout=3600)
         row = json.loads(done.stdout or "{}")
-        if not row or row.get("ops") == 0:
+        lost_a_member = "--metrics" in words and "syncs_per_1000" not in row
+        if not row or row.get("ops") == 0 or lost_a_member:
             raise Failure(f"{self.name} did not bear the load '{shape}': {done.stderr.strip()}")
         return row
 
