@@ -1,4 +1,3 @@
-import Foundation
 import MVCC
 import Testing
 import Units
@@ -33,7 +32,7 @@ import Units
     @Test func comesToTheLeafOfEachKey() throws {
         let counting = try vast()
         let terrain = try #require(counting.view.terrain)
-        let file = try Data(contentsOf: URL(filePath: scratch.path + "/state"))
+        let file = Scratch.read(scratch.path + "/state")
         var chance = Chance(seed: 1, name: "scout")
         for round in 0..<120 {
             let spread = [1, 8, 400, Self.count][round % 4]
