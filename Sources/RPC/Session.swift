@@ -220,7 +220,11 @@ package struct Session: Equatable {
     }
 
     private mutating func part(_ header: FrameHeader, _ count: Int) -> Verdict {
-        guard let call = calls[header.stream] else { return unknown(header) }
+        let before = calls.update(header.stream) { call in
+            defer { call.credit -= count }
+            return call
+        }
+        guard let call = before else { return unknown(header) }
         guard call.method == header.method else { return mismatch(header, call.method) }
         guard count <= call.credit, count <= credit else {
             return fault(
@@ -228,7 +232,6 @@ package struct Session: Equatable {
                 "\(count) bytes on call \(header.stream) with credit for \(min(call.credit, credit))"
             )
         }
-        calls.update(header.stream) { $0.credit -= count }
         credit -= count
         return .part
     }
