@@ -81,6 +81,13 @@ __attribute__((target("sse4.2,pclmul"))) static uint32_t hardware(uint32_t crc,
     for (; n >= 8; p += 8, n -= 8)
         wide = __builtin_ia32_crc32di(wide, load64(p));
     crc = (uint32_t)wide;
+    if (n >= 4) {
+        uint32_t half;
+        memcpy(&half, p, 4);
+        crc = __builtin_ia32_crc32si(crc, half);
+        p += 4;
+        n -= 4;
+    }
     for (; n > 0; p++, n--)
         crc = __builtin_ia32_crc32qi(crc, *p);
     return crc;
@@ -93,6 +100,11 @@ uint32_t martlet_crc32c(uint32_t seed, const void *bytes, size_t length) {
         return ~hardware(~seed, bytes, length);
 #endif
     return ~portable(~seed, bytes, length);
+}
+
+uint32_t martlet_crc32c_both(const void *first, size_t first_length, const void *second,
+                             size_t second_length) {
+    return martlet_crc32c(martlet_crc32c(0, first, first_length), second, second_length);
 }
 
 static uint64_t mix(uint64_t a, uint64_t b) {

@@ -205,7 +205,7 @@ struct Parts {
 
     /// The checksum of a value and of what it is filed under.
     static func checksum(_ label: Bytes, _ value: Bytes) -> UInt32 {
-        CRC32C.of(value, seed: CRC32C.of(label))
+        CRC32C.of(label, value)
     }
 
     /// Notes damage, if that is looked for.

@@ -7,6 +7,15 @@ package enum CRC32C {
         unsafe bytes.withUnsafeBytes { unsafe martlet_crc32c(seed, $0.baseAddress, $0.count) }
     }
 
+    /// Of `first` with `second` behind it.
+    package static func of(_ first: Swift.Span<UInt8>, _ second: Swift.Span<UInt8>) -> UInt32 {
+        unsafe first.withUnsafeBytes { first in
+            unsafe second.withUnsafeBytes {
+                unsafe martlet_crc32c_both(first.baseAddress, first.count, $0.baseAddress, $0.count)
+            }
+        }
+    }
+
     package static func of(_ bytes: [UInt8], seed: UInt32 = 0) -> UInt32 {
         of(bytes.span, seed: seed)
     }

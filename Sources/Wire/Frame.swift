@@ -61,6 +61,7 @@ package enum FrameReader {
         return (try header(in: bytes), body)
     }
 
+    @inline(__always)
     private static func header(in bytes: Bytes) throws(FrameFault) -> FrameHeader {
         guard let type = FrameType(rawValue: bytes[2]) else { throw .unknownType(bytes[2]) }
         let header = FrameHeader(
@@ -71,9 +72,10 @@ package enum FrameReader {
         return header
     }
 
+    @inline(__always)
     static func checksum(of bytes: Bytes, frame: Int, _ body: Range<Int>) -> UInt32 {
         let head = bytes.extracting(frame..<frame + FrameHeader.checksumOffset)
-        return CRC32C.of(bytes.extracting(body), seed: CRC32C.of(head))
+        return CRC32C.of(head, bytes.extracting(body))
     }
 }
 
@@ -172,8 +174,7 @@ extension [UInt8] {
     ) {
         let start = beginFrame()
         fill(at: start, body.count, type: type, stream: stream, method: method)
-        let head = FrameReader.checksum(of: span, frame: start, count..<count)
-        let sum = CRC32C.of(body, seed: head)
+        let sum = CRC32C.of(span.extracting(start..<start + FrameHeader.checksumOffset), body)
         store(sum, at: start + FrameHeader.checksumOffset)
     }
 

@@ -12,6 +12,8 @@ import Units
         let whole = Array("left and right".utf8)
         let left = CRC32C.of(Array(whole[..<5]))
         #expect(CRC32C.of(Array(whole[5...]), seed: left) == CRC32C.of(whole))
+        #expect(
+            CRC32C.of(whole.span.extracting(..<5), whole.span.extracting(5...)) == CRC32C.of(whole))
     }
 
     /// However long a piece is, and wherever it begins.

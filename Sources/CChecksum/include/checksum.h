@@ -6,6 +6,10 @@
 /// CRC-32C (Castagnoli) of `length` bytes, going on from `seed` (0 to begin).
 uint32_t martlet_crc32c(uint32_t seed, const void *bytes, size_t length);
 
+/// The same of two runs of bytes, one behind the other.
+uint32_t martlet_crc32c_both(const void *first, size_t first_length, const void *second,
+                             size_t second_length);
+
 /// A 64-bit hash for tables and digests; equal on every machine and in every run.
 uint64_t martlet_hash64(uint64_t seed, const void *bytes, size_t length);
 
