@@ -14,6 +14,8 @@ package enum Limits {
     package static let leftover = 4 * 1024 * 1024
     /// What the kernel did not take at once is handed over in blocks of this size.
     package static let outputBlock = 256 * 1024
+    /// Output from which on it pays to write it before the turn ends; see `Stream.push`.
+    package static let pushedOutput = 16 * 1024
     /// Streams with output from which on two threads write it, and how many one of them takes at a time.
     package static let crowd = 256
     package static let handful = 32

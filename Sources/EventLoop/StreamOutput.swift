@@ -63,7 +63,17 @@ extension Stream {
         return max(0, Int(count))
     }
 
-    /// The same for what is to leave as it is, past `seal`.
+    /// Says that no more is likely to be sent in this turn. If it is much, the kernel takes now what it can: the
+    /// bytes are still in the processor's cache, their buffer serves the next stream, and the reader begins.
+    /// Nobody is called back; why nothing was taken shows at the end of the turn.
+    package func push() {
+        guard buffered >= Limits.pushedOutput, !isClosed, !hasFailed, inFlight == 0 else { return }
+        if let seal { close(up: seal) }
+        taken += max(0, Int(tryWrite()))
+        if taken == out.count { giveBackOutput() }
+    }
+
+    /// The same as `send` for what is to leave as it is, past `seal`.
     package func sendSealed(_ fill: (inout [UInt8]) -> Void) {
         guard !isClosed, !hasFailed, ending == nil else { return }
         if out.capacity == 0 { out = loop.takeBuffer() }
@@ -106,11 +116,14 @@ extension Stream {
         if let seal { close(up: seal) }
         if taken < out.count, !writeNow() { return }
         guard inFlight == 0 else { return }
-        if out.capacity > 0 {
-            loop.giveBack(&out)
-            taken = 0
-        }
+        giveBackOutput()
         if ending != nil { shut() }
+    }
+
+    private func giveBackOutput() {
+        guard out.capacity > 0 else { return }
+        loop.giveBack(&out)
+        taken = 0
     }
 
     private func close(up seal: (inout [UInt8], inout [UInt8]) -> Void) {
@@ -120,12 +133,17 @@ extension Stream {
         loop.giveBack(&unsealed)
     }
 
-    /// False when the stream failed.
-    private func writeNow() -> Bool {
-        let count = unsafe out.withUnsafeBytes { bytes in
+    /// How much of the output was taken, or why nothing.
+    private func tryWrite() -> Int32 {
+        unsafe out.withUnsafeBytes { bytes in
             var block = unsafe uv_buf_t(reading: UnsafeRawBufferPointer(rebasing: bytes[taken...]))
             return unsafe uv_try_write(stream, &block, 1)
         }
+    }
+
+    /// False when the stream failed.
+    private func writeNow() -> Bool {
+        let count = tryWrite()
         if count < 0, count != UV_EAGAIN.rawValue {
             fail(LoopFailure(status: count, "write to", peer))
             return false

@@ -175,9 +175,8 @@ final class Shell {
                 self?.store.step(.identified(session, caller), at: connection.stream.loop.now)
             }
         }
-        connection.onFrame = { [weak self] connection, header, body in
-            self?.take(header, body, session, at: connection.stream.loop.now)
-        }
+        // Not weakly, which is dear for each request: a connection lets go when it closes.
+        connection.onFrame = { [self] _, header, body in take(header, body, session, at: loop.now) }
         connection.onCancel = { [weak self] connection, stream in
             self?.store.step(
                 .cancelled(session, stream: stream), at: connection.stream.loop.now)
@@ -294,18 +293,11 @@ final class Shell {
 
     private func perform() {
         let bytes = effects.bytes
-        for frame in effects.frames {
-            guard let client = clients[frame.session] else {
-                if frame.session == .probe { probes.answered(frame.stream, frame.type) }
-                continue
-            }
-            let method = Method(rawValue: Int32(bitPattern: frame.method))
-            let body = bytes.span.extracting(frame.body)
-            if frame.type == .stream {
-                client.sendPaid(frame.stream, method, body)
-            } else {
-                client.send(frame.type, stream: frame.stream, method: method, body: body)
-            }
+        var frames = effects.frames[...]
+        while let session = frames.first?.session {
+            let run = frames.prefix { $0.session == session }
+            send(run, to: session, bytes.span)
+            frames = frames.dropFirst(run.count)
         }
         for message in effects.messages {
             links.send(bytes.span.extracting(message.body), to: message.to, message.lane)
@@ -327,6 +319,23 @@ final class Shell {
         for (alarm, stands) in effects.alarms { report(.alarm(alarm.words, stands)) }
         if effects.healthChanged { report(.health(store.health)) }
         if effects.removed { report(.removed) }
+    }
+
+    private func send(_ frames: ArraySlice<OutgoingFrame>, to session: SessionID, _ bytes: Bytes) {
+        if session == .probe {
+            for frame in frames { probes.answered(frame.stream, frame.type) }
+        }
+        guard let client = clients[session] else { return }
+        for frame in frames {
+            let method = Method(rawValue: Int32(bitPattern: frame.method))
+            let body = bytes.extracting(frame.body)
+            if frame.type == .stream {
+                client.sendPaid(frame.stream, method, body)
+            } else {
+                client.send(frame.type, stream: frame.stream, method: method, body: body)
+            }
+        }
+        client.stream.push()
     }
 
     private func tell(_ slow: LoggedSlowness) {

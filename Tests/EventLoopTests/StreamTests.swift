@@ -17,6 +17,37 @@ struct StreamTests {
         }
     }
 
+    /// Little waits for the end of the turn, and so does what the kernel does not take.
+    @Test(arguments: [Limits.pushedOutput - 1, Limits.pushedOutput, 4 << 20])
+    func muchIsPushedAtOnce(count: Int) throws {
+        try withLoop { loop in
+            let (left, right) = try Stream.pair(on: loop)
+            let inbox = Inbox(right)
+            let bytes = (0..<count).map { UInt8($0 % 251) }
+            left.send(bytes.span)
+            left.push()
+            #expect((left.buffered < count) == (count >= Limits.pushedOutput))
+            #expect((left.buffered == 0) == (count == Limits.pushedOutput))
+            left.send(text: "end")
+            left.push()
+            loop.turn { inbox.bytes.count == count + 3 }
+            #expect(inbox.bytes == bytes + Array("end".utf8))
+        }
+    }
+
+    @Test func aPushThatFailsIsToldOfAtTheEndOfTheTurn() throws {
+        try withLoop { loop in
+            let (left, right) = try Stream.pair(on: loop)
+            var hasEnded = false
+            left.onEnd = { _ in hasEnded = true }
+            right.close()
+            left.send([UInt8](repeating: 1, count: Limits.pushedOutput).span)
+            left.push()
+            #expect(!hasEnded)
+            loop.turn { hasEnded }
+        }
+    }
+
     @Test func unusedInputIsShownAgainWithWhatFollows() throws {
         try withLoop { loop in
             let (left, right) = try Stream.pair(on: loop)
