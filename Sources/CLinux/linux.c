@@ -201,6 +201,20 @@ int martlet_write_out(int descriptor, int64_t offset, int64_t count) {
     return sync_file_range(descriptor, offset, count, how) == 0 ? 0 : -errno;
 }
 
+int martlet_map(int descriptor, size_t count, const void **start) {
+    void *map = mmap(NULL, count, PROT_READ, MAP_SHARED, descriptor, 0);
+    if (map == MAP_FAILED) return -errno;
+    madvise(map, count, MADV_SEQUENTIAL);
+    // Before Linux 5.14 there is no such advice, and pages are read when they are looked at.
+    if (madvise(map, count, MADV_POPULATE_READ) != 0 && errno != EINVAL) {
+        int code = errno == EFAULT ? EIO : errno;
+        munmap(map, count);
+        return -code;
+    }
+    *start = map;
+    return 0;
+}
+
 void martlet_pass_cache(int descriptor, bool passes) {
     int flags = fcntl(descriptor, F_GETFL);
     if (flags >= 0) fcntl(descriptor, F_SETFL, passes ? flags | O_DIRECT : flags & ~O_DIRECT);

@@ -73,7 +73,6 @@ struct Descriptor: ~Copyable, Sendable {
         var failure: Int32 = 0
         let limit = range.count
         let bytes = unsafe [UInt8](unsafeUninitializedCapacity: limit) { buffer, done in
-            unsafe preferHugePages(buffer)
             while done < limit {
                 let count = unsafe pread(
                     number, buffer.baseAddress! + done, limit - done, range.lowerBound + done)
@@ -85,14 +84,6 @@ struct Descriptor: ~Copyable, Sendable {
         }
         guard failure == 0 else { throw .of("read", path, failure) }
         return bytes
-    }
-
-    /// A segment is read whole: a page fault for each 2 MiB of it and not for each 4 KiB halves the time.
-    private func preferHugePages(_ buffer: UnsafeMutableBufferPointer<UInt8>) {
-        let page = 1 << 21
-        guard let start = buffer.baseAddress, buffer.count >= 2 * page else { return }
-        let skipped = -Int(bitPattern: start) & (page - 1)
-        unsafe _ = madvise(start + skipped, (buffer.count - skipped) & ~(page - 1), MADV_HUGEPAGE)
     }
 
     var status: stat {

@@ -48,10 +48,10 @@ package final class Inspection {
     }
 
     /// All bytes of a segment.
-    package func load(_ segment: UInt64) throws(DiskFailure) -> [UInt8] {
+    package func load(_ segment: UInt64) throws(DiskFailure) -> MappedFile {
         let file = try Descriptor(
             opening: folder.path(of: "log/" + SegmentFiles.name(segment)), O_RDONLY)
-        return try file.read(limit: Int(try file.status.st_size))
+        return try MappedFile(file, count: Int(try file.status.st_size))
     }
 
     /// Looks at the structure of the state's file; what it finds wrong, none when it can be read.

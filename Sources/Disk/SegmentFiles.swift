@@ -40,7 +40,7 @@ package final class SegmentFiles: @unchecked Sendable {
     /// All bytes of a segment, for `Journal.recover`. The newest one is made durable and read from
     /// the disk, not from memory: a sync that failed earlier may have left bytes there that the disk
     /// never got.
-    package func load(_ number: UInt64) throws(DiskFailure) -> [UInt8] {
+    package func load(_ number: UInt64) throws(DiskFailure) -> MappedFile {
         let isNewest = number == numbers.last
         let file = try Descriptor(
             opening: path(of: number), isNewest ? O_RDWR : O_RDONLY, calls: calls)
@@ -48,7 +48,7 @@ package final class SegmentFiles: @unchecked Sendable {
             try file.sync()
             file.dropCache()
         }
-        return try file.read(limit: Int(try file.status.st_size))
+        return try MappedFile(file, count: Int(try file.status.st_size))
     }
 
     /// Does what the journal wants, in order. After `noSpace` the same list may be tried again from
@@ -115,3 +115,5 @@ package final class SegmentFiles: @unchecked Sendable {
         return number
     }
 }
+
+extension MappedFile: SegmentContent {}

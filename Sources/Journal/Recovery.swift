@@ -1,5 +1,12 @@
 internal import Units
 
+/// All bytes of a segment, wherever they lie.
+package protocol SegmentContent {
+    var span: Swift.Span<UInt8> { @_lifetime(borrow self) get }
+}
+
+extension [UInt8]: SegmentContent {}
+
 extension Journal {
     /// What the segments of a log say.
     package enum Recovery: Equatable, Sendable {
@@ -30,10 +37,10 @@ extension Journal {
     /// durable: sync the newest file before. `knownDurable` is a `lastGroup` that was durable at
     /// some time, or 0. Records up to `index` are checked, but not kept. A durable checkpoint holds
     /// everything up to `covered`; a log that begins later has lost its front.
-    package static func recover<Failure: Error>(
+    package static func recover<Content: SegmentContent, Failure: Error>(
         identity: Identity, segmentBytes: Int = Limits.segmentBytes, segments: [UInt64],
         knownDurable: UInt64, after index: UInt64 = 0, covered: UInt64? = nil,
-        load: (_ segment: UInt64) throws(Failure) -> [UInt8]
+        load: (_ segment: UInt64) throws(Failure) -> Content
     ) throws(Failure) -> Recovery {
         precondition(segmentBytes > Limits.recordHeaderBytes, "a segment has room for records")
         let numbers = segments.sorted()

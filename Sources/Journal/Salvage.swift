@@ -19,10 +19,10 @@ extension Journal {
     /// Looks through a log that `recover` called damaged. The parameters are those of `recover`.
     ///
     /// - Parameter covered: a durable checkpoint holds everything up to this index.
-    package static func salvage<Failure: Error>(
+    package static func salvage<Content: SegmentContent, Failure: Error>(
         identity: Identity, segmentBytes: Int = Limits.segmentBytes, segments: [UInt64],
         knownDurable: UInt64, covered: UInt64,
-        load: (_ segment: UInt64) throws(Failure) -> [UInt8]
+        load: (_ segment: UInt64) throws(Failure) -> Content
     ) throws(Failure) -> Salvage {
         let numbers = segments.sorted()
         var reading = Reading(Journal(identity: identity, segmentBytes: segmentBytes), after: 0)

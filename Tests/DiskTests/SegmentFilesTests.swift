@@ -213,6 +213,22 @@ import Units
         #expect(faults.syncs == 1)
     }
 
+    @Test(arguments: [0, 1, 5_000]) func aFileIsMappedWhole(count: Int) throws {
+        let bytes = (0..<count).map { UInt8($0 % 251) }
+        Scratch.write(scratch.path(SegmentFiles.name(1)), bytes)
+        let file = try open().load(1)
+        #expect(file.span.array == bytes)
+    }
+
+    /// Behind its end a file is as unreadable as on a bad sector.
+    @Test func whatCannotBeReadIsAnErrorAndNoSignal() throws {
+        Scratch.write(scratch.path("f"), [1])
+        let fault = DiskFailure.Fault(action: "read", path: scratch.path("f"), code: EIO)
+        #expect(throws: DiskFailure.io(fault)) {
+            _ = try MappedFile(Descriptor(opening: scratch.path("f"), O_RDONLY), count: 1 << 20)
+        }
+    }
+
     @Test func missingDirectoryAndFile() throws {
         #expect(throws: DiskFailure.self) { try SegmentFiles(scratch.path("nowhere")) }
         #expect(throws: DiskFailure.self) { try open().load(9) }

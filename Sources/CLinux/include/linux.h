@@ -64,4 +64,7 @@ void martlet_give_back(void);
 /// A descriptor that becomes readable every so many nanoseconds from now (timerfd_create(2)).
 int martlet_ticker(uint64_t period);
 
+/// Maps the first `count` bytes of a file and reads them in; 0, or minus the error number.
+int martlet_map(int descriptor, size_t count, const void **start);
+
 #endif
