@@ -128,12 +128,7 @@ extension Store {
         }
         clusterClock.observe(header.clusterTime, at: now)
         mvcc.begin(clusterTime: header.clusterTime)
-        let batch = header.origin == proposals.origin ? proposals.finish(header.first) : nil
-        let own = batch != nil
-        precondition(
-            batch.map { $0.count == header.count } ?? true, "a batch comes back as it went")
-        if !own && header.origin == proposals.origin { Rare.givenUpAndCarriedOut.mark() }
-        if let batch { timed(batch, at: index) }
+        let own = header.origin == proposals.origin && finishOwn(header, at: index)
         var cursor = BatchCursor()
         var ahead = cursor
         var number = header.first
@@ -153,6 +148,19 @@ extension Store {
         pace.note(Int(header.count), at: now)
         if !quotas.isEmpty { writeQuotas() }
         checkQueueInvariants()
+    }
+
+    /// A batch that was taken here has come back; false when it was given up meanwhile.
+    @inline(never)
+    private mutating func finishOwn(_ header: BatchHeader, at index: LogIndex) -> Bool {
+        precondition(header.origin == proposals.origin, "only our own batches are waited for here")
+        guard let batch = proposals.finish(header.first) else {
+            Rare.givenUpAndCarriedOut.mark()
+            return false
+        }
+        precondition(batch.count == header.count, "a batch comes back as it went")
+        timed(batch, at: index)
+        return true
     }
 
     /// Asks the memory for what the next commands will look at.

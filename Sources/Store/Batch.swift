@@ -39,9 +39,13 @@ struct Batch: Equatable {
         bytes.set(little: first, at: 8)
         bytes.set(little: count, at: 24)
         precondition(bytes.count > Batch.headerSize, "commands follow the header")
-        var closed = Batch()
-        swap(&closed, &self)
-        return closed.bytes
+        // A copy of just its size: the memory that it grew in is warm, and serves the next.
+        let payload = bytes.span.array
+        bytes.removeLast(bytes.count - Batch.headerSize)
+        count = 0
+        precondition(
+            bytes.span.little(UInt64.self, at: 16) == 0, "the next batch begins without a stamp")
+        return payload
     }
 }
 

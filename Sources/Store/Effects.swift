@@ -83,6 +83,7 @@ package struct Effects {
     }
 
     /// What holds between any two changes.
+    @inline(__always)
     func checkInvariants() {
         precondition(
             (frames.last?.body.upperBound ?? 0) <= bytes.count, "a frame lies in the turn's bytes")

@@ -12,6 +12,7 @@ internal import Wire
 struct Proposals {
     /// Names the commands of this member's present life.
     let origin: UInt64
+    private let inPlace = InPlace()
     var open = Batch()
     /// When the first command of the open batch came.
     var openSince = Instant.zero

@@ -240,28 +240,20 @@ extension Recorder {
             return note(call, concealed.span, now)
         }
         guard begin(.secret, at: now) else { return }
-        put(call)
+        open.bytes.append(addingCapacity: 20) { $0.append(call) }
         put(UInt64(body.count))
     }
 
     private mutating func note(_ call: Call, _ body: Bytes, _ now: Instant) {
         guard begin(.request, at: now, size: body.count + 64) else { return }
-        put(call)
-        open.bytes.append(addingCapacity: 20 + body.count) { out in
+        open.bytes.append(addingCapacity: 40 + body.count) { out in
+            out.append(call)
             out.append(varint: call.deadline.map { $0.since(now).nanoseconds &+ 1 } ?? 0)
             out.append(varint: UInt64(body.count))
             out.append(body)
         }
         precondition(open.bytes.count > body.count, "the request is in the newest block")
         checkInvariants()
-    }
-
-    private mutating func put(_ call: Call) {
-        open.bytes.append(addingCapacity: 20) { out in
-            out.append(varint: call.session.rawValue)
-            out.append(varint: UInt64(call.stream))
-            out.append(varint: UInt64(call.method))
-        }
     }
 
     mutating func note(message: Bytes, at now: Instant) {
@@ -340,6 +332,16 @@ extension Recorder {
         default: return nil
         }
         return request?.count == body.count ? request : nil
+    }
+}
+
+extension OutputSpan<UInt8> {
+    /// 20 bytes at most.
+    @inline(__always)
+    fileprivate mutating func append(_ call: Call) {
+        append(varint: call.session.rawValue)
+        append(varint: UInt64(call.stream))
+        append(varint: UInt64(call.method))
     }
 }
 

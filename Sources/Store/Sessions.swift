@@ -206,9 +206,13 @@ struct Sessions {
     func place(of id: SessionID) -> Int? { places[id] }
 
     /// The session at a place.
-    subscript(place: Int) -> Session? {
-        get { table[place] }
-        _modify { yield &table[place] }
+    subscript(place: Int) -> Session? { table[place] }
+
+    /// `Session.pay` of the one at a place.
+    mutating func pay(_ bytes: Int, _ stream: UInt32, at place: Int) -> Bool {
+        precondition(stream != 0, "stream 0 is the connection")
+        precondition(place < table.count, "a place was given out")
+        return table[place]?.pay(bytes, stream) == true
     }
 
     func stream(_ id: SessionID, _ stream: UInt32) -> Stream? {

@@ -528,7 +528,7 @@ extension Store {
         let body = watches.bulletin.body(of: watch.pending, header, in: &effects.bytes)
         precondition(!body.isEmpty, "an answer has a header")
         guard body.count <= Wire::Limits.maximumFrame,
-            sessions[watch.desk]?.pay(body.count, watch.stream) == true
+            sessions.pay(body.count, watch.stream, at: watch.desk)
         else {
             if sessions[watch.desk]?.mayWait(for: body.count) == true { return nil }
             Rare.watchFallsBehind.mark()
