@@ -41,8 +41,7 @@ struct Leases: Sendable {
 
     private var slots: [Slot] = []
     private var free: [Int32] = []
-    /// By number: that is hashed in one step, and any other type in three.
-    private var index: [Int64: Int32] = [:]
+    private var index: [QuickKey: Int32] = [:]
     private var trays: [Tray] = []
     private var freeTrays: [Int32] = []
     private var trayIndex: [UInt64: Int32] = [:]
@@ -75,9 +74,9 @@ struct Leases: Sendable {
 
     var count: Int { index.count }
 
-    subscript(id: LeaseID) -> Lease? { index[id.rawValue].map { slots[Int($0)].lease } }
+    subscript(id: LeaseID) -> Lease? { index[QuickKey(id.rawValue)].map { slots[Int($0)].lease } }
 
-    func contains(_ id: LeaseID) -> Bool { index[id.rawValue] != nil }
+    func contains(_ id: LeaseID) -> Bool { index[QuickKey(id.rawValue)] != nil }
 
     mutating func add(_ lease: Lease) {
         let slot = free.popLast() ?? Int32(slots.count)
@@ -86,21 +85,21 @@ struct Leases: Sendable {
         } else {
             slots[Int(slot)].lease = lease
         }
-        index[lease.id.rawValue] = slot
+        index[QuickKey(lease.id.rawValue)] = slot
         lay(slot, at: Leases.tick(of: lease.expiry))
         noteChange(slot)
     }
 
     /// A key is to bear it; false when there is no such lease.
     mutating func attach(_ id: LeaseID) -> Bool {
-        guard let slot = index[id.rawValue] else { return false }
+        guard let slot = index[QuickKey(id.rawValue)] else { return false }
         slots[Int(slot)].lease.mayHaveKeys = true
         return true
     }
 
     /// Returns it as it was; nil when there is none.
     mutating func renew(_ id: LeaseID, from start: Instant) -> Lease? {
-        guard let slot = index[id.rawValue] else { return nil }
+        guard let slot = index[QuickKey(id.rawValue)] else { return nil }
         let lease = slots[Int(slot)].lease
         let expiry = start + .seconds(UInt64(lease.ttl))
         slots[Int(slot)].lease.expiry = expiry
@@ -114,7 +113,7 @@ struct Leases: Sendable {
     }
 
     mutating func remove(_ id: LeaseID) {
-        guard let slot = index.removeValue(forKey: id.rawValue) else { return }
+        guard let slot = index.removeValue(forKey: QuickKey(id.rawValue)) else { return }
         take(slot)
         slots[Int(slot)].place = -1
         free.append(slot)

@@ -17,7 +17,9 @@ struct KeepAlives {
         var deadline: Instant
         /// Until then it waits for others to come along.
         var leaves: Instant
-        var wish: Wish
+        var lease: Int64
+        /// Among those of `collecting`.
+        var speaker: Int32 = 0
         /// Where its lease stands in the command.
         var seat = Seat(group: 0, place: 0)
     }
@@ -36,11 +38,6 @@ struct KeepAlives {
         static let nobody = Speaker(user: "", revision: 0)
     }
 
-    struct Wish {
-        var speaker: Speaker
-        var lease: Int64
-    }
-
     /// Leases that one speaker wants kept alive.
     struct Group: Equatable {
         var speaker: Speaker
@@ -54,6 +51,8 @@ struct KeepAlives {
 
     /// Came in since the last command left.
     private(set) var collecting: [Asker] = []
+    /// Who speaks for them; askers are copied often, and plain numbers for nothing.
+    private var speakers: [Speaker] = []
     /// By the number of the command that carries their leases.
     private var underWay: [UInt64: [Asker]] = [:]
     /// Those numbers, oldest first.
@@ -63,14 +62,33 @@ struct KeepAlives {
     /// When the first of those that collect leaves.
     private(set) var due = Instant.never
 
-    mutating func append(_ asker: Asker) {
+    mutating func append(_ asker: Asker, of speaker: Speaker) {
         precondition(asker.stream != 0, "somebody waits for the answer")
         precondition(asker.leaves <= asker.deadline, "nobody waits for others until it is too late")
-        collecting.append(asker)
-        due = min(due, asker.leaves)
+        collect(asker, of: speaker)
         count += 1
         deadline = min(deadline, asker.deadline)
         checkInvariants()
+    }
+
+    private mutating func collect(_ asker: consuming Asker, of speaker: Speaker) {
+        if speakers.isEmpty || speakers[speakers.count - 1] != speaker { speakers.append(speaker) }
+        asker.speaker = Int32(speakers.count - 1)
+        due = min(due, asker.leaves)
+        collecting.append(asker)
+        precondition(speakers.count <= collecting.count, "nobody speaks who has not asked")
+    }
+
+    /// Only these are left of those that collect.
+    private mutating func keep(_ askers: ArraySlice<Asker>) {
+        precondition(askers.count <= count, "who is left was counted")
+        let before = speakers
+        speakers.removeAll()
+        collecting.removeAll(keepingCapacity: true)
+        due = .never
+        for asker in askers { collect(asker, of: before[Int(asker.speaker)]) }
+        precondition(speakers.isEmpty == collecting.isEmpty, "somebody speaks for all who wait")
+        precondition(collecting.count == askers.count, "nobody is lost")
     }
 
     /// The next to leave: at most so many leases, each once for each speaker, and who asked for them.
@@ -80,17 +98,16 @@ struct KeepAlives {
         precondition(limit > 0 && !collecting.isEmpty, "somebody leaves")
         var next = Departure()
         swap(&next.askers, &collecting)
-        var seating = Seating(expecting: min(limit, next.askers.count))
+        var seating = Seating(speakers, expecting: min(limit, next.askers.count))
         var seated = 0
         while seated < next.askers.count, seating.size < limit {
-            next.askers[seated].seat = seating.seat(for: next.askers[seated].wish)
+            next.askers[seated].seat = seating.seat(for: next.askers[seated])
             seated += 1
         }
         next.groups = seating.groups
         collecting.reserveCapacity(next.askers.count)
-        collecting += next.askers[seated...]
+        keep(next.askers[seated...])
         next.askers.removeLast(collecting.count)
-        due = collecting.lazy.map(\.leaves).min() ?? .never
         precondition(
             !next.askers.isEmpty && !next.groups.isEmpty, "somebody leaves with their leases")
         precondition(next.groups.count <= next.askers.count, "nobody speaks who has not asked")
@@ -116,6 +133,7 @@ struct KeepAlives {
     }
 
     /// What holds between any two changes.
+    @inline(__always)
     func checkInvariants() {
         precondition(underWay.count == numbers.count, "every command under way has its number")
         precondition(count >= collecting.count + numbers.count, "somebody waits for every command")
@@ -128,8 +146,7 @@ struct KeepAlives {
         guard now >= deadline else { return ([], []) }
         var late: [Asker] = []
         deadline = .never
-        collecting = sort(collecting, at: now, &late)
-        due = collecting.lazy.map(\.leaves).min() ?? .never
+        keep(sort(collecting, at: now, &late)[...])
         var forsaken: [UInt64] = []
         for number in numbers {
             let left = sort(underWay[number]!, at: now, &late)
@@ -164,30 +181,39 @@ private struct Seating {
     private(set) var size = 0
     private var groupNumbers: [KeepAlives.Speaker: Int] = [:]
     /// For each group, by lease.
-    private var seats: [[Int64: Int32]] = []
+    private var seats: [[QuickKey: Int32]] = []
+    private let speakers: [KeepAlives.Speaker]
+    /// Of the asker before: mostly all have the same.
+    private var last: (speaker: Int32, group: Int) = (-1, 0)
     private let expected: Int
 
-    init(expecting count: Int) { expected = count }
+    init(_ speakers: [KeepAlives.Speaker], expecting count: Int) {
+        precondition(!speakers.isEmpty, "somebody speaks for all who wait")
+        precondition(count > 0, "somebody is to be seated")
+        self.speakers = speakers
+        expected = count
+    }
 
-    mutating func seat(for wish: KeepAlives.Wish) -> KeepAlives.Seat {
-        let group = group(of: wish.speaker)
+    mutating func seat(for asker: KeepAlives.Asker) -> KeepAlives.Seat {
+        if asker.speaker != last.speaker {
+            last = (asker.speaker, self.group(of: speakers[Int(asker.speaker)]))
+        }
+        let group = last.group
         precondition(seats[group].count == groups[group].leases.count, "each lease has one seat")
         let free = Int32(groups[group].leases.count)
-        if let taken = seats[group].updateValue(free, forKey: wish.lease) {
+        if let taken = seats[group][QuickKey(asker.lease)] {
             Rare.leaseWishedTwice.mark()
             precondition(taken < free, "a seat is in its group")
-            seats[group][wish.lease] = taken
             return KeepAlives.Seat(group: Int32(group), place: taken)
         }
-        groups[group].leases.append(wish.lease)
+        seats[group][QuickKey(asker.lease)] = free
+        groups[group].leases.append(asker.lease)
         size += 1
         return KeepAlives.Seat(group: Int32(group), place: free)
     }
 
     private mutating func group(of speaker: KeepAlives.Speaker) -> Int {
         precondition(seats.count == groups.count, "each group has its seats")
-        // Mostly all have the same speaker, and a name is hashed slowly.
-        if !groups.isEmpty, groups[0].speaker == speaker { return 0 }
         if let known = groupNumbers[speaker] { return known }
         groupNumbers[speaker] = groups.count
         seats.append(Dictionary(minimumCapacity: groups.isEmpty ? expected : 0))
@@ -261,8 +287,8 @@ extension Store {
         keepAlives.append(
             .init(
                 session: call.session, stream: call.stream, deadline: deadline,
-                leaves: min(now + patience, deadline),
-                wish: .init(speaker: speaker(call.session), lease: request.id)))
+                leaves: min(now + patience, deadline), lease: request.id),
+            of: speaker(call.session))
         precondition(
             keepAlives.count <= Limits.waitingKeepAlives, "keep-alives keep to their limit")
         keepAlives.checkInvariants()
@@ -352,13 +378,11 @@ extension Store {
         precondition(time >= 0, "no lease lives less than not at all")
         let method = Wire::Method.leaseKeepAlive.number
         guard time > 0 else {
-            let notFound = MVCC::Failure.leaseNotFound(LeaseID(rawValue: asker.wish.lease))
+            let notFound = MVCC::Failure.leaseNotFound(LeaseID(rawValue: asker.lease))
             return refuse(asker.session, asker.stream, method, refusal ?? Refusal(notFound))
         }
         let start = effects.bytes.count
-        effects.bytes.append(header)
-        Hot.appendVarintField(field: 2, asker.wish.lease, to: &effects.bytes)
-        Hot.appendVarintField(field: 3, time, to: &effects.bytes)
+        Hot.appendKeepAlive(header, lease: asker.lease, ttl: time, to: &effects.bytes)
         proposals.acknowledged += 1
         answer(asker.session, asker.stream, method, from: start)
         effects.checkInvariants()

@@ -277,6 +277,18 @@ package enum Hot {
         }
     }
 
+    /// A whole LeaseKeepAliveResponse; `header` is what `appendHeader` wrote.
+    package static func appendKeepAlive(
+        _ header: Bytes, lease: Int64, ttl: Int64, to bytes: inout [UInt8]
+    ) {
+        let size = header.count + Size.number(2, lease) + Size.number(3, ttl)
+        unsafe Pen.append(size, to: &bytes) { pen in
+            unsafe pen.copy(header)
+            unsafe pen.number(2, lease)
+            unsafe pen.number(3, ttl)
+        }
+    }
+
     /// A field that holds a KeyValue: `kvs` (2) of a RangeResponse, `previous` (2) of a PutResponse.
     package static func appendKeyValue(
         field: Int,

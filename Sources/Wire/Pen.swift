@@ -73,6 +73,12 @@ internal import Units
     mutating func bytes(_ field: Int, _ bytes: Bytes) {
         guard bytes.count > 0 else { return }
         unsafe counted(field, bytes.count)
+        unsafe copy(bytes)
+    }
+
+    /// What is encoded already, and not empty.
+    @inline(__always)
+    mutating func copy(_ bytes: Bytes) {
         unsafe precondition(end - at >= bytes.count, "written past what was measured")
         unsafe bytes.withUnsafeBufferPointer {
             unsafe at.update(from: $0.baseAddress!, count: $0.count)

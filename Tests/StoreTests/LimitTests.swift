@@ -113,8 +113,8 @@ import Wire
     @Test func oneCommandKeepsSoManyLeasesAlive() {
         var waiting = KeepAlives()
         let most = Store::Limits.renewedLeases
-        for lease in 0...Int64(most) { waiting.append(asker(lease, .nobody)) }
-        waiting.append(asker(0, .nobody))
+        for lease in 0...Int64(most) { waiting.append(asker(lease), of: .nobody) }
+        waiting.append(asker(0), of: .nobody)
         let first = waiting.next(limit: most)
         #expect(first.groups.map(\.leases.count) == [most] && first.askers.count == most)
         let second = waiting.next(limit: most)
@@ -127,7 +127,7 @@ import Wire
         let most = Store::Limits.renewedLeases
         for number in 0..<most {
             let name = String(repeating: "n", count: 120) + String(number)
-            waiting.append(asker(7, .init(user: name, revision: 3)))
+            waiting.append(asker(7), of: .init(user: name, revision: 3))
         }
         let next = waiting.next(limit: most)
         let body = Renewal.encoded(next.groups, named: true)
@@ -136,10 +136,10 @@ import Wire
         #expect(Renewal.named(body.span) == next.groups)
     }
 
-    private func asker(_ lease: Int64, _ speaker: KeepAlives.Speaker) -> KeepAlives.Asker {
+    private func asker(_ lease: Int64) -> KeepAlives.Asker {
         .init(
             session: SessionID(rawValue: 1), stream: 1, deadline: .never, leaves: .never,
-            wish: .init(speaker: speaker, lease: lease))
+            lease: lease)
     }
 
     @Test func sessionsEndSoManyAtATime() throws {

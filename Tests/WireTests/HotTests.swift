@@ -148,6 +148,18 @@ import Units
         }
     }
 
+    @Test func keepAliveAnswersAreThoseOfTheStruct() {
+        bodies(LeaseKeepAliveResponse.self) { body in
+            guard let response = try? LeaseKeepAliveResponse(decoding: body.span),
+                let header = response.header
+            else { return }
+            var (head, hot) = ([UInt8](), [UInt8]())
+            Hot.appendHeader(header, to: &head)
+            Hot.appendKeepAlive(head.span, lease: response.id, ttl: response.ttl, to: &hot)
+            #expect(hot == response.encoded)
+        }
+    }
+
     @Test func sizeOfKeyValueIsWhatIsAdded() {
         bodies(KeyValue.self) { body in
             guard let pair = try? KeyValue(decoding: body.span) else { return }
