@@ -2,7 +2,7 @@ import EventLoop
 import Units
 
 /// Many watches of one key, and one connection that puts it: how fast watches are made, and how long
-/// after its put an event reaches each of them. The value carries the time of the put. Without a rate, the
+/// after its put an event reaches each of them. The value carries when the put was due. Without a rate, the
 /// next put is made as soon as all have been told of one before, so that the servers set the pace.
 final class Fanout {
     private let plan: Plan
@@ -14,6 +14,7 @@ final class Fanout {
     private var puts = 0
     private var acknowledged = 0
     private var isPutting = false
+    private var pace: Metronome?
     private(set) var received = 0
     private(set) var latencies = Histogram()
     private(set) var firstError: String?
@@ -39,6 +40,7 @@ final class Fanout {
             plan.dial(place, on: loop, then: use) { self.fail($0) }
         }
         _ = loop.run(for: .seconds(3600)) { self.isOver }
+        pace = nil
         for listener in listeners { listener.close() }
         writer?.close()
     }
@@ -95,7 +97,9 @@ final class Fanout {
     /// Without a rate, `depth` puts are under way until everybody was told of them.
     private func keepUp() {
         guard isPutting, plan.rate == nil else { return }
-        while !isOver, puts * plan.watchers - received <= (plan.depth - 1) * plan.watchers { put() }
+        while !isOver, puts * plan.watchers - received <= (plan.depth - 1) * plan.watchers {
+            put(due: loop.now)
+        }
     }
 
     private func finishIfDone() {
@@ -110,23 +114,21 @@ final class Fanout {
         measured = loop.now
         onMeasure()
         isPutting = true
-        let pace = Timer(on: loop) { _ in self.put() }
         let end = Timer(on: loop) { end in
-            pace.close()
+            self.pace = nil
             end.close()
             self.isPutting = false
             self.finishIfDone()
         }
         end.start(after: plan.length)
-        if let rate = plan.rate {
-            pace.start(every: Instant.Span(nanoseconds: 1_000_000_000 / UInt64(rate)))
-        }
-        keepUp()
+        guard let rate = plan.rate else { return keepUp() }
+        pace = Metronome(on: loop, rate: rate) { self.put(due: $0) }
+        if pace == nil { fail(Metronome.lack) }
     }
 
-    private func put() {
+    private func put(due: Instant) {
         var value: [UInt8] = []
-        value.append(little: loop.now.nanoseconds)
+        value.append(little: due.nanoseconds)
         value += [UInt8](repeating: 0x76, count: max(0, plan.valueSize - 8))
         guard writer?.ask(.put(key: Fanout.key, value: value)) != nil else {
             return fail("a put could not be made")

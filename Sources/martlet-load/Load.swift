@@ -159,7 +159,7 @@ final class Load {
             self.ask(self.workers[self.made % self.workers.count], due: due)
             self.made += 1
         }
-        if pace == nil { fail("no timer could be made; see 'ulimit -n'", fatal: true) }
+        if pace == nil { fail(Metronome.lack, fatal: true) }
     }
 
     private func measure() {

@@ -9,6 +9,9 @@ final class Metronome {
     /// Beats that are closer than this are told of together.
     private static let finest: UInt64 = 100_000
 
+    /// For people, when none could be made.
+    static let lack = "no timer could be made; see 'ulimit -n'"
+
     private let descriptor: Int32
     private var readiness: Readiness?
 
