@@ -1548,7 +1548,7 @@ const ProtobufCMessageDescriptor martlet__raft__vote_response__descriptor =
   (ProtobufCMessageInit) martlet__raft__vote_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__raft__append_request__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__raft__append_request__field_descriptors[6] =
 {
   {
     "previous_index",
@@ -1610,6 +1610,18 @@ static const ProtobufCFieldDescriptor martlet__raft__append_request__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "unhurried",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Raft__AppendRequest, unhurried),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__raft__append_request__field_indices_by_name[] = {
   2,   /* field[2] = commit */
@@ -1617,11 +1629,12 @@ static const unsigned martlet__raft__append_request__field_indices_by_name[] = {
   4,   /* field[4] = news */
   0,   /* field[0] = previous_index */
   1,   /* field[1] = previous_term */
+  5,   /* field[5] = unhurried */
 };
 static const ProtobufCIntRange martlet__raft__append_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__raft__append_request__descriptor =
 {
@@ -1631,7 +1644,7 @@ const ProtobufCMessageDescriptor martlet__raft__append_request__descriptor =
   "Martlet__Raft__AppendRequest",
   "martlet.raft",
   sizeof(Martlet__Raft__AppendRequest),
-  5,
+  6,
   martlet__raft__append_request__field_descriptors,
   martlet__raft__append_request__field_indices_by_name,
   1,  martlet__raft__append_request__number_ranges,

@@ -24,6 +24,7 @@ extension Raft {
         leadership.uncommitted -= log.size(after: commitIndex, through: index)
         precondition(leadership.uncommitted >= 0, "bytes are counted both ways")
         leadership.checkInvariants()
+        leadership.spare(below: index)
         if durability.index < index { Rare.committedBeforeDurableHere.mark() }
         commit(to: index)
         followUp(into: &effects)

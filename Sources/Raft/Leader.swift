@@ -68,12 +68,19 @@ extension Raft {
         precondition(leader == settings.id, "a leader knows that it leads")
         precondition(role == .leader, "only leaders beat")
         expireTransfer(into: &effects)
+        if now >= leadership.bundleDue {
+            replicateToAll(into: &effects)
+            precondition(leadership.bundleDue <= now, "nothing is held back for a second time")
+            leadership.bundleDue = .never
+        }
         guard now >= leadership.heartbeatDue else { return }
         guard membership.hasMajority({ isInTouch($0) }) else {
             Rare.majoritySilent.mark()
             return follow(nil, into: &effects)
         }
         leadership.heartbeatDue = now + settings.heartbeat
+        // All run the next race: who was late once may be the quickest by now.
+        leadership.spare(below: .zero)
         sendHeartbeats(into: &effects) { _ in true }
     }
 

@@ -15,6 +15,8 @@ struct Leadership: Equatable {
     /// Bytes of entries after the commit index.
     var uncommitted = 0
     var heartbeatDue = Instant.never
+    /// When entries are sent that were held back for spare members.
+    var bundleDue = Instant.never
     var transfer: Transfer?
 
     func position(of id: MemberID) -> Int? { progress.firstIndex { $0.id == id } }
@@ -45,6 +47,16 @@ struct Leadership: Equatable {
         progress.removeAll { membership[$0.id] == nil && $0.id != own }
         precondition(progress.count <= Limits.members + 1, "no more than the members")
         checkInvariants()
+    }
+
+    /// Who lacks what a majority holds is not hurried with what comes next: its disk then does one sync for many
+    /// of theirs (as the thrifty mode of Moraru et al., "There Is More Consensus in Egalitarian Parliaments",
+    /// 2013, but all get everything). When one of the majority is late, a spare one makes the next, and they
+    /// change places. One with clients is sent entries at once and writes them later; for one without, they wait
+    /// here, and it is not woken for each.
+    mutating func spare(below index: LogIndex) {
+        for place in progress.indices { progress[place].isSpare = progress[place].match < index }
+        precondition(holdsMajority(index), "who is not spare makes a majority")
     }
 
     /// What holds between any two changes.

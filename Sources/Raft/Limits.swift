@@ -1,5 +1,10 @@
+package import Units
+
 /// Every size in the room that is not a setting.
-enum Limits {
+package enum Limits {
+    /// How long entries wait for more on their way to the disk of a spare member. So much longer a write takes,
+    /// once, when a member of the majority fails.
+    package static let unhurried = Instant.Span.milliseconds(4)
     /// Bytes that an entry weighs besides its payload.
     static let entryOverhead = 32
     /// Appends on the way to one follower, whatever their bytes.

@@ -65,10 +65,12 @@ package struct AppendRequest: Equatable, Sendable {
     package var entries: [Entry]
     /// It only tells `commit`, and needs no answer.
     package var isNews: Bool
+    /// There is a majority without the receiver: it may take its time to write.
+    package var isUnhurried: Bool
 
     package init(
         term: Term, previousIndex: LogIndex, previousTerm: Term, commit: LogIndex,
-        entries: [Entry] = [], isNews: Bool = false
+        entries: [Entry] = [], isNews: Bool = false, isUnhurried: Bool = false
     ) {
         self.term = term
         self.previousIndex = previousIndex
@@ -76,6 +78,7 @@ package struct AppendRequest: Equatable, Sendable {
         self.commit = commit
         self.entries = entries
         self.isNews = isNews
+        self.isUnhurried = isUnhurried
     }
 }
 

@@ -31,6 +31,8 @@ struct Progress: Equatable {
     private(set) var commitTold = LogIndex.zero
     /// Nobody there waits for the commit index.
     var isAlone = false
+    /// The last majority was made without it; see `Leadership.spare`.
+    var isSpare = false
     /// When it last answered in this term.
     var heard: Instant
     /// The newest read round it confirmed.

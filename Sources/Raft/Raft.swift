@@ -208,7 +208,8 @@ extension Raft {
     /// When it wants the next tick at the latest.
     package var deadline: Instant {
         switch role {
-        case .leader: min(leadership.heartbeatDue, leadership.transfer?.due ?? .never)
+        case .leader:
+            min(leadership.heartbeatDue, leadership.bundleDue, leadership.transfer?.due ?? .never)
         case .follower, .preCandidate, .candidate:
             min(mayLead ? electionDue : .never, reads.due(settings))
         }

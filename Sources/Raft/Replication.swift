@@ -19,6 +19,7 @@ extension Raft {
             leadership.progress[place].match <= log.lastIndex,
             "nobody holds more than we do")
         guard leadership.progress[place].id != settings.id else { return }
+        guard evenNothing || !holdsBack(from: place) else { return }
         let isNews = isCommitNews(to: place)
         var isDue = evenNothing || isNews
         while isDue || hasEntries(for: place) {
@@ -26,6 +27,23 @@ extension Raft {
             sendAppend(to: place, isNews: isNews && !evenNothing, into: &effects)
             isDue = false
         }
+    }
+
+    /// Whether entries wait for the next bundle; that is then due.
+    private mutating func holdsBack(from place: Int) -> Bool {
+        guard leadership.progress[place].isAlone, isSpare(place), hasEntries(for: place) else {
+            return false
+        }
+        precondition(leadership.progress[place].id != settings.id, "we send nothing to ourselves")
+        leadership.bundleDue = min(leadership.bundleDue, now + Limits.unhurried)
+        precondition(leadership.bundleDue < .never, "what is held back is not forgotten")
+        return now < leadership.bundleDue
+    }
+
+    /// Not who has yet to hear of a change of members: it may be the last that it is sent.
+    private func isSpare(_ place: Int) -> Bool {
+        leadership.progress[place].isSpare && isPipeline(place)
+            && leadership.progress[place].match >= memberships.index
     }
 
     private func isPipeline(_ place: Int) -> Bool { leadership.progress[place].phase == .pipeline }
@@ -70,8 +88,13 @@ extension Raft {
         let request = AppendRequest(
             term: term, previousIndex: previous, previousTerm: previousTerm,
             commit: commitIndex, entries: entries,
-            isNews: isNews && entries.isEmpty)
+            isNews: isNews && entries.isEmpty, isUnhurried: mayTakeItsTime(place))
         effects.append(.send(.appendRequest(request), to: leadership.progress[place].id))
+    }
+
+    /// Not who catches up, nor who gets a bundle that has waited already.
+    private func mayTakeItsTime(_ place: Int) -> Bool {
+        isSpare(place) && !leadership.progress[place].isAlone && !hasEntries(for: place)
     }
 
     /// The log starts too late for this member (section 5). Not for one that is out of touch.

@@ -101,6 +101,8 @@ extension Store {
 struct Persistence {
     /// Entries that Raft appended and no group holds yet.
     var unwritten: [Journal.Record] = []
+    /// Until then they wait for more, if the leader does not wait for them.
+    var writeDue = Instant.zero
     /// The log begins anew after this index, before `unwritten`.
     var restart: LogIndex?
     /// Last entry of the groups in flight, and the number of the last group.
@@ -124,6 +126,10 @@ struct Persistence {
         while let last = unwritten.last, last.index >= index { unwritten.removeLast() }
     }
 
+    /// While a write is under way, its end is what is waited for.
+    @inline(__always)
+    var writeDeadline: Instant { unwritten.isEmpty || inFlight != nil ? .never : writeDue }
+
     /// The slots are written one at a time: while they are, there is nothing to wake up for.
     @inline(__always)
     var noteDeadline: Instant {
@@ -140,6 +146,7 @@ struct Persistence {
     }
 
     /// What holds between any two changes.
+    @inline(__always)
     func checkInvariants() {
         precondition(notedGroup <= durableGroup, "the slots know of nothing that is not durable")
         precondition(noteDue == .never || notedGroup < durableGroup, "the slots are told only news")
@@ -163,6 +170,7 @@ extension Store {
             entries.first.map { $0.index <= raft.log.lastIndex } ?? true,
             "only what is in the log is written")
         if let first = entries.first { persistence.replace(from: first.index.rawValue) }
+        persistence.writeDue = .zero
         for entry in entries {
             let record = entry.record(cluster: identity.cluster)
             checkpointing.grew(record.index, record.payload.count)
@@ -175,11 +183,16 @@ extension Store {
         persistence.checkInvariants()
     }
 
-    /// Starts a group commit with all that waits, unless one is in flight.
+    /// Starts a group commit with all that waits, unless one is in flight or there is no hurry.
     mutating func writeLog() {
         persistence.checkInvariants()
+        // Nothing more is carried out until a checkpoint that is due can begin.
+        if checkpointing.isDue { persistence.writeDue = .zero }
+        precondition(
+            raft.role != .leader || persistence.unwritten.isEmpty || persistence.writeDue == .zero,
+            "a leader lets no entry wait")
         guard persistence.inFlight == nil,
-            persistence.restart != nil || !persistence.unwritten.isEmpty
+            persistence.restart != nil || persistence.writeDeadline <= now
         else { return }
         var writes: [Journal.Write] = []
         var last = (index: LogIndex.zero, term: Term.zero)

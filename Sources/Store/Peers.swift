@@ -69,8 +69,20 @@ extension Store {
             guard let message = Message(body, term: term), !isUsurping(sender, message) else {
                 return
             }
-            raftStep(.received(message, from: sender))
+            receive(message, from: sender)
         }
+    }
+
+    /// Entries wait for more only if none of them is in a hurry, and no longer for those that came later.
+    private mutating func receive(_ message: Message, from sender: MemberID) {
+        precondition(!performing, "messages come between steps")
+        precondition(stages.speaker == sender, "whoever speaks is known")
+        let latest = now + Raft::Limits.unhurried
+        let due = persistence.unwritten.isEmpty ? latest : persistence.writeDue
+        precondition(due <= latest, "no entry waits longer than is promised")
+        raftStep(.received(message, from: sender))
+        guard case .appendRequest(let append) = message else { return }
+        persistence.writeDue = append.isUnhurried ? due : .zero
     }
 
     mutating func send(_ message: Message, to member: MemberID) {
@@ -140,7 +152,7 @@ extension Message {
                     previousIndex: append.previousIndex.rawValue,
                     previousTerm: append.previousTerm.rawValue, commit: append.commit.rawValue,
                     entries: append.entries.map { EntryMessage($0, cluster: cluster) },
-                    news: append.isNews))
+                    news: append.isNews, unhurried: append.isUnhurried))
         case .appendResponse(let append):
             .appendResponse(
                 Wire::AppendResponse(
@@ -227,7 +239,8 @@ extension Raft::AppendRequest {
         self.init(
             term: term, previousIndex: LogIndex(rawValue: append.previousIndex),
             previousTerm: Term(rawValue: append.previousTerm),
-            commit: LogIndex(rawValue: append.commit), entries: entries, isNews: append.news)
+            commit: LogIndex(rawValue: append.commit), entries: entries, isNews: append.news,
+            isUnhurried: append.unhurried)
     }
 }
 

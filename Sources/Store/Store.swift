@@ -206,7 +206,7 @@ package struct Store {
         next = min(next, keepAlives.deadline, lines.deadline)
         if keepAlives.due > now { next = min(next, keepAlives.due) }
         next = min(next, digestDeadline, repairDeadline, scrubDeadline)
-        next = min(next, persistence.noteDeadline, restDeadline)
+        next = min(next, persistence.writeDeadline, persistence.noteDeadline, restDeadline)
         if raft.role == .leader { next = min(next, persistence.stallDue) }
         if raft.role == .leader, !clusterClock.isEndingSessions {
             next = min(next, clusterClock.local(for: sessionClock.next, at: now))
@@ -288,9 +288,7 @@ package struct Store {
         resubmit()
         startReads()
         writeLog()
-        precondition(
-            persistence.inFlight != nil || persistence.unwritten.isEmpty,
-            "what can be written is on its way")
+        precondition(persistence.writeDeadline > now, "what is to be written is on its way")
         applyBacklog()
         precondition(!performing, "entries are carried out between steps")
         reviewStreams()
@@ -308,9 +306,7 @@ package struct Store {
             effects, applied: appliedIndex, term: raft.term, digest: mvcc.meta.digest.state,
             at: self.now)
         precondition(proposals.open.count == 0, "a turn leaves no command behind")
-        precondition(
-            persistence.inFlight != nil || persistence.unwritten.isEmpty,
-            "what can be written is on its way")
+        precondition(persistence.writeDeadline > now, "what is to be written is on its way")
         checkInvariants()
     }
 

@@ -163,6 +163,7 @@ extension AppendRequest {
                 else { return nil }
                 entries.append(entry)
             case 5: news = try field.flag
+            case 6: unhurried = try field.flag
             default: return nil
             }
         }
@@ -171,7 +172,7 @@ extension AppendRequest {
     fileprivate var size: Int {
         var size =
             Size.number(1, previousIndex) + Size.number(2, previousTerm) + Size.number(3, commit)
-            + Size.number(5, news ? 1 : 0 as UInt64)
+            + Size.number(5, news ? 1 : 0 as UInt64) + Size.number(6, unhurried ? 1 : 0 as UInt64)
         for entry in entries { size += Size.counted(4, entry.size) }
         return size
     }
@@ -185,6 +186,7 @@ extension AppendRequest {
             unsafe entry.write(with: &pen)
         }
         unsafe pen.number(5, news ? 1 : 0 as UInt64)
+        unsafe pen.number(6, unhurried ? 1 : 0 as UInt64)
     }
 }
 

@@ -47,6 +47,10 @@ import Wire
         let leader = street.elect()
         let others = street.offices.filter { $0.id != leader.id }
         others[1].store.step(.closed(SessionID(rawValue: 1)), at: others[1].now)
+        // It says so when it has written something.
+        leader.put("a", "0")
+        street.settle()
+        street.pass(Street.unhurried)
         for _ in 0..<3 {
             leader.put("a", "1")
             street.settle()

@@ -362,6 +362,8 @@ final class Street {
     var cutOff: Set<UInt64> = []
     /// Whose disks finish nothing.
     var stalled: Set<UInt64> = []
+    /// Milliseconds after which a spare member has written what it was not hurried with.
+    static let unhurried = Raft::Limits.unhurried.nanoseconds / 1_000_000
 
     /// With `births` each has one: its number.
     init(_ count: UInt64, settings: Store::Settings = .init(), births: Bool = false) {

@@ -83,11 +83,17 @@ import Wire
         let leader = street.elect()
         let slow = try #require(street.offices.first { $0.id != leader.id })
         slow.isStateSlow = true
+        var waits = 0
         for number in 0..<1_500 {
             let stream = leader.put("key \(number)", value(500))
             street.settle()
+            if leader.types(stream).isEmpty {
+                waits += 1
+                street.pass(Street.unhurried)
+            }
             #expect(leader.types(stream) == [.response])
         }
+        #expect(waits == 1, "the spare member stands in, and stays")
         let most = Store::Limits.mostCheckpoints * Self.checkpoint
         #expect(slow.store.mvcc.overlayBytes >= most)
         #expect(slow.store.mvcc.overlayBytes < most + Self.checkpoint)

@@ -1,6 +1,6 @@
 // What the kernel takes of a replicated write, and nothing else: three members and their callers that make the
 // store's system calls, with as many bytes, and look at none of them. There is no parsing, no checksum, no state and no
-// checkpoint. A call is answered where it was taken, when two members have written and synced it.
+// checkpoint. A call is answered where it was taken, when two members have written and synced it; the third is spare.
 //
 // usage: floor FOLDER SECONDS CALLED CONNECTIONS DEPTH REQUEST LOGGED ANSWER
 //
@@ -26,7 +26,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MEMBERS = 3, LEADER = 0, MOST_CALLS = 1024, MOST_BYTES = 512, BLOCK = 4096, SEGMENT = 32 << 20 };
+enum { MEMBERS = 3, LEADER = 0, SPARE = 2, MOST_CALLS = 1024, MOST_BYTES = 512, BLOCK = 4096, SEGMENT = 32 << 20 };
 // What epoll tells of: a connection by its number, or one of these.
 enum { PEER = MOST_CALLS, BELL = PEER + MEMBERS };
 
@@ -110,6 +110,14 @@ static Place earlier(Place one, Place other) { return calls(one) < calls(other) 
 static Place later(Place one, Place other) { return calls(one) < calls(other) ? other : one; }
 static bool is_peer(int other) { return (me == LEADER) != (other == LEADER); }
 
+// True once in 4 ms: so often a spare member writes its log, and hears of it when nobody calls there.
+static bool is_due(void) {
+    static double due;
+    if (now(CLOCK_MONOTONIC) < due) return false;
+    due = now(CLOCK_MONOTONIC) + 0.004;
+    return true;
+}
+
 static void write_log(void) {
     long offset = calls(durable) * logged % (SEGMENT - sizeof output), kept = offset % BLOCK;
     long bytes = MIN(roundup(kept + (calls(writing) - calls(durable)) * logged, BLOCK), (long)sizeof output);
@@ -150,7 +158,7 @@ static void take_input(int name) {
 
 // Says what is new to it, if there are calls or it `waits` for `safe`.
 static void tell(Peer *peer, Place end, Place safe, bool waits) {
-    long payload = (calls(end) - calls(peer->told.end)) * logged;
+    long payload = MIN((calls(end) - calls(peer->told.end)) * logged, (long)sizeof output);
     if (payload == 0 && !waits) return;
     peer->told = (Message){end, safe, payload};
     struct iovec parts[] = {{&peer->told, sizeof(Message)}, {output, payload}};
@@ -162,7 +170,10 @@ static Place lead(void) {
     Place one = peers[1].heard.safe, other = peers[2].heard.safe;
     Place committed = later(earlier(one, other), earlier(later(one, other), durable));
     end = (Place){{taken, calls(peers[1].heard.end), calls(peers[2].heard.end)}};
-    for (int to = 1; to < MEMBERS; to++) tell(&peers[to], end, committed, committed.of[to] > peers[to].told.safe.of[to]);
+    for (int to = 1; to < MEMBERS; to++) {
+        if (to == SPARE && called <= SPARE && !is_due()) continue;
+        tell(&peers[to], end, committed, committed.of[to] > peers[to].told.safe.of[to]);
+    }
     return committed;
 }
 
@@ -185,6 +196,7 @@ static void speak(void) {
 static void end_turn(void) {
     speak();
     if (calls(writing) > calls(durable) || calls(writing) == calls(end)) return;
+    if (me == SPARE && called > SPARE && !is_due()) return;
     writing = end;
     // As in the store, a lone call is not worth waking a thread.
     if (connections * depth > 1) return (void)must(sem_post(&work));

@@ -252,10 +252,15 @@ struct  Martlet__Raft__AppendRequest
    * It only tells `commit`: nobody needs an answer.
    */
   protobuf_c_boolean news;
+  /*
+   * The leader has its majority without the receiver, who may wait a few milliseconds and write what comes
+   * meanwhile together. Its answer means what it always does.
+   */
+  protobuf_c_boolean unhurried;
 };
 #define MARTLET__RAFT__APPEND_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__raft__append_request__descriptor) \
-    , 0, 0, 0, 0,NULL, 0 }
+    , 0, 0, 0, 0,NULL, 0, 0 }
 
 
 struct  Martlet__Raft__AppendResponse
@@ -279,7 +284,8 @@ struct  Martlet__Raft__AppendResponse
    */
   uint64_t life;
   /*
-   * No client is connected here: `commit` can wait for the next entries or heartbeat.
+   * No client is connected here: `commit` can wait for the next entries or heartbeat, and entries a few
+   * milliseconds when the leader has its majority without them.
    */
   protobuf_c_boolean alone;
 };

@@ -485,6 +485,10 @@ package struct AppendRequest: WireMessage {
     package var entries: [EntryMessage]
     /// It only tells `commit`: nobody needs an answer.
     package var news: Bool
+    /// The leader has its majority without the receiver, who may wait a few milliseconds and write
+    /// what comes
+    /// meanwhile together. Its answer means what it always does.
+    package var unhurried: Bool
 
     package init() { self.init(previousIndex: 0) }
 
@@ -493,13 +497,15 @@ package struct AppendRequest: WireMessage {
         previousTerm: UInt64 = 0,
         commit: UInt64 = 0,
         entries: [EntryMessage] = [],
-        news: Bool = false
+        news: Bool = false,
+        unhurried: Bool = false
     ) {
         self.previousIndex = previousIndex
         self.previousTerm = previousTerm
         self.commit = commit
         self.entries = entries
         self.news = news
+        self.unhurried = unhurried
     }
 }
 
@@ -526,6 +532,7 @@ extension AppendRequest: @unsafe Packed {
         commit = unsafe raw.commit
         entries = unsafe Array(unpacking: raw.entries, raw.n_entries)
         news = unsafe raw.news != 0
+        unhurried = unsafe raw.unhurried != 0
     }
 
     func pack(into raw: inout Martlet__Raft__AppendRequest, _ arena: Arena) {
@@ -535,6 +542,7 @@ extension AppendRequest: @unsafe Packed {
         unsafe raw.n_entries = entries.count
         unsafe raw.entries = arena.copy(entries)
         unsafe raw.news = news ? 1 : 0
+        unsafe raw.unhurried = unhurried ? 1 : 0
     }
 }
 
@@ -553,7 +561,9 @@ package struct AppendResponse: WireMessage {
     /// life
     /// as soon as it hears of a later one, and takes nothing more from the earlier.
     package var life: UInt64
-    /// No client is connected here: `commit` can wait for the next entries or heartbeat.
+    /// No client is connected here: `commit` can wait for the next entries or heartbeat, and
+    /// entries a few
+    /// milliseconds when the leader has its majority without them.
     package var alone: Bool
 
     package init() { self.init(matched: false) }
