@@ -4,8 +4,8 @@ package import Units
 
 /// A connected socket, TCP or unix, or a pipe of a child.
 ///
-/// `send` writes down; the loop writes out, once per turn. What comes in is shown to `onRead`, which
-/// says how much of it was used; the rest is shown again with what comes next.
+/// `send` writes down; the loop writes out, once per turn, unless much is pushed before. What comes in is shown
+/// to `onRead`, which says how much of it was used; the rest is shown again with what comes next.
 package final class Stream: Handle {
     package enum Kind: Equatable, Sendable { case tcp, unix }
 
@@ -23,7 +23,7 @@ package final class Stream: Handle {
     /// The other side ended or the connection broke. The owner closes.
     package var onEnd: ((End) -> Void)?
 
-    /// What turns that which was sent into that which leaves: a cipher. Called once per turn with
+    /// What turns that which was sent into that which leaves: a cipher. Called before each write with
     /// all that was sent; it takes everything from `plain`, or nothing as long as it cannot.
     package var seal: ((_ plain: inout [UInt8], _ out: inout [UInt8]) -> Void)?
 

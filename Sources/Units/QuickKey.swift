@@ -1,5 +1,5 @@
-/// A number as the key of a `Dictionary`, hashed by two multiplications: SipHash takes longer than all the rest of
-/// renewing a lease. Each dictionary has a seed of its own, so that nobody can choose numbers that collide.
+/// A number as the key of a `Dictionary`, hashed by two multiplications: SipHash is dear where one is looked up
+/// for each request. The dictionary's own seed goes into it, so numbers that collide in one do not in the next.
 public struct QuickKey: Hashable, Sendable {
     @usableFromInline let number: Int64
 
