@@ -60,6 +60,16 @@ class Cluster:
     def call(self, *words, timeout="20s", code=0):
         return run(*words, "--host", self.host, "--timeout", timeout, code=code)
 
+    def wait_until_on_disk(self, name):
+        """A majority has what was acknowledged; this member need not be of it."""
+        deadline = time.monotonic() + LIMIT
+        while True:
+            members = json.loads(self.call("status", "--wait", "--json"))["members"]
+            committed = max(member["commit_index"] for member in members)
+            if any(one["name"] == name and one["durable_index"] >= committed for one in members):
+                return
+            assert time.monotonic() < deadline, f"{name} does not catch up: {members}"
+
     def kill(self):
         for process in self.processes:
             process.send_signal(signal.SIGKILL)
@@ -138,6 +148,7 @@ def all_but_one_are_lost(folder):
     old = Cluster(folder, ["m1", "m2", "m3"], free_ports(6)).start()
     for number in range(20):
         old.call("store", "put", f"k{number}", str(number))
+    old.wait_until_on_disk("m2")
     old.kill()
     data = old.data("m2")
     assert "add --yes" in run("store", "force-new-cluster", "--data-dir", data, code=2)
@@ -148,7 +159,7 @@ def all_but_one_are_lost(folder):
     alone.list = old.list
     alone.start()
     found = [alone.call("store", "get", f"k{number}").strip() for number in range(20)]
-    assert len([value for value in found if value]) >= 19, found
+    assert found == [str(number) for number in range(20)], found
     alone.call("store", "put", "after", "1")
     alone.kill()
 
