@@ -122,8 +122,7 @@ package final class Engine: Sendable {
     package func transact(_ body: (LMDBWriter) -> Void) throws(DiskFailure) {
         if let failure = failure.withLock({ $0 }) { throw failure }
         do throws(DiskFailure) {
-            let writer = LMDBWriter(
-                try environment.begin(writing: true), databases, partPages: partPages)
+            let writer = try LMDBWriter(self, partPages: partPages)
             body(writer)
             try writer.commit()
         } catch {

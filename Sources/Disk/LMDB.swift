@@ -417,8 +417,8 @@ struct Parts {
     /// The file that it reads, whatever its name is now.
     func file() throws(DiskFailure) -> SharedFile { try environment.file() }
 
-    /// Where the pages of a table lie in the map; nil when they are not worth a `Scout`. To be asked before anything
-    /// is written.
+    /// Where the pages of a table lie in the map; nil when they are not worth a `Scout`. To be asked of a
+    /// reading one.
     func terrain(of table: String) -> Terrain? {
         var (main, found) = unsafe (MDB_dbi(), MDB_val())
         guard unsafe mdb_dbi_open(pointer, nil, 0, &main) == 0 else { return nil }
@@ -430,7 +430,7 @@ struct Parts {
         guard code == 0, unsafe found.mv_size == PageTree.size else { return nil }
         let tree = PageTree(unsafe bytes(found), at: 0)
         guard tree.leaves >= Disk.Limits.vastLeaves, let file = try? PageFile(file()),
-            let meta = file.meta(of: isWriting ? number - 1 : number)
+            let meta = file.meta(of: number)
         else { return nil }
         // LMDB does not say where its map begins; but each page begins with its number.
         let page = unsafe Int(bitPattern: found.mv_data) & ~(meta.pageBytes - 1)

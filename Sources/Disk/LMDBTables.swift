@@ -68,8 +68,9 @@ package final class LMDBTables: Tables {
 package final class LMDBWriter: WritableTables {
     private let transaction: Transaction
     private let trie: Trie
-    /// As the checkpoint before left it: so are all pages that this one has not come to.
-    private let terrain: Terrain?
+    /// What the checkpoint before left: so are all pages that this one has not come to. LMDB uses none of them
+    /// again while this is open.
+    private let before: LMDBTables
     private var desk: SheetDesk
     /// Tables at whose ends this transaction writes: all that a snapshot brings.
     private var growing = [Bool](repeating: true, count: Table.allCases.count)
@@ -79,12 +80,13 @@ package final class LMDBWriter: WritableTables {
 
     private let partPages: Int
 
-    init(_ transaction: Transaction, _ databases: Databases, partPages: Int) {
+    init(_ engine: Engine, partPages: Int) throws(DiskFailure) {
+        let transaction = try engine.environment.begin(writing: true)
+        before = try engine.tables()
         self.transaction = transaction
         self.partPages = partPages
-        trie = Trie(transaction: transaction, databases: databases)
-        terrain = transaction.terrain(of: Databases.current)
-        desk = SheetDesk(transaction, databases)
+        trie = Trie(transaction: transaction, databases: engine.databases)
+        desk = SheetDesk(transaction, engine.databases)
     }
 
     func commit() throws(DiskFailure) {
@@ -96,10 +98,31 @@ package final class LMDBWriter: WritableTables {
 
     package func pause() { transaction.pause(after: partPages) }
 
-    package var isVast: Bool { terrain != nil }
+    package var isVast: Bool { before.isVast }
 
     package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
-        if let terrain { terrain.scout.prefetch(keys, pages: toWrite) }
+        before.prefetch(keys, toWrite: toWrite)
+    }
+
+    /// Its place is its address in the map.
+    package func bookmark(_ key: Bytes) -> Bookmark {
+        before.get(.current, key) { record in
+            guard let record else { return .none }
+            return unsafe record.withUnsafeBytes {
+                Bookmark(place: Int(bitPattern: $0.baseAddress), count: $0.count)
+            }
+        }
+    }
+
+    package func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) {
+        let record = unsafe UnsafeBufferPointer<UInt8>(
+            start: UnsafePointer(bitPattern: bookmark.place), count: bookmark.count)
+        body(unsafe Bytes(_unsafeElements: record))
+    }
+
+    package func prefetch(_ bookmark: Bookmark) {
+        guard let start = unsafe UnsafeRawPointer(bitPattern: bookmark.place) else { return }
+        unsafe prefetchMemory(start, min(bookmark.count, Cursor.pageBytes))
     }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {

@@ -15,19 +15,12 @@ package struct Checkpoint: Sendable {
     package var digest: UInt64 { meta.digest.state }
 
     /// Writes everything, and removes a bounded part of what was compacted.
-    ///
-    /// - Parameter limit: bytes of replaced versions that are kept in memory meanwhile.
-    package func write(into tables: some WritableTables, keeping limit: Int = Limits.keptReplaced) {
+    package func write(into tables: some WritableTables) {
         let before = Meta.read(from: tables)
         tables.walk(.current)
-        var cursor = overlay.cursor(from: Bytes())
-        let replaced = writeKeys(from: &cursor, into: tables, keeping: limit)
+        let replaced = writeKeys(into: tables)
         // Once: when all of this is written again, what was there is replaced already.
         if before.revision < meta.revision { writeEvents(replaced, into: tables) }
-        while let number = overlay.next(&cursor, for: tables) {
-            write(number, into: tables)
-            tables.pause()
-        }
         tables.walk(nil)
         for lease in leases.ended { tables.delete(.leases, Layout.lease(lease).span) }
         for lease in leases.written { write(lease, into: tables) }
@@ -44,104 +37,53 @@ package struct Checkpoint: Sendable {
         tables.put(.meta, key.span, value.span)
     }
 
-    /// What the tables had of keys, by their numbers, before this checkpoint.
+    /// Writes the newest version of each key, in their order; returns what the tables had, by the keys' numbers.
     ///
-    /// Events are written as they came, and a key's page lies anywhere: to look there for each event would be
-    /// to wait for the memory twice. So what the newest versions replace is kept when they are written, which
-    /// goes from page to page.
-    private struct Replaced {
-        private var records = Arena()
-        /// Where each is, and its length; nil while the tables have it.
-        private var places: [(offset: Arena.Offset, count: UInt32)?]
-        private var count = 0
-
-        init(keys: Int) { places = .init(repeating: nil, count: keys) }
-
-        var byteCount: Int { records.count }
-        /// Of all keys.
-        var isWhole: Bool { count == places.count }
-
-        mutating func keep(_ record: Bytes, of key: UInt32) {
-            places[Int(key)] = (records.append(record), UInt32(record.count))
-            count += 1
-        }
-
-        /// Empty when the key is a new one.
-        @_lifetime(borrow self)
-        func record(of key: UInt32) -> Bytes? {
-            guard let place = places[Int(key)] else { return nil }
-            return records.bytes(at: place.offset, count: Int(place.count))
-        }
-
-        func prefetch(_ key: UInt32) {
-            guard let place = places[Int(key)] else { return }
-            records.prefetch(place.offset, count: Int(place.count))
-        }
-    }
-
-    /// Writes the newest version of each key, in their order, until enough is kept of what was there.
-    private func writeKeys(
-        from cursor: inout Overlay.Cursor, into tables: some WritableTables, keeping limit: Int
-    ) -> Replaced {
-        var replaced = Replaced(keys: overlay.versions.keys.count)
-        while replaced.byteCount < limit, let number = overlay.next(&cursor, for: tables) {
-            visitReplaced(overlay.versions.key(of: number), in: tables) {
-                replaced.keep($0, of: overlay.versions[number].key)
-            }
+    /// Events are written as they came, and a key's page lies anywhere: to search it for each event would be
+    /// to wait for the memory a dozen times. So the place is noted here, on the way from page to page.
+    private func writeKeys(into tables: some WritableTables) -> [Bookmark] {
+        var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
+        var cursor = overlay.cursor(from: Bytes())
+        while let number = overlay.next(&cursor, for: tables) {
+            let bookmark = tables.bookmark(overlay.versions.key(of: number))
+            replaced[Int(overlay.versions[number].key)] = bookmark
+            detach(bookmark, in: tables)
             write(number, into: tables)
             tables.pause()
         }
         return replaced
     }
 
-    private func writeEvents(_ replaced: Replaced, into tables: some WritableTables) {
+    private func writeEvents(_ replaced: [Bookmark], into tables: some WritableTables) {
         let next = successors()
         var event: [UInt8] = []
         var landmarks = Landmarks()
         for number in 0..<UInt32(overlay.versions.count) {
             overlay.versions.prefetch(behind: number)
-            prefetch(replaced, behind: number)
-            if Int(number) % Foresight.limit == 0 { prefetch(from: number, replaced, tables) }
+            prefetch(replaced, behind: number, in: tables)
             let version = overlay.versions[number]
             let key = overlay.versions.key(of: number)
             Layout.Event.encode(version.kind, key, next: next[Int(number)], into: &event)
             if version.previous != Version.none {
                 append(version.previous, to: &event)
-            } else if let record = replaced.record(of: version.key) {
-                event.append(record)
             } else {
-                visitReplaced(key, in: tables) { event.append($0) }
+                tables.visit(replaced[Int(version.key)]) { event.append($0) }
             }
             landmarks.put(event: event.span, at: Layout.Header(version).order, into: tables)
             tables.pause()
         }
         tables.walk(.history)
         landmarks.file(in: tables)
-        tables.walk(.current)
     }
 
     /// Asks for what the tables had of a key that comes soon after this version.
-    private func prefetch(_ replaced: borrowing Replaced, behind number: UInt32) {
+    private func prefetch(
+        _ replaced: [Bookmark], behind number: UInt32, in tables: some WritableTables
+    ) {
         let near = number + 12
         guard near < UInt32(overlay.versions.count) else { return }
         let version = overlay.versions[near]
-        if version.previous == Version.none { replaced.prefetch(version.key) }
-    }
-
-    /// Asks the tables for what the next versions replace, as far as that is still there.
-    private func prefetch(
-        from first: UInt32, _ replaced: borrowing Replaced, _ tables: some Tables
-    ) {
-        guard !replaced.isWhole, tables.isVast else { return }
-        var keys = KeyHandful()
-        for number in (first..<UInt32(overlay.versions.count)).prefix(Foresight.limit) {
-            let version = overlay.versions[number]
-            guard version.previous == Version.none, replaced.record(of: version.key) == nil else {
-                continue
-            }
-            keys.append(overlay.versions.key(of: number))
-        }
-        tables.prefetch(keys, toWrite: false)
+        if version.previous == Version.none { tables.prefetch(replaced[Int(version.key)]) }
     }
 
     /// When the key of each version was written next.
@@ -155,17 +97,11 @@ package struct Checkpoint: Sendable {
         return next
     }
 
-    /// Hands out the tables' version of a key, which then leaves its lease; no bytes when there is none.
-    private func visitReplaced(
-        _ key: Bytes, in tables: some WritableTables, _ body: (Bytes) -> Void
-    ) {
-        let replaced: Layout.Header? = tables.get(.current, key) { record in
-            guard let record else {
-                body(Bytes())
-                return nil
-            }
-            body(record)
-            return Layout.Header(record)
+    /// The tables' version of a key leaves its lease.
+    private func detach(_ bookmark: Bookmark, in tables: some WritableTables) {
+        var replaced: Layout.Header?
+        tables.visit(bookmark) { record in
+            if !record.isEmpty { replaced = Layout.Header(record) }
         }
         guard let replaced, replaced.facts.lease != .none else { return }
         tables.delete(

@@ -32,8 +32,6 @@ package enum Limits {
     package static let removalsPerCheckpoint = 2_000
     /// Records that are looked at before they are removed together.
     package static let removalBatch = 16_384
-    /// Bytes of replaced versions that a checkpoint keeps in memory; it reads the others again.
-    package static let keptReplaced = 64 << 20
     /// Bytes of the opaque `membership`; the caller keeps below it.
     package static let membership = 1 << 20
     /// The least size of a snapshot chunk: one record of any kind fits.

@@ -4,6 +4,7 @@ package import Units
 package final class MemoryTables: WritableTables {
     private typealias Sorted = SortedRuns<[UInt8]>
     private var tables: [Sorted]
+    private var bookmarked: [[UInt8]] = []
 
     package init() {
         tables = Table.allCases.map { _ in Sorted() }
@@ -32,6 +33,21 @@ package final class MemoryTables: WritableTables {
 
     package func delete(_ table: Table, _ key: Bytes) {
         tables[Int(table.rawValue)].delete(key)
+    }
+
+    package func walk(_ table: Table?) {
+        if table == nil { bookmarked.removeAll() }
+    }
+
+    package func bookmark(_ key: Bytes) -> Bookmark {
+        guard let record = tables[Int(Table.current.rawValue)][key] else { return .none }
+        bookmarked.append(record)
+        return Bookmark(place: bookmarked.count - 1, count: record.count)
+    }
+
+    package func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) {
+        let record = bookmark.count == 0 ? [] : bookmarked[bookmark.place]
+        body(record.span)
     }
 
     package func scan(

@@ -70,6 +70,30 @@ package protocol WritableTables: Tables {
     func walk(_ table: Table?)
     /// Said between two records: the engine may put away what was written so far. It counts only with the rest.
     func pause()
+
+    /// Where the record of a key of `current` is, which this transaction has not written yet. It stays there,
+    /// whatever is written, until `walk(nil)`.
+    func bookmark(_ key: Bytes) -> Bookmark
+    /// Hands that record to `body`; no bytes when there was none.
+    func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void)
+    /// A hint that it will soon be visited.
+    func prefetch(_ bookmark: Bookmark)
+}
+
+/// Where a record is. Public, to be inlined where the tables are.
+public struct Bookmark {
+    /// Means something to the tables that made it.
+    public var place: Int
+    /// Bytes of the record.
+    public var count: Int
+
+    @inlinable public static var none: Bookmark { Bookmark(place: 0, count: 0) }
+
+    @inlinable
+    public init(place: Int, count: Int) {
+        self.place = place
+        self.count = count
+    }
 }
 
 extension WritableTables {
@@ -90,6 +114,6 @@ extension WritableTables {
         } while !keys.isEmpty
     }
 
-    package func walk(_ table: Table?) {}
     package func pause() {}
+    package func prefetch(_ bookmark: Bookmark) {}
 }

@@ -49,7 +49,7 @@ import Units
         withExtendedLifetime(counting) {}
     }
 
-    /// Some replaced versions are kept meanwhile, the others are looked for again; all of it goes out in parts.
+    /// Replaced versions are read where they were, long after their pages were written anew: it goes out in parts.
     @Test func aVastStateKeepsWhatWasReplaced() throws {
         var counting = try vast()
         let before = counting.state.revision
@@ -58,7 +58,7 @@ import Units
         let checkpoint = counting.state.freeze()
         try counting.engine.transact { writer in
             #expect(writer.isVast)
-            checkpoint.write(into: writer, keeping: 1 << 20)
+            checkpoint.write(into: writer)
         }
         try counting.view.renew()
         counting.state.thaw(tables: counting.view)

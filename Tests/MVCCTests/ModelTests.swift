@@ -227,7 +227,7 @@ private struct Run {
             return
         }
         let next = tables.copy()
-        under.write(into: next, keeping: Int(chance.below(3)) * 100)
+        under.write(into: next)
         if chance.below(4) == 0 { under.write(into: next) }
         store.thaw(tables: next)
         tables = next
