@@ -106,6 +106,9 @@ internal import Units
         return page
     }
 
+    /// Hands the disk what was written so far; it counts no sooner for that.
+    fileprivate func sync() throws(DiskFailure) { try descriptor().syncInPieces() }
+
     /// Makes everything durable that was written since `intend`.
     func settle() throws(DiskFailure) {
         let file = try descriptor()
@@ -186,6 +189,7 @@ struct Parts {
     private var walk: Stand?
     /// Set when a part of what it writes is committed.
     private var parts: Parts?
+    private var partCount = 0
     /// Pages that were written to since, more or less, and the newest place.
     private var pages = 0
     private var place = 0
@@ -271,6 +275,8 @@ struct Parts {
         do throws(DiskFailure) {
             if parts == nil { parts = try environment.beginParts(number) }
             try end()
+            partCount += 1
+            if partCount % Disk.Limits.unsyncedParts == 0 { try environment.sync() }
             unsafe pointer = unsafe try environment.start(writing: true)
             walk(walked)
         } catch {

@@ -33,6 +33,8 @@ extension Disk {
         /// So many pages of a checkpoint are gathered in memory, and then handed to the system: while the
         /// processor still has them in its cache.
         package static let partPages = 256
+        /// After so many parts (512 MiB) they go to the disk, before the kernel sends it all of them at once.
+        static let unsyncedParts = 512
         /// A sheet of events takes no more pages than these, unless one event is more.
         static let sheetPages = 16
         /// From so many leaves on (16 MiB), keys are looked for by a `Scout` first.
