@@ -5,7 +5,7 @@ internal import Units
 /// Files of a segment's size whose blocks are all written, so that syncing a group later moves no
 /// metadata (half the time of a growing file).
 ///
-/// May be used from any thread: a helper calls `prefill` while another writes the log.
+/// May be used from any thread: a helper calls `prefill` and `shed` while another writes the log.
 package final class Spares: Sendable {
     package let segmentBytes: Int
     private let folder: Folder
@@ -57,6 +57,17 @@ package final class Spares: Sendable {
         return true
     }
 
+    /// Gives one back when more are ready than there should be; says whether it did. That takes long: 40 ms
+    /// for each, and a large checkpoint frees a dozen at once.
+    @discardableResult
+    package func shed() throws(DiskFailure) -> Bool {
+        let name = shelf.withLock {
+            $0.ready.count > Disk.Limits.spareSegments ? $0.ready.removeFirst() : nil
+        }
+        if let name { try folder.remove(name) }
+        return name != nil
+    }
+
     /// The name of a file that is ready to become a segment.
     func take() throws(DiskFailure) -> String {
         if let name = shelf.withLock({ $0.ready.popLast() }) { return name }
@@ -65,10 +76,7 @@ package final class Spares: Sendable {
 
     /// The name under which a file of this size may be kept; nil when it is not wanted.
     func place(for size: Int) -> String? {
-        guard size == segmentBytes else { return nil }
-        return shelf.withLock {
-            $0.ready.count < Disk.Limits.spareSegments ? $0.name() : nil
-        }
+        size == segmentBytes ? shelf.withLock { $0.name() } : nil
     }
 
     func add(_ name: String) {

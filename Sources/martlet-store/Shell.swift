@@ -47,7 +47,7 @@ final class Shell {
     private var spaceTimer: Timer?
     /// Most of what is free lies with the thread of the state, where a gigabyte takes a fifth of a second.
     private var thrift: Thrift?
-    private var isFilling = false
+    private var isTending = false
     /// Says what an operator should know.
     var report: (Report) -> Void = { _ in }
 
@@ -130,7 +130,7 @@ final class Shell {
         links.connect(to: store.peers)
         loop.onTurn { [weak self] in self?.endTurn() }
         loop.onSent { [weak self] in self?.sent() }
-        fillSpares()
+        tendSpares()
     }
 
     /// The state is a stand-in: the member serves nobody until it has one from the others.
@@ -450,20 +450,22 @@ final class Shell {
         switch job {
         case .write:
             store.step(.logWritten, at: loop.now)
-            fillSpares()
+            tendSpares()
         case .save: store.step(.slotsSaved, at: loop.now)
-        case .tidy: break
+        case .tidy: tendSpares()
         }
     }
 
-    /// Keeps zero-filled segments ahead, so that a full one is never waited for.
-    private func fillSpares() {
-        guard !isFilling, spare.count < Disk.Limits.readySegments else { return }
-        isFilling = true
+    /// Keeps zero-filled segments ahead, so that a full one is never waited for; and not too many.
+    private func tendSpares() {
+        let wanted = Disk.Limits.readySegments...Disk.Limits.spareSegments
+        guard !isTending, !wanted.contains(spare.count) else { return }
+        isTending = true
         spares.perform { spares -> Bool in
-            (try? spares.prefill()) ?? false
-        } then: { [weak self] _ in
-            self?.isFilling = false
+            (try? spares.prefill() || spares.shed()) ?? false
+        } then: { [weak self] isChanged in
+            self?.isTending = false
+            if isChanged { self?.tendSpares() }
         }
     }
 

@@ -90,6 +90,9 @@ import Units
         var writer = Writer()
         for _ in 0..<20 { try files.perform(writer.next()) }
         try files.perform(writer.release(100))
+        // Whoever writes the log does not wait for files to be removed.
+        #expect(files.spares.count > Disk.Limits.spareSegments)
+        while try files.spares.shed() {}
         #expect(files.spares.count == Disk.Limits.spareSegments)
         #expect(scratch.names.count == 1 + Disk.Limits.spareSegments)
         for _ in 0..<4 * Disk.Limits.spareSegments { try files.perform(writer.next()) }
