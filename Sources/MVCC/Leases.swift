@@ -44,7 +44,7 @@ struct Leases: Sendable {
     private var index: [QuickKey: Int32] = [:]
     private var trays: [Tray] = []
     private var freeTrays: [Int32] = []
-    private var trayIndex: [UInt64: Int32] = [:]
+    private var trayIndex: [QuickKey: Int32] = [:]
     /// Trays, the first to end on top.
     private var heap: [Int32] = []
     /// Slots that were written since the last checkpoint began.
@@ -199,11 +199,11 @@ extension Leases {
     }
 
     private mutating func tray(for tick: UInt64) -> Int32 {
-        if let tray = trayIndex[tick] { return tray }
+        if let tray = trayIndex[QuickKey(Int64(tick))] { return tray }
         let new = Tray(tick: tick, place: Int32(heap.count))
         let tray = freeTrays.popLast() ?? Int32(trays.count)
         if Int(tray) == trays.count { trays.append(new) } else { trays[Int(tray)] = new }
-        trayIndex[tick] = tray
+        trayIndex[QuickKey(Int64(tick))] = tray
         heap.append(tray)
         rise(heap.count - 1)
         return tray
@@ -223,7 +223,7 @@ extension Leases {
 
     private mutating func clear(_ tray: Int32) {
         let place = Int(trays[Int(tray)].place)
-        trayIndex[trays[Int(tray)].tick] = nil
+        trayIndex[QuickKey(Int64(trays[Int(tray)].tick))] = nil
         trays[Int(tray)].slots = []
         freeTrays.append(tray)
         let last = heap.removeLast()
