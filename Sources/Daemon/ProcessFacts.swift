@@ -15,6 +15,25 @@ package enum ProcessFacts {
         return pages * sysconf(Int32(_SC_PAGESIZE))
     }
 
+    /// Bytes of memory that the machine has, or the least that the process's control group or one above it
+    /// may have (cgroups(7), version 2).
+    package static var memoryLimit: Int {
+        let machine = sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE))
+        return min(
+            machine, memoryLimit(of: text("/proc/self/cgroup")) { text("/sys/fs/cgroup" + $0) })
+    }
+
+    /// - Parameters:
+    ///   - groups: the lines of `/proc/self/cgroup`.
+    ///   - read: a file below the root of all groups; empty when there is none.
+    package static func memoryLimit(of groups: String, read: (String) -> String) -> Int {
+        let line = groups.split(separator: "\n").first { $0.hasPrefix("0::") } ?? ""
+        let names = line.dropFirst(3).split(separator: "/")
+        let folders = (0...names.count).map { names.prefix($0).map { "/\($0)" }.joined() }
+        let files = folders.flatMap { ["\($0)/memory.max", "\($0)/memory.high"] }
+        return files.compactMap { Int(read($0).prefix { $0 != "\n" }) }.min() ?? .max
+    }
+
     /// Descriptors that are open, the one used for looking not counted.
     package static var openDescriptors: Int {
         guard let folder = unsafe opendir("/proc/self/fd") else { return 0 }

@@ -259,6 +259,25 @@ extension MVCC {
     }
 }
 
+// How closely writes lie.
+extension MVCC {
+    /// Whether what was written since the last checkpoint began is small, and lies so thinly among the keys
+    /// that a checkpoint would write a page for nearly each.
+    ///
+    /// The keys that it lies among are those of the districts that were written to; of many, some are looked at.
+    package var isSparse: Bool {
+        let writes = layers.active.versions.count
+        guard layers.active.byteCount < writes * Limits.smallWrite else { return false }
+        let step = max(1, census.districtCount / Limits.sampledDistricts)
+        var (sampled, touched) = (0, 0)
+        for district in stride(from: step / 2, to: census.districtCount, by: step) {
+            sampled += census.count(district)
+            if layers.active.touches(census.range(district)) { touched += census.count(district) }
+        }
+        return writes * Limits.keysPerWrite * sampled < touched * keyCount
+    }
+}
+
 extension Census {
     /// A write is final; true when the key's district wants to be cut.
     mutating func note(_ write: Write, key: Bytes) -> Bool {
@@ -268,6 +287,11 @@ extension Census {
 }
 
 extension Overlay {
+    fileprivate func touches(_ range: KeyRange) -> Bool {
+        var cursor = cursor(from: range.lower.span)
+        return next(&cursor).map { range.contains(versions.key(of: $0)) } ?? false
+    }
+
     /// By how much the keys in a range are more with this overlay than without it.
     fileprivate func growth(in range: KeyRange) -> Int {
         var growth = 0

@@ -32,6 +32,12 @@ package enum Limits {
     package static let removalsPerCheckpoint = 2_000
     /// Records that are looked at before they are removed together.
     package static let removalBatch = 16_384
+    /// Writes are sparse where there are more keys than this for each: a page holds about twice as many.
+    package static let keysPerWrite = 5
+    /// Bytes of memory for each write from which on it fills most of a page by itself.
+    package static let smallWrite = 2_048
+    /// Districts that are looked at to see how sparse writes are: at least so many, and fewer than twice.
+    package static let sampledDistricts = 256
     /// Bytes of the opaque `membership`; the caller keeps below it.
     package static let membership = 1 << 20
     /// The least size of a snapshot chunk: one record of any kind fits.

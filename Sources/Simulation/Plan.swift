@@ -61,6 +61,8 @@ package struct Plan {
         self.duration = options.duration ?? duration
         settings = Plan.settings(&chance)
         settings.recordingBytes = options.recordingBytes
+        var buffer = Chance(seed: options.seed, name: "plan.buffer")
+        settings.writeBuffer = buffer.pick([0, 4, 32]) * settings.checkpointBytes
         network = Network.Rates(&chance)
         disk = Plan.disk(&chance)
         faults = FaultRates(weather, options.seed)

@@ -15,6 +15,10 @@ struct Checkpointing {
     /// When that began, and with how much written.
     var began = Instant.zero
     var weight = 0
+    /// Up to how many bytes sparse writes are gathered before it is looked again; 0 while none are.
+    var gathering = 0
+    /// The same of the one in flight, when it began.
+    var gathered = 0
     /// Bytes a second that the one before it wrote; 0 while there was none worth the name.
     private(set) var speed: UInt64 = 0
     /// When a checkpoint may be made only to remove what was compacted.
@@ -67,6 +71,7 @@ struct Checkpointing {
         precondition(inFlight != nil, "only what is under way ends")
         precondition(began <= now, "time never goes back")
         inFlight = nil
+        gathered = 0
         let span = max(1, now.since(began).nanoseconds)
         if weight >= least { speed = max(1, UInt64(weight) * 1_000_000_000 / span) }
     }
@@ -74,6 +79,7 @@ struct Checkpointing {
     mutating func restart() {
         sizes.removeAll()
         total = 0
+        gathering = 0
         checkInvariants()
     }
 
@@ -92,18 +98,14 @@ extension Store {
         guard checkpointing.inFlight == nil, !transfers.isInstalling, repair.isSound else {
             return
         }
-        // Some commands grow nothing but the log: keep-alives, for one.
-        if mvcc.overlayBytes >= overlayLimit
-            || checkpointing.grown >= 2 * settings.checkpointBytes
-        {
-            checkpointing.isDue = true
-        }
+        if !checkpointing.isDue { weighWrites() }
         guard checkpointing.isDue else { return }
         guard appliedIndex <= persistence.durable else {
             return Rare.checkpointAwaitsLog.mark()
         }
         checkpointing.isDue = false
         checkpointing.grown = 0
+        (checkpointing.gathered, checkpointing.gathering) = (checkpointing.gathering, 0)
         checkpointing.inFlight = SnapshotMark(
             index: appliedIndex, term: Term(rawValue: mvcc.mark.term),
             membership: MembershipMessage.raft(decoding: mvcc.membership))
@@ -117,6 +119,52 @@ extension Store {
         checkpointing.checkInvariants()
     }
 
+    /// More is in memory than for the usual checkpoint; see `mayGather`.
+    @inline(__always)
+    package var isGathering: Bool { checkpointing.gathering > 0 || checkpointing.gathered > 0 }
+
+    /// Makes a checkpoint due when enough was written for one.
+    private mutating func weighWrites() {
+        precondition(checkpointing.inFlight == nil, "one checkpoint at a time")
+        let isLate = checkpointing.gathering > 0 && now >= checkpointing.began + Limits.gatherTime
+        if isLate || mvcc.overlayBytes >= max(overlayLimit, checkpointing.gathering) {
+            let more = mvcc.overlayBytes + settings.checkpointBytes
+            if mayGather(upTo: more) {
+                Rare.writesGathered.mark()
+                checkpointing.gathering = more
+            } else {
+                checkpointing.isDue = true
+            }
+        }
+        precondition(checkpointing.gathering <= settings.writeBuffer, "what is gathered has room")
+        // Some commands grow nothing but the log: keep-alives, for one.
+        if checkpointing.grown >= 2 * max(settings.checkpointBytes, checkpointing.gathering) {
+            checkpointing.isDue = true
+        }
+    }
+
+    /// Whether a checkpoint should wait for more.
+    ///
+    /// It writes each page anew on which a key changed. Among millions of keys that is a page for each write,
+    /// unless there are so many writes that they share pages. So it waits until they are a share of the keys
+    /// that they lie among, and a write costs the same however many those are; as long as memory, quota and
+    /// disk have room for it. The log has them meanwhile.
+    private mutating func mayGather(upTo bytes: Int) -> Bool {
+        precondition(bytes > mvcc.overlayBytes, "it is about what is to come")
+        precondition(checkpointing.began <= now, "time never goes back")
+        guard bytes <= settings.writeBuffer, now < checkpointing.began + Limits.gatherTime else {
+            return false
+        }
+        // As much again may come while it is written.
+        let need = UInt64(max(0, process.stateBytes)) + 2 * UInt64(bytes)
+        guard settings.quotaBytes == 0 || need < settings.quotaBytes else { return false }
+        // Until it is done, all pages may be there twice; and the log grows with the history.
+        guard availableBytes ?? .max >= need + 2 * UInt64(bytes) + settings.spaceFloor else {
+            return false
+        }
+        return mvcc.isSparse
+    }
+
     /// Until when writes wait for the disk; in the past when they need not.
     ///
     /// What comes while a checkpoint is written is for the next one. Where the disk is too slow for what comes,
@@ -127,7 +175,7 @@ extension Store {
     var writesDue: Instant {
         guard checkpointing.inFlight != nil, checkpointing.speed > 0 else { return .zero }
         let room = max(
-            Limits.waitingCheckpoints * settings.checkpointBytes,
+            Limits.waitingCheckpoints * settings.checkpointBytes, checkpointing.gathered,
             Int(process.stateBytes) / Limits.waitingShare)
         let more = mvcc.overlayBytes - room
         guard more > 0 else { return .zero }
@@ -141,7 +189,7 @@ extension Store {
     var isOverfull: Bool {
         guard checkpointing.inFlight != nil else { return false }
         let most = max(
-            Limits.mostCheckpoints * settings.checkpointBytes,
+            Limits.mostCheckpoints * settings.checkpointBytes, 2 * checkpointing.gathered,
             Int(process.stateBytes) / Limits.mostShare)
         return mvcc.overlayBytes >= most
     }
@@ -199,8 +247,9 @@ extension Store {
         checkpointing.removalDue = now + Limits.removalInterval
         checkpointing.checkInvariants()
         let isShort = (hasAlarm(.quota) || hasAlarm(.disk)) && mvcc.overlayBytes > 0
-        if mvcc.awaitsRemoval { Rare.checkpointToRemove.mark() }
-        if isShort || mvcc.awaitsRemoval { checkpointing.isDue = true }
+        let removes = checkpointing.gathering == 0 && mvcc.awaitsRemoval
+        if removes { Rare.checkpointToRemove.mark() }
+        if isShort || removes { checkpointing.isDue = true }
     }
 
     mutating func checkpointed(_ tables: any Tables) {

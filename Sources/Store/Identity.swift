@@ -55,6 +55,8 @@ package struct Settings: Equatable, Sendable {
     package var heartbeat: Instant.Span
     /// Bytes of state that make a checkpoint due.
     package var checkpointBytes: Int
+    /// Bytes of sparse writes that may be gathered for one, if that is more; see `Store.mayGather`.
+    package var writeBuffer = 0
     /// Bytes of log that are kept below a checkpoint, for members that lag.
     package var trailingLogBytes: Int
     /// How long a write may wait when its caller sets no deadline.

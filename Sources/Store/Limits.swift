@@ -170,6 +170,9 @@ package enum Limits {
     package static let compactionInterval = Instant.Span.seconds(1)
     /// How many samples an age of compaction has.
     package static let ageSamples: UInt64 = 16
+    /// Sparse writes are gathered no longer than this from one checkpoint's beginning to the next: a start
+    /// carries all of them out again.
+    package static let gatherTime = Instant.Span.seconds(30)
     /// So many checkpoints' bytes may be written while one is made; more comes as slowly as the disk.
     package static let waitingCheckpoints = 2
     /// The same as a share of the state's bytes, if that is more.

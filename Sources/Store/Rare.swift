@@ -31,6 +31,7 @@ package enum Rare: String, Situation {
     case writesAwaitDisk = "writes wait, as a disk is too slow for the checkpoints that they need"
     case entriesPutOff = "a member with a slow disk leaves entries to be sent again"
     case checkpointAwaitsLog = "a checkpoint waits until what it holds is durable in the log"
+    case writesGathered = "a checkpoint waits for more, as the writes for it are sparse"
     case checkpointToRemove = "a checkpoint is made only to remove what was compacted"
     case logKept = "a checkpoint is done, and the log is kept for members that lag"
     case snapshotPaused = "a member needs a snapshot again, just after one failed"

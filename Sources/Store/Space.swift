@@ -22,6 +22,13 @@ extension Store {
         UInt64(max(0, process.stateBytes) + Int64(mvcc.overlayBytes + mvcc.frozenBytes))
     }
 
+    /// Bytes that the disk still takes, and that are free in the state's file; nil when that is not known.
+    @inline(__always)
+    var availableBytes: UInt64? {
+        guard process.freeBytes >= 0 else { return nil }
+        return UInt64(process.freeBytes) + UInt64(max(0, process.fileBytes - process.stateBytes))
+    }
+
     /// Once a second: raises and takes back alarms.
     mutating func watchSpace() {
         precondition(!performing, "time passes between steps")
@@ -53,10 +60,8 @@ extension Store {
 
     private mutating func watchDisk() {
         precondition(raft.leader != nil, "somebody takes alarms to the log")
-        guard process.freeBytes >= 0 else { return }
+        guard let available = availableBytes else { return }
         let used = spaceBytes
-        let inside = UInt64(max(0, process.fileBytes - process.stateBytes))
-        let available = UInt64(process.freeBytes) + inside
         let floor = settings.spaceFloor
         let limit = used + available - min(floor, used + available)
         precondition(limit <= used + available, "the limit lies within the disk")

@@ -207,6 +207,15 @@ struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
+            "Writes that are scattered over very many keys cost less when more of them are gathered "
+                + "for a checkpoint: up to so many bytes, for up to 30 s. They are durable in the log "
+                + "meanwhile. That takes up to four times as much memory, and a start after a crash "
+                + "carries them out again; 0 turns it off. Default: a 24th of the memory that the "
+                + "machine has, or the unit may have.", valueName: "bytes"))
+    var writeBuffer: String?
+
+    @Option(
+        help: ArgumentHelp(
             "What is logged: error, warning, notice, info or debug. Default: info.",
             valueName: "level"))
     var logLevel: String?
@@ -321,7 +330,7 @@ struct Options {
             "no-unix-root", "cluster", "advertise-peer", "highest-version", "quota",
             "auto-compaction-age", "auto-compaction-revisions", "repair", "scrub-rate", "cert-file",
             "key-file", "ca-file", "client-cert-auth", "peer-cert-file", "peer-key-file",
-            "peer-ca-file", "crl-file", "peer-crl-file",
+            "peer-ca-file", "crl-file", "peer-crl-file", "write-buffer",
         ].map { ConfigFile.Key($0) }
         + ["listen-unix", "listen", "unix-user", "advertise"].map {
             ConfigFile.Key($0, repeats: true)
@@ -424,6 +433,9 @@ struct Options {
             }
             settings.quotaBytes = UInt64(bytes)
         }
+        settings.writeBuffer =
+            try said(flags.writeBuffer, "write-buffer").map(Options.writeBuffer)
+            ?? min(ProcessFacts.memoryLimit / 24, Options.largestWriteBuffer)
         if let text = said(flags.autoCompactionAge, "auto-compaction-age") {
             guard let age = Quantity.span(text), age >= .seconds(1) else {
                 throw ValidationError("--auto-compaction-age '\(text)': write 1s or more, as 12h")
@@ -523,6 +535,16 @@ struct Options {
         guard let bytes = Quantity.bytes(text), (1 << 20...128 << 20).contains(bytes) else {
             throw ValidationError(
                 "--recording '\(text)' is not from 1MiB to 128MiB; write 16MiB or none")
+        }
+        return bytes
+    }
+
+    /// Twice as much is far from the end of an `Arena`.
+    private static let largestWriteBuffer = 8 << 30
+
+    private static func writeBuffer(_ text: String) throws -> Int {
+        guard let bytes = Quantity.bytes(text), bytes <= largestWriteBuffer else {
+            throw ValidationError("--write-buffer '\(text)' is not from 0 to 8GiB; write 256MiB")
         }
         return bytes
     }

@@ -166,6 +166,20 @@ struct ProcessFactsTests {
         #expect(ProcessFacts.residentBytes < 1 << 36)
         #expect(ProcessFacts.processorTime > .seconds(0))
         #expect(ProcessFacts.uptime < .seconds(86_400))
+        #expect((ProcessFacts.residentBytes..<1 << 50).contains(ProcessFacts.memoryLimit))
+    }
+
+    @Test func theLeastLimitOfAllGroupsAboveCounts() {
+        let files = [
+            "/a.slice/memory.max": "5000\n", "/a.slice/b.service/memory.max": "max\n",
+            "/a.slice/b.service/memory.high": "7000\n", "/c/memory.high": "10\n",
+        ]
+        func limit(_ groups: String) -> Int {
+            ProcessFacts.memoryLimit(of: groups) { files[$0] ?? "" }
+        }
+        #expect(limit("1:name=systemd:/c\n0::/a.slice/b.service\n") == 5_000)
+        #expect(limit("0::/c\n") == 10)
+        #expect(limit("0::/\n") == .max && limit("") == .max)
     }
 }
 
