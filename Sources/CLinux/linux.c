@@ -12,6 +12,7 @@
 #include <link.h>
 #include <malloc.h>
 #include <sched.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
@@ -183,7 +184,36 @@ void martlet_keep_memory(void) {
     mallopt(M_TRIM_THRESHOLD, 1 << 30);
 }
 
+// The heap's end when huge pages were first asked for, and when last; the latter is 0 while it has none.
+static atomic_uintptr_t huge_start, huge_end;
+
+static void advise_heap(uintptr_t end, int advice) {
+    uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE), start = (huge_start + page - 1) & ~(page - 1);
+    if (end > start) madvise((void *)start, end - start, advice);
+}
+
+void martlet_huge_heap(void) {
+    uintptr_t end = (uintptr_t)sbrk(0);
+    if (huge_start == 0) huge_start = end;
+    if (atomic_exchange(&huge_end, end) == end) return;
+    // What the heap grows by has small pages until the next call, so it grows well ahead of its use.
+    mallopt(M_TOP_PAD, 64 << 20);
+    mallopt(M_MMAP_MAX, 0);
+    advise_heap(end, MADV_HUGEPAGE);
+}
+
+// Else the kernel would fill up again each huge page of which a little is still in use.
+static void small_heap(void) {
+    uintptr_t end = atomic_exchange(&huge_end, 0);
+    if (end == 0) return;
+    // Their defaults: mallopt(3).
+    mallopt(M_TOP_PAD, 128 << 10);
+    mallopt(M_MMAP_MAX, 65536);
+    advise_heap(end, MADV_NOHUGEPAGE);
+}
+
 void martlet_give_back(void) {
+    small_heap();
     malloc_trim(0);
     dl_iterate_phdr(give_back, NULL);
 }

@@ -24,6 +24,10 @@ package final class Thrift {
     /// with it.
     package static func waive() { martlet_keep_memory() }
 
+    /// Said in each turn in which hundreds of megabytes are gone through at random: until it rests they get
+    /// huge pages, where the kernel has any.
+    package static func splurge() { martlet_huge_heap() }
+
     /// There was much to do: the same once that is over.
     package func wait() { timer.start(after: Thrift.delay) }
 }

@@ -247,6 +247,7 @@ final class Shell {
             effects.clear()
         }
         let (wantsTurn, deadline) = Shell.look(at: &store) { ($0.wantsTurn, $0.deadline) }
+        if Shell.look(at: &store, { $0.isGathering }) { Thrift.splurge() }
         if wantsTurn { loop.nextTurn {} }
         if deadline == .never { timer?.stop() } else { timer?.start(at: deadline) }
     }

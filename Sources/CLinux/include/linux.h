@@ -54,8 +54,12 @@ int martlet_write_out(int descriptor, int64_t offset, int64_t count);
 /// Sets or clears O_DIRECT, where the file system knows it.
 void martlet_pass_cache(int descriptor, bool passes);
 
-/// Keeps up to 128 MiB of freed memory for what comes next, where the kernel would clear each page anew.
+/// Keeps up to 1 GiB of freed memory for what comes next, where the kernel would clear each page anew.
 void martlet_keep_memory(void);
+
+/// Gives huge pages to what the main thread's heap has grown by since the first call, until `martlet_give_back`.
+/// No system call unless it has grown since the last.
+void martlet_huge_heap(void);
 
 /// Gives back what of programs and libraries was only read so far, and freed memory. Whatever is used
 /// again comes back by itself, from the page cache.
