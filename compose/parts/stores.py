@@ -106,6 +106,16 @@ class Members:
                           int(status["RssAnon"].split()[0]) >> 10))
         return found
 
+    def rest(self):
+        """Waits until all have had next to nothing to do for three seconds; their CPU time so far."""
+        used = [seconds_used(self.members)]
+        while len(used) < 4 or used[-1] - used[-4] > 0.1 * len(self.members):
+            if len(used) > 600:
+                raise Failure(f"{self.name} does not come to rest")
+            time.sleep(1)
+            used.append(seconds_used(self.members))
+        return used[-1]
+
     def disk(self):
         """MiB that each member's files take."""
         found = []
