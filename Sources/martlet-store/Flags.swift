@@ -209,9 +209,9 @@ struct Flags: ParsableArguments {
         help: ArgumentHelp(
             "Writes that are scattered over very many keys cost less when more of them are gathered "
                 + "for a checkpoint: up to so many bytes, for up to 30 s. They are durable in the log "
-                + "meanwhile. That takes up to four times as much memory, and a start after a crash "
-                + "carries them out again; 0 turns it off. Default: a 24th of the memory that the "
-                + "machine has, or the unit may have.", valueName: "bytes"))
+                + "meanwhile. That takes up to four times as much memory, and a start carries them "
+                + "out again; 0 turns it off. Default: a 24th of the memory that the machine has, or "
+                + "the unit may have.", valueName: "bytes"))
     var writeBuffer: String?
 
     @Option(
