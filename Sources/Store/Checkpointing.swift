@@ -147,7 +147,7 @@ extension Store {
     ///
     /// It writes each page anew on which a key changed. Among millions of keys that is a page for each write,
     /// unless there are so many writes that they share pages. So it waits until they are a share of the keys
-    /// that they lie among, and a write costs the same however many those are; as long as memory, quota and
+    /// that they lie among, and as few pages go to a write however many those are; as long as memory, quota and
     /// disk have room for it. The log has them meanwhile.
     private mutating func mayGather(upTo bytes: Int) -> Bool {
         precondition(bytes > mvcc.overlayBytes, "it is about what is to come")
