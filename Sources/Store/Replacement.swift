@@ -116,7 +116,8 @@ extension Store {
         guard let plan = replacement else { return false }
         let (old, new) = (MemberID(rawValue: plan.oldID), MemberID(rawValue: plan.newID))
         precondition(old != new, "nobody is replaced by themselves")
-        guard !plan.givenUp else { return withdraw(new) }
+        // Who has its vote may be removed before the plan is struck out.
+        guard !plan.givenUp, !strangers.wasRemoved(new) else { return withdraw(new) }
         guard let newcomer = raft.membership[new] else { return admit(plan) }
         guard let leaving = raft.membership[old] else {
             guard newcomer.seat == .learner, !MemberMessage(member: newcomer).standing else {

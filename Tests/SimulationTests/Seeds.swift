@@ -27,6 +27,8 @@ private let pastFailures: [PastFailure] = [
     PastFailure(
         20_261_224_000_153, "who was given a snapshot showed no time to live by its own uptime"),
     PastFailure(
+        20_261_226_000_139, "who had replaced another and was removed at once was let in again"),
+    PastFailure(
         10_011, "the world gave a member that thawed more at once than a segment holds"),
 ]
 

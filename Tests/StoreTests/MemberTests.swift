@@ -494,6 +494,22 @@ extension Street {
         #expect(leader.voters == [1, 2, 3] && leader.everybody == [1, 2, 3])
     }
 
+    @Test func whoIsRemovedBeforeThePlanIsStruckOutStaysAway() throws {
+        let street = Street(3, births: true)
+        let leader = street.settled()
+        let old = street.others(than: leader)[0].id
+        _ = replace(leader, old)
+        street.pass(50)
+        street.build(4, of: [1, 2, 3], birth: 4)
+        #expect(street.wait { leader.voters.contains(4) && !leader.everybody.contains(old) })
+        #expect(leader.store.replacement != nil)
+        let stream = leader.ask(.memberRemove, MemberRemoveRequest(id: 4).encoded)
+        street.settle()
+        #expect(leader.types(stream) == [.response])
+        #expect(street.wait { leader.store.replacement == nil })
+        #expect(leader.everybody == [1, 2, 3].filter { $0 != old })
+    }
+
     /// The leader takes its time between two changes, and the new machine may be quicker.
     @Test func whoComesBeforeBeingLetInIsNotAddedTwice() throws {
         let street = Street(3)
