@@ -12,6 +12,8 @@ enum Limits {
     static let electionsToCommit: UInt64 = 3
     /// How long a healed cluster may take until all members are equal.
     static let convergence = Instant.Span.seconds(30)
+    /// The same while snapshots are on their way: on slow disks one alone may take that long.
+    static let convergenceWithSnapshots = Instant.Span.seconds(180)
     /// Ticks of one member, one after the other, that leave its deadline in the past.
     static let idleTicks = 64
     /// How long a world beyond repair goes on after its faults: it may have stopped for good, and must not

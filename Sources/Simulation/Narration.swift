@@ -54,6 +54,10 @@ enum Narration {
         case .readIndexRequest: "read index? \(term)"
         case .readIndexResponse(let body):
             body.refused ? "read index refused \(term)" : "read index \(body.index) \(term)"
+        case .snapshotChunk(let body):
+            "chunk \(body.sequence) of the snapshot at \(body.lastIndex)@\(body.lastTerm), "
+                + "\(body.records.count) bytes\(body.last ? ", the last," : "") \(term)"
+        case .forwardRequest(let body): "forward \(body.payload.count) bytes \(term)"
         default: String("\(body)".prefix(200)) + " \(term)"
         }
     }

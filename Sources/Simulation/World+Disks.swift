@@ -135,7 +135,11 @@ extension World {
         guard operation.task == nil, !operation.isUncertain else { return false }
         let memberships = nodes.compactMap { $0.store?.members }
         guard !memberships.contains(where: { $0.contains { isLost($0.id) } }) else { return false }
-        let voters = memberships.map { $0.count { !$0.isLearner } }.min() ?? 0
+        // A leader promotes by itself: the voters from before count until that is done.
+        let committed = ledger.membership.members
+        let before = committed.count { ledger.membership.isJoint ? $0.outgoing : $0.seat == .voter }
+        var voters = memberships.map { $0.count { !$0.isLearner } }.min() ?? 0
+        if before > 0 { voters = min(voters, before) }
         let checkpoint = Recovered(
             journal: Journal(identity: node.journalIdentity), records: [],
             hardState: HardState(term: .zero, vote: nil), tables: node.engine.durable)

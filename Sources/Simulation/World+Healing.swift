@@ -60,10 +60,12 @@ extension World {
         guard !plan.isBeyondRepair else {
             return schedule.add(.inspect, at: now + .milliseconds(50))
         }
-        guard now.since(probe.healed) < Limits.convergence else {
+        let waited = now.since(probe.healed)
+        guard now.since(max(probe.healed, probe.transferred)) < Limits.convergence,
+            waited < Limits.convergenceWithSnapshots
+        else {
             throw Violation(
-                "\(Limits.convergence.nanoseconds / 1_000_000_000) s after everything was healed, "
-                    + reason)
+                "\(waited.nanoseconds / 1_000_000_000) s after everything was healed, " + reason)
         }
         schedule.add(.inspect, at: now + .milliseconds(50))
     }
