@@ -63,6 +63,7 @@ package struct Plan {
         settings.recordingBytes = options.recordingBytes
         var buffer = Chance(seed: options.seed, name: "plan.buffer")
         settings.writeBuffer = buffer.pick([0, 4, 32]) * settings.checkpointBytes
+        settings.catchUpBytes = buffer.pick([16 << 10, 1 << 30, 1 << 30])
         network = Network.Rates(&chance)
         disk = Plan.disk(&chance)
         faults = FaultRates(weather, options.seed)

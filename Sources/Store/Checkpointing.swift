@@ -66,6 +66,9 @@ struct Checkpointing {
         return released
     }
 
+    /// Whether the log has all entries after this one.
+    func reaches(back index: UInt64) -> Bool { sizes.first.map { $0.index - 1 <= index } ?? false }
+
     /// The one in flight is done.
     mutating func ended(at now: Instant, worth least: Int) {
         precondition(inFlight != nil, "only what is under way ends")
@@ -126,10 +129,13 @@ extension Store {
     /// Makes a checkpoint due when enough was written for one.
     private mutating func weighWrites() {
         precondition(checkpointing.inFlight == nil, "one checkpoint at a time")
-        let isLate = checkpointing.gathering > 0 && now >= checkpointing.began + Limits.gatherTime
-        if isLate || mvcc.overlayBytes >= max(overlayLimit, checkpointing.gathering) {
-            let more = mvcc.overlayBytes + settings.checkpointBytes
-            if mayGather(upTo: more) {
+        let isLate = now >= checkpointing.began + Limits.gatherTime
+        let bytes = mvcc.overlayBytes
+        if (isLate && checkpointing.gathering > 0)
+            || bytes >= max(overlayLimit, checkpointing.gathering)
+        {
+            let more = bytes + settings.checkpointBytes
+            if !isLate, mayGather(upTo: more) {
                 Rare.writesGathered.mark()
                 checkpointing.gathering = more
             } else {
@@ -152,9 +158,7 @@ extension Store {
     private mutating func mayGather(upTo bytes: Int) -> Bool {
         precondition(bytes > mvcc.overlayBytes, "it is about what is to come")
         precondition(checkpointing.began <= now, "time never goes back")
-        guard bytes <= settings.writeBuffer, now < checkpointing.began + Limits.gatherTime else {
-            return false
-        }
+        guard bytes <= settings.writeBuffer else { return false }
         // As much again may come while it is written.
         let need = UInt64(max(0, process.stateBytes)) + 2 * UInt64(bytes)
         guard settings.quotaBytes == 0 || need < settings.quotaBytes else { return false }
@@ -267,13 +271,7 @@ extension Store {
         openBackups()
         precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")
         dropDamagedLog(below: mark)
-        guard
-            let released = checkpointing.trim(
-                through: mark.index.rawValue, keeping: settings.trailingLogBytes)
-        else { return Rare.logKept.mark() }
-        raftStep(.compacted(upTo: LogIndex(rawValue: released), mark: mark))
-        releaseLog(through: released)
-        checkpointing.checkInvariants()
+        trimLog(below: mark)
     }
 
     mutating func releaseLog(through index: UInt64) {

@@ -59,6 +59,8 @@ package struct Settings: Equatable, Sendable {
     package var writeBuffer = 0
     /// Bytes of log that are kept below a checkpoint, for members that lag.
     package var trailingLogBytes: Int
+    /// The same for members that are given a snapshot, until they have caught up; see `CatchUp`.
+    package var catchUpBytes = 0
     /// How long a write may wait when its caller sets no deadline.
     package var proposalTimeout: Instant.Span
     /// Between progress marks of an idle watch.

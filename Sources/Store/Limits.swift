@@ -173,6 +173,10 @@ package enum Limits {
     /// Sparse writes are gathered no longer than this from one checkpoint's beginning to the next: a start
     /// carries all of them out again.
     package static let gatherTime = Instant.Span.seconds(30)
+    /// The write buffer is this share of the memory, unless the operator says otherwise.
+    package static let writeBufferShare = 24
+    /// The log that is kept for members that are given a snapshot takes at most this share of the memory.
+    package static let catchUpShare = 8
     /// So many checkpoints' bytes may be written while one is made; more comes as slowly as the disk.
     package static let waitingCheckpoints = 2
     /// The same as a share of the state's bytes, if that is more.

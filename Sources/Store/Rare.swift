@@ -33,6 +33,8 @@ package enum Rare: String, Situation {
     case checkpointAwaitsLog = "a checkpoint waits until what it holds is durable in the log"
     case writesGathered = "a checkpoint waits for more, as the writes for it are sparse"
     case checkpointToRemove = "a checkpoint is made only to remove what was compacted"
+    case logHeld = "the log is kept for a member that is given a snapshot"
+    case catchUpOutrun = "more is written during a snapshot than the log may keep"
     case logKept = "a checkpoint is done, and the log is kept for members that lag"
     case snapshotPaused = "a member needs a snapshot again, just after one failed"
     case snapshotOpenedTooLate = "a snapshot is opened when the lead is lost"

@@ -18,8 +18,8 @@ internal import Wire
 ///   8 last index and 8 life of the log; varint count of settings and so many varints: election, heartbeat, checkpoint bytes, trailing log
 ///   bytes, proposal timeout, progress interval, slow operation, recorder bytes, digest entries and
 ///   interval, scrubbing (0 off, 1 daily, else bytes a second and one), snapshot rate, waiting commands,
-///   bytes and reads, then the uids that are root; varint count of addresses and so many counted ones; varint write
-///   buffer, unless it is 0.
+///   bytes and reads, then the uids that are root; varint count of addresses and so many counted ones; varints write
+///   buffer and catch-up bytes, which are 0 where the head ends before them.
 /// - 2 a chunk of the state of the start: records as in `MVCC.SnapshotCodec`.
 /// - 3 entries of the log of the start: each 1 kind, 8 term, 8 index, counted payload.
 /// - 4 events: 8 how many came before; 8 time before the first; then each: 1 kind (`RecordKind`), varint
@@ -244,7 +244,8 @@ package struct StartFacts: Sendable {
         precondition(bytes[0] == BlockKind.head.rawValue, "a block begins with its kind")
         bytes.append(varint: UInt64(addresses.count))
         for address in addresses { bytes.append(counted: Array(address.utf8).span) }
-        if self.settings.writeBuffer > 0 { bytes.append(varint: UInt64(self.settings.writeBuffer)) }
+        bytes.append(varint: UInt64(self.settings.writeBuffer))
+        bytes.append(varint: UInt64(self.settings.catchUpBytes))
         precondition(bytes.count > 64, "a head holds its eight words")
         return bytes
     }
@@ -295,11 +296,13 @@ package struct StartFacts: Sendable {
         let addressCount = min(try reader.varint(), 64)
         for _ in 0..<addressCount { addresses.append(try reader.text()) }
         let writeBuffer = reader.isAtEnd ? 0 : Int(clamping: try reader.varint())
+        let catchUpBytes = reader.isAtEnd ? 0 : Int(clamping: try reader.varint())
         guard reader.isAtEnd, var settings = Settings(recorded: settings) else {
             throw reader.fault
         }
         settings.recordedAddresses = addresses
         settings.writeBuffer = writeBuffer
+        settings.catchUpBytes = catchUpBytes
         let identity = Identity(
             cluster: cluster, member: MemberID(rawValue: member), name: name, version: version,
             birth: words[7])

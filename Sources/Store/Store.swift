@@ -71,6 +71,7 @@ package struct Store {
     var applying = Applying()
     var checkpointing = Checkpointing()
     var transfers: Transfers
+    var catchUp = CatchUp()
     var backups = Backups()
     var digests: Digests
     var digestWalks: [DigestWalk] = []
@@ -355,6 +356,7 @@ package struct Store {
         expireMemberWatches()
         markProgress()
         tendTransfers()
+        tendCatchUp()
         tendBackups()
         announce()
         tendMembership()

@@ -346,7 +346,9 @@ extension Store {
         precondition(
             !transfers.outgoing.contains { $0.to == transfer.to }, "one transfer to a member")
         switch report {
-        case .delivered: metrics.snapshotsSent += 1
+        case .delivered(let index):
+            metrics.snapshotsSent += 1
+            catchUp.delivered(index, to: transfer.to, at: now)
         case .failed: metrics.snapshotsFailed += 1
         }
         if case .delivered = report, alarm(.corrupt, transfer.to.rawValue) != nil {

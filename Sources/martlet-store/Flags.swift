@@ -182,7 +182,8 @@ struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Bytes a second that this member, when it leads, spends on sending its state to "
-                + "members that lag, as in 10MiB; 0: no limit. Default: 256MiB.",
+                + "members that lag, as in 10MiB; 0: no limit. What is written meanwhile is kept for "
+                + "them, in up to an eighth of the memory. Default: 256MiB.",
             valueName: "size"))
     var snapshotRate: String?
 
@@ -433,9 +434,11 @@ struct Options {
             }
             settings.quotaBytes = UInt64(bytes)
         }
+        let memory = ProcessFacts.memoryLimit
+        settings.catchUpBytes = memory / Store::Limits.catchUpShare
         settings.writeBuffer =
             try said(flags.writeBuffer, "write-buffer").map(Options.writeBuffer)
-            ?? min(ProcessFacts.memoryLimit / 24, Options.largestWriteBuffer)
+            ?? min(memory / Store::Limits.writeBufferShare, Options.largestWriteBuffer)
         if let text = said(flags.autoCompactionAge, "auto-compaction-age") {
             guard let age = Quantity.span(text), age >= .seconds(1) else {
                 throw ValidationError("--auto-compaction-age '\(text)': write 1s or more, as 12h")
