@@ -9,6 +9,9 @@ package final class LMDBTables: Tables {
     private let transaction: Transaction
     private let trie: Trie
     private(set) var terrain: Terrain?
+    /// Where the scout found the keys that it was last told of, and which of those are still to be asked for.
+    private var nodes = InlineArray<16, Int>(repeating: 0)
+    private var awaited = 0..<0
 
     init(_ engine: Engine) throws(DiskFailure) {
         self.engine = engine
@@ -19,6 +22,7 @@ package final class LMDBTables: Tables {
 
     private func survey() {
         terrain = transaction.terrain(of: Databases.current)
+        awaited = 0..<0
         // Keys often come in order, and where they do not it costs two comparisons.
         transaction.walk(engine.databases[.current])
     }
@@ -44,7 +48,18 @@ package final class LMDBTables: Tables {
     }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
-        trie.get(table, key, body)
+        guard table == .current, !awaited.isEmpty, key.count <= Trie.reach, let terrain else {
+            return trie.get(table, key, body)
+        }
+        // They are asked for in their order; but one may be left out, or not be there.
+        for index in awaited.prefix(2) {
+            guard let stored = terrain.scout.stored(key, at: nodes[index]) else { continue }
+            awaited = index + 1..<awaited.upperBound
+            transaction.verify(key, stored)
+            return body(transaction.value(of: stored))
+        }
+        awaited.removeFirst()
+        return trie.get(table, key, body)
     }
 
     package func scan(
@@ -59,7 +74,9 @@ package final class LMDBTables: Tables {
     package var isVast: Bool { terrain != nil }
 
     package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
-        if let terrain { terrain.scout.prefetch(keys, pages: toWrite) }
+        guard let terrain else { return }
+        nodes = terrain.scout.find(keys, pages: toWrite)
+        awaited = 0..<keys.count
     }
 }
 

@@ -1,12 +1,12 @@
 internal import MVCC
 internal import Units
 
-/// Goes down a tree ahead of LMDB, for a handful of keys at once, so that LMDB finds their ways in the cache.
+/// Goes down a tree for a handful of keys at once.
 ///
 /// Among millions of keys one search waits for the memory a dozen times, one after the other. Here all searches
 /// take one step in turns, and each asks for what its next step needs (Chen et al., "Improving Hash Join
-/// Performance through Prefetching", 2004: group prefetching). No answer depends on it: where a page is not what
-/// it should be, that search ends. The layout is that of `TreePage`.
+/// Performance through Prefetching", 2004: group prefetching). It only ever says where a key is: what it does
+/// not find, as on a page that is not what it should be, LMDB is asked for. The layout is that of `TreePage`.
 struct Scout: ~Escapable {
     /// A search by halves, for the first node of a page that is behind the key.
     private struct Search {
@@ -22,8 +22,8 @@ struct Scout: ~Escapable {
     private let pageBytes: Int
     private let tree: PageTree
 
-    /// Of a page, its head and where its nodes are, as a rule.
-    private static let indexBytes = 256
+    /// Of a branch and of a leaf, its head and where its nodes are, as a rule.
+    private static let indexBytes = (branch: 256, leaf: 64)
 
     @_lifetime(copy file)
     init(_ tree: PageTree, in file: Bytes, pageBytes: Int) {
@@ -32,16 +32,17 @@ struct Scout: ~Escapable {
         self.tree = tree
     }
 
-    /// Asks for the records of these keys, or for all of their pages. Returns where those begin, or 0.
-    @discardableResult
-    func prefetch(_ keys: borrowing KeyHandful, pages isWhole: Bool) -> InlineArray<16, Int> {
+    /// Where the nodes of these keys begin, if they are there; else those of others, or 0. Asks the memory for
+    /// their records, or for all of their pages.
+    func find(_ keys: borrowing KeyHandful, pages isWhole: Bool) -> InlineArray<16, Int> {
         let (fork, levels) = fork(of: keys)
         var searches = InlineArray<16, Search>(repeating: Search(page: fork))
-        for _ in 0..<levels {
+        for level in 0..<levels {
             search(&searches, for: keys)
+            let bytes = level < levels - 1 ? Scout.indexBytes.branch : Scout.indexBytes.leaf
             for index in 0..<keys.count {
                 searches[index] = Search(page: child(searches[index]))
-                file.prefetch(at: searches[index].page, count: Scout.indexBytes)
+                file.prefetch(at: searches[index].page, count: bytes)
             }
         }
         if isWhole {
@@ -49,11 +50,29 @@ struct Scout: ~Escapable {
             where index == 0 || searches[index].page != searches[index - 1].page {
                 file.prefetch(at: searches[index].page, count: pageBytes)
             }
-        } else if levels > 0 {
-            search(&searches, for: keys)
-            for index in 0..<keys.count { prefetchRecord(searches[index]) }
         }
-        return InlineArray { searches[$0].page }
+        search(&searches, for: keys)
+        var nodes = InlineArray<16, Int>(repeating: 0)
+        for index in 0..<keys.count where searches[index].page > 0 {
+            nodes[index] = node(searches[index].low - 1, on: searches[index].page)
+            if !isWhole { prefetchRecord(nodes[index]) }
+        }
+        return nodes
+    }
+
+    /// What a node holds, if it is of this key and that lies on its page.
+    @_lifetime(copy self)
+    func stored(_ key: Bytes, at node: Int) -> Bytes? {
+        guard node > 0 else { return nil }
+        let page = node & ~(pageBytes - 1)
+        let start = node + 8 + key.count
+        let end = start + Int(file.little(UInt32.self, at: node))
+        // P_LEAF; a node without flags, and with a key as long.
+        guard end <= page + pageBytes, file.little(UInt16.self, at: page + 10) == 2,
+            file.little(UInt32.self, at: node + 4) == key.count << 16,
+            file.extracting(node + 8..<start).compared(to: key) == 0
+        else { return nil }
+        return file.extracting(start..<end)
     }
 
     /// The last page on the way of all keys, and how many levels are below it.
@@ -114,9 +133,7 @@ struct Scout: ~Escapable {
         file.prefetch(at: node(search.middle, on: search.page), count: 128)
     }
 
-    private func prefetchRecord(_ search: Search) {
-        guard search.page > 0 else { return }
-        let node = node(search.low - 1, on: search.page)
+    private func prefetchRecord(_ node: Int) {
         let size =
             Int(file.little(UInt32.self, at: node)) + Int(file.little(UInt16.self, at: node + 6))
         // A longer one lies elsewhere.

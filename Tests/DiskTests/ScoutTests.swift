@@ -4,7 +4,7 @@ import Units
 
 @testable import Disk
 
-/// The scout comes to the pages that LMDB comes to, and no file leads it astray.
+/// The scout finds what LMDB finds, and no file leads it astray.
 @Suite struct ScoutTests {
     let scratch = Scratch()
     /// With three on a page, just enough for a scout.
@@ -29,24 +29,51 @@ import Units
         return counting
     }
 
-    @Test func comesToTheLeafOfEachKey() throws {
+    @Test func findsEachKey() throws {
         let counting = try vast()
         let terrain = try #require(counting.view.terrain)
-        let file = Scratch.read(scratch.path + "/state")
         var chance = Chance(seed: 1, name: "scout")
         for round in 0..<120 {
             let spread = [1, 8, 400, Self.count][round % 4]
             let first = chance.below(Self.count - spread + 1)
             let keys = (0...chance.below(16)).map { _ in Self.key(first + chance.below(spread)) }
-            let pages = terrain.scout.prefetch(Self.handful(keys), pages: round % 3 == 0)
+            let nodes = terrain.scout.find(Self.handful(keys), pages: round % 3 == 0)
             for (index, key) in keys.enumerated() {
-                let bytes = [UInt8](file[pages[index]..<pages[index] + 4096])
-                let page = try #require(TreePage(bytes, UInt64(pages[index] / 4096)))
-                let nodes = try #require(page.nodes())
-                #expect(page.isLeaf && nodes.contains { Array(bytes[$0.key]) == key })
+                let stored = terrain.scout.stored(key.span, at: nodes[index])?.array
+                let record = counting.view.get(.current, key.span) { $0?.array }
+                #expect(record != nil && stored.map { Array($0.dropLast(4)) } == record)
             }
         }
-        withExtendedLifetime(counting) {}
+    }
+
+    /// Keys that are not there, have long values, are left out, or were written since the scout looked.
+    @Test func aViewSaysTheSameWithIt() throws {
+        var counting = try vast()
+        var chance = Chance(seed: 1, name: "view")
+        let plain = try counting.engine.tables()
+        let tails = [[], [], [0], Self.value]
+        for round in 0..<12 {
+            let keys = (0..<16).map { Self.key(chance.below(Self.count)) + tails[($0 + round) % 4] }
+            func foresee() { counting.view.prefetch(Self.handful(keys), toWrite: round % 2 == 0) }
+            func compare() {
+                for key in keys where chance.below(5) > 0 {
+                    let record = counting.view.get(.current, key.span) { $0?.array }
+                    #expect(record == plain.get(.current, key.span) { $0?.array })
+                }
+            }
+            foresee()
+            compare()
+            for (index, key) in keys.enumerated() {
+                let value = [UInt8](repeating: UInt8(round), count: [0, 9, 5_000][index % 3])
+                try counting.state.put(key: key.span, value: value.span)
+            }
+            foresee()
+            try counting.checkpoint()
+            try plain.renew()
+            compare()
+            foresee()
+            compare()
+        }
     }
 
     /// Replaced versions are read where they were, long after their pages were written anew: it goes out in parts.
@@ -88,10 +115,11 @@ import Units
             let keys = (0..<chance.below(17)).map {
                 [UInt8](repeating: UInt8($0 % 3), count: Int($0))
             }
-            let pages = Scout(tree, in: file.span, pageBytes: 512).prefetch(
-                Self.handful(keys), pages: chance.below(2) == 0)
-            for index in keys.indices where pages[index] != 0 {
-                #expect(pages[index] + 512 <= file.count)
+            let scout = Scout(tree, in: file.span, pageBytes: 512)
+            let nodes = scout.find(Self.handful(keys), pages: chance.below(2) == 0)
+            for (index, key) in keys.enumerated() where nodes[index] != 0 {
+                let count = scout.stored(key.span, at: nodes[index])?.count ?? 0
+                #expect(nodes[index] + 8 + count <= file.count)
                 if tree.depth > 1 { arrived += 1 }
             }
         }
