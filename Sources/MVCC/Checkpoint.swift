@@ -45,10 +45,12 @@ package struct Checkpoint: Sendable {
         var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
         var cursor = overlay.cursor(from: Bytes())
         while let number = overlay.next(&cursor, for: tables) {
+            let key = Int(overlay.versions[number].key)
+            replaced.prefetch(key)
             let bookmark = tables.bookmark(overlay.versions.key(of: number))
-            replaced[Int(overlay.versions[number].key)] = bookmark
             detach(bookmark, in: tables)
             write(number, into: tables)
+            replaced[key] = bookmark
             tables.pause()
         }
         return replaced

@@ -76,6 +76,10 @@ extension KeyTree {
         var node = root
         guard !isEmpty else { return Position(leaf: 0, index: 0, path: path) }
         for level in 0..<height {
+            if level > 1 {
+                inners.heads.prefetch(Int(node) * Self.width, count: Self.width)
+                children.prefetch(Int(node) * Self.width, count: Self.width)
+            }
             let place = inners.place(of: key, in: node, keys)
             let child = place.found ? place.index + 1 : place.index
             path.nodes[level] = node

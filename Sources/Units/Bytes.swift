@@ -124,11 +124,12 @@ extension OutputSpan<UInt8> {
     }
 }
 
-extension [UInt64] {
-    /// Asks for an element that will soon be read.
-    package func prefetch(_ index: Int) {
+extension Array {
+    /// Asks for an element that will soon be used.
+    @inlinable
+    public func prefetch(_ index: Int) {
         precondition(indices.contains(index), "no such element")
-        unsafe withUnsafeBufferPointer { unsafe martlet_prefetch($0.baseAddress! + index, 8) }
+        unsafe withUnsafeBufferPointer { unsafe prefetchMemory($0.baseAddress! + index, 1) }
     }
 }
 
