@@ -18,6 +18,8 @@ public struct Table<Value> {
 
     @usableFromInline var slots: [Slot] = []
     @usableFromInline var held = 0
+    /// How many are not at their home: mostly none, and then no gap is to be closed.
+    @usableFromInline var strays = 0
 
     @inlinable
     public init() {}
@@ -33,6 +35,9 @@ public struct Table<Value> {
             (UInt64(key >> 2) &* 0x9E37_79B9_7F4A_7C15) &>> UInt64(count.leadingZeroBitCount + 3)
         return Int(truncatingIfNeeded: four) << 2 | Int(key & 3)
     }
+
+    @inlinable @inline(__always)
+    func isHome(_ slot: Int, of key: UInt32) -> Bool { slot == Self.home(key, among: slots.count) }
 
     /// Where the key is, or the empty slot for it.
     @inlinable @inline(__always)
@@ -73,7 +78,10 @@ public struct Table<Value> {
         precondition(key != 0, "call 0 is the connection itself")
         if slots.count < 2 * (held + 1) { grow() }
         let slot = place(of: key)
-        if slots[slot].key == 0 { held += 1 }
+        if slots[slot].key == 0 {
+            held += 1
+            strays += isHome(slot, of: key) ? 0 : 1
+        }
         slots[slot] = Slot(key: key, value: value)
     }
 
@@ -81,7 +89,8 @@ public struct Table<Value> {
     mutating func grow() {
         let old = slots
         slots = Array(repeating: Slot(key: 0, value: nil), count: max(8, 2 * old.count))
-        for slot in old where slot.key != 0 { slots[place(of: slot.key)] = slot }
+        (held, strays) = (0, 0)
+        for slot in old where slot.key != 0 { insert(slot.key, slot.value!) }
     }
 
     /// Takes `key` out and closes the gap, so that no later search stops short.
@@ -90,12 +99,14 @@ public struct Table<Value> {
         guard var gap = find(key) else { return nil }
         let value = slots[gap].value
         held -= 1
+        strays -= isHome(gap, of: key) ? 0 : 1
         let mask = slots.count - 1
         var next = (gap + 1) & mask
-        while slots[next].key != 0 {
+        while strays > 0, slots[next].key != 0 {
             let distance = (next &- Self.home(slots[next].key, among: slots.count)) & mask
             if distance >= (next &- gap) & mask {
                 slots[gap] = slots[next]
+                strays -= isHome(gap, of: slots[gap].key) ? 1 : 0
                 gap = next
             }
             next = (next + 1) & mask
