@@ -48,6 +48,11 @@ package final class Spares: Sendable {
     /// How many are ready.
     package var count: Int { shelf.withLock { $0.ready.count } }
 
+    /// Neither too few nor too many are ready.
+    package var isInOrder: Bool {
+        (Disk.Limits.readySegments...Disk.Limits.spareSegments).contains(count)
+    }
+
     /// Makes one more when fewer are ready than there should be; says whether it did. Call it from
     /// a helper thread after start and after each new segment, until it says no.
     @discardableResult

@@ -459,8 +459,7 @@ final class Shell {
 
     /// Keeps zero-filled segments ahead, so that a full one is never waited for; and not too many.
     private func tendSpares() {
-        let wanted = Disk.Limits.readySegments...Disk.Limits.spareSegments
-        guard !isTending, !wanted.contains(spare.count) else { return }
+        guard !isTending, !spare.isInOrder else { return }
         isTending = true
         spares.perform { spares -> Bool in
             (try? spares.prefill() || spares.shed()) ?? false
