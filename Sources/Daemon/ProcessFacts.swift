@@ -27,11 +27,17 @@ package enum ProcessFacts {
     ///   - groups: the lines of `/proc/self/cgroup`.
     ///   - read: a file below the root of all groups; empty when there is none.
     package static func memoryLimit(of groups: String, read: (String) -> String) -> Int {
-        let line = groups.split(separator: "\n").first { $0.hasPrefix("0::") } ?? ""
-        let names = line.dropFirst(3).split(separator: "/")
+        let names = controlGroup(of: groups).split(separator: "/")
         let folders = (0...names.count).map { names.prefix($0).map { "/\($0)" }.joined() }
         let files = folders.flatMap { ["\($0)/memory.max", "\($0)/memory.high"] }
         return files.compactMap { Int(read($0).prefix { $0 != "\n" }) }.min() ?? .max
+    }
+
+    /// The path of the process's control group (version 2) below the root of all; empty when it has none.
+    package static var controlGroup: String { controlGroup(of: text("/proc/self/cgroup")) }
+
+    private static func controlGroup(of groups: String) -> String {
+        String(groups.split(separator: "\n").first { $0.hasPrefix("0::") }?.dropFirst(3) ?? "")
     }
 
     /// Descriptors that are open, the one used for looking not counted.

@@ -1,4 +1,5 @@
 import CLinux
+import Daemon
 import Glibc
 
 /// Where a command runs and who lives there: what `Attendant` and `Visitor` are told, and how they look.
@@ -83,11 +84,7 @@ struct House {
 
     var cgroup: String { House.root + group }
 
-    static var ownCgroup: String {
-        let text = String(decoding: read("/proc/self/cgroup", in: AT_FDCWD), as: UTF8.self)
-        let line = text.split(separator: "\n").first { $0.hasPrefix("0::") }
-        return root + (line?.dropFirst(3) ?? "")
-    }
+    static var ownCgroup: String { root + ProcessFacts.controlGroup }
 
     static func processes(in cgroup: String) -> [Int32] {
         String(decoding: read(cgroup + "/cgroup.procs", in: AT_FDCWD), as: UTF8.self)
