@@ -59,7 +59,7 @@ package struct Settings: Equatable, Sendable {
     package var writeBuffer = 0
     /// Bytes of log that are kept below a checkpoint, for members that lag.
     package var trailingLogBytes: Int
-    /// The same for members that are given a snapshot, until they have caught up; see `CatchUp`.
+    /// The same for members that are given a snapshot, while they advance; see `CatchUp`.
     package var catchUpBytes = 0
     /// How long a write may wait when its caller sets no deadline.
     package var proposalTimeout: Instant.Span

@@ -349,10 +349,8 @@ extension Store {
         case .delivered(let index):
             metrics.snapshotsSent += 1
             catchUp.delivered(index, to: transfer.to, at: now)
+            if alarm(.corrupt, transfer.to.rawValue) != nil { digests.isWanted = true }
         case .failed: metrics.snapshotsFailed += 1
-        }
-        if case .delivered = report, alarm(.corrupt, transfer.to.rawValue) != nil {
-            digests.isWanted = true
         }
         effects.state.append(.closeSnapshot(transfer: transfer.id))
         if report == .failed {
