@@ -86,6 +86,10 @@ extension MVCC {
         meta.clusterTime = max(meta.clusterTime, clusterTime)
     }
 
+    /// The entry that the next commands are in. The log holds it until a checkpoint has them, so their values
+    /// stay there and are not copied.
+    package mutating func lend(_ entry: [UInt8]) { layers.active.lend(entry) }
+
     /// The log was applied up to here.
     package mutating func applied(_ mark: Mark) {
         precondition(mark.index >= meta.mark.index, "the log was applied backwards")

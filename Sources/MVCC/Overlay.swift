@@ -78,6 +78,8 @@ struct Overlay: Sendable {
         return number
     }
 
+    mutating func lend(_ entry: [UInt8]) { versions.lend(entry) }
+
     mutating func write(_ write: Write, key: Bytes, value: Bytes, at place: Keys.Place) {
         let number = versions.append(
             write, key: place.isFound ? place.number : add(key, hash: place.hash), value: value)

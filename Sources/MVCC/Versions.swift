@@ -9,9 +9,9 @@ struct Version: BitwiseCopyable, Sendable {
     var mod: Int64
     var version: Int64
     var lease: Int64
+    var value: Shelf.Place
     /// The number of its key.
     var key: UInt32
-    var value: Arena.Offset
     var valueCount: UInt32
     /// Its place among the writes of its revision.
     var sub: UInt32
@@ -33,11 +33,11 @@ struct Version: BitwiseCopyable, Sendable {
 /// All versions of an overlay, in the order they were written. A version's place here is its number.
 struct Versions: Sendable {
     private(set) var keys = Keys()
-    private var arena = Arena()
+    private var values = Shelf()
     private var list = Pages<Version>()
 
     var count: Int { list.count }
-    var byteCount: Int { keys.byteCount + arena.count + list.byteCount }
+    var byteCount: Int { keys.byteCount + values.count + list.byteCount }
 
     subscript(number: UInt32) -> Version { list[Int(number)] }
 
@@ -46,15 +46,15 @@ struct Versions: Sendable {
 
     @_lifetime(borrow self)
     func value(of number: UInt32) -> Bytes {
-        let offset = list[Int(number)].value
-        return arena.bytes(at: offset, count: Int(list[Int(number)].valueCount))
+        let place = list[Int(number)].value
+        return values.bytes(at: place, count: Int(list[Int(number)].valueCount))
     }
 
     func prefetch(_ number: UInt32) { list.prefetch(Int(number)) }
 
     func prefetchValue(of number: UInt32) {
         let version = list[Int(number)]
-        arena.prefetch(version.value, count: Int(version.valueCount))
+        values.prefetch(version.value, count: Int(version.valueCount))
     }
 
     /// As many as the memory is asked for at a time.
@@ -84,6 +84,8 @@ struct Versions: Sendable {
         if list[near].previous != Version.none { prefetchValue(of: list[near].previous) }
     }
 
+    mutating func lend(_ entry: [UInt8]) { values.lend(entry) }
+
     /// Adds a key that was not found, and returns its number.
     mutating func add(_ key: Bytes, hash: UInt32) -> UInt32 { keys.add(key, hash: hash) }
 
@@ -94,9 +96,10 @@ struct Versions: Sendable {
         list.append(
             Version(
                 create: write.facts.create.rawValue, mod: write.facts.mod.rawValue,
-                version: write.facts.version, lease: write.facts.lease.rawValue, key: key,
-                value: arena.append(value), valueCount: UInt32(value.count), sub: write.sub,
-                previous: keys.newest(of: key), sameLease: Version.none, kind: write.kind))
+                version: write.facts.version, lease: write.facts.lease.rawValue,
+                value: values.append(value), key: key, valueCount: UInt32(value.count),
+                sub: write.sub, previous: keys.newest(of: key), sameLease: Version.none,
+                kind: write.kind))
         keys.setNewest(number, of: key)
         return number
     }
@@ -107,7 +110,7 @@ struct Versions: Sendable {
 
     mutating func removeAll() {
         keys.removeAll()
-        arena.removeAll()
+        values.removeAll()
         list.removeAll()
     }
 

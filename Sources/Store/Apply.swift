@@ -128,6 +128,7 @@ extension Store {
         }
         clusterClock.observe(header.clusterTime, at: now)
         mvcc.begin(clusterTime: header.clusterTime)
+        mvcc.lend(payload)
         let own = header.origin == proposals.origin && finishOwn(header, at: index)
         var cursor = BatchCursor()
         var ahead = cursor

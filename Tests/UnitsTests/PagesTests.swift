@@ -34,6 +34,43 @@ import Units
     }
 }
 
+@Suite struct ShelfTests {
+    static func address(_ bytes: Bytes) -> Int {
+        unsafe bytes.withUnsafeBytes { Int(bitPattern: $0.baseAddress) }
+    }
+
+    @Test func leavesInTheArrayWhatLiesThere() {
+        let (lent, other): ([UInt8], [UInt8]) = ([1, 2, 3, 4], [5, 6, 7])
+        var shelf = Shelf()
+        shelf.lend(lent)
+        let inside = shelf.append(lent.span.extracting(1...))
+        let outside = shelf.append(other.span)
+        let nothing = shelf.append(lent.span.extracting(4...))
+        #expect(Self.address(shelf.bytes(at: inside, count: 3)) == Self.address(lent.span) + 1)
+        #expect(Self.address(shelf.bytes(at: outside, count: 3)) != Self.address(other.span))
+        #expect(shelf.bytes(at: outside, count: 3).array == other)
+        #expect(shelf.bytes(at: nothing, count: 0).array == [])
+        #expect(shelf.count == 16)
+    }
+
+    @Test func piecesOutliveWhatTheirLenderDoes() {
+        var shelf = Shelf()
+        var places: [Shelf.Place] = []
+        for number in 0..<UInt8(100) {
+            var array = [UInt8](repeating: number, count: 64)
+            shelf.lend(array)
+            places.append(shelf.append(array.span.extracting(..<32)))
+            array[0] = .max
+        }
+        let copy = shelf
+        shelf.removeAll()
+        #expect(shelf.count == 0)
+        for (number, place) in places.enumerated() {
+            #expect(copy.bytes(at: place, count: 32).array.allSatisfy { $0 == number })
+        }
+    }
+}
+
 @Suite struct PagesTests {
     @Test func holdsWhatAnArrayHolds() {
         var pages = Pages<UInt64>()
