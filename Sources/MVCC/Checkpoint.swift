@@ -43,17 +43,29 @@ package struct Checkpoint: Sendable {
     /// to wait for the memory a dozen times. So the place is noted here, on the way from page to page.
     private func writeKeys(into tables: some WritableTables) -> [Bookmark] {
         var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
-        var cursor = overlay.cursor(from: Bytes())
-        while let number = overlay.next(&cursor, for: tables) {
-            let key = Int(overlay.versions[number].key)
-            replaced.prefetch(key)
-            let bookmark = tables.bookmark(overlay.versions.key(of: number))
-            detach(bookmark, in: tables)
-            write(number, into: tables)
-            replaced[key] = bookmark
-            tables.pause()
+        overlay.handfuls { numbers in
+            foresee(numbers, in: tables)
+            for index in numbers.indices { replaced.prefetch(key(of: numbers[index])) }
+            for index in numbers.indices {
+                let number = numbers[index]
+                let bookmark = tables.bookmark(overlay.versions.key(of: number))
+                detach(bookmark, in: tables)
+                write(number, into: tables)
+                replaced[key(of: number)] = bookmark
+                tables.pause()
+            }
         }
         return replaced
+    }
+
+    private func key(of number: UInt32) -> Int { Int(overlay.versions[number].key) }
+
+    /// Tells the tables of keys that are about to be written.
+    private func foresee(_ numbers: Swift.Span<UInt32>, in tables: some WritableTables) {
+        guard tables.isVast else { return }
+        var keys = KeyHandful()
+        for index in numbers.indices { keys.append(overlay.versions.key(of: numbers[index])) }
+        tables.prefetch(keys, toWrite: true)
     }
 
     private func writeEvents(_ replaced: [Bookmark], into tables: some WritableTables) {
@@ -78,14 +90,19 @@ package struct Checkpoint: Sendable {
         landmarks.file(in: tables)
     }
 
-    /// Asks for what the tables had of a key that comes soon after this version.
+    /// Asks for what the tables had of the keys of the next handful of versions. Each lies on another page of
+    /// the map, and the processor looks several of those up at once only if nothing comes between.
     private func prefetch(
         _ replaced: [Bookmark], behind number: UInt32, in tables: some WritableTables
     ) {
-        let near = number + 12
-        guard near < UInt32(overlay.versions.count) else { return }
-        let version = overlay.versions[near]
-        if version.previous == Version.none { tables.prefetch(replaced[Int(version.key)]) }
+        let handful = UInt32(Versions.Handful.count)
+        guard number % handful == 0, Int(number + 2 * handful) <= overlay.versions.count else {
+            return
+        }
+        for next in number + handful..<number + 2 * handful {
+            let version = overlay.versions[next]
+            if version.previous == Version.none { tables.prefetch(replaced[Int(version.key)]) }
+        }
     }
 
     /// When the key of each version was written next.

@@ -45,15 +45,14 @@ struct Overlay: Sendable {
         return cursor.ahead[cursor.next - 1]
     }
 
-    /// The same, for who writes each key into the tables: they hear of a handful beforehand.
-    func next(_ cursor: inout Cursor, for tables: some Tables) -> UInt32? {
-        guard let number = next(&cursor) else { return nil }
-        if cursor.next == 1, tables.isVast {
-            var keys = KeyHandful()
-            for index in 0..<cursor.count { keys.append(versions.key(of: cursor.ahead[index])) }
-            tables.prefetch(keys, toWrite: true)
+    /// Visits the newest version of each key in their order, a handful at a time.
+    func handfuls(_ visit: (Swift.Span<UInt32>) -> Void) {
+        var cursor = cursor(from: Bytes())
+        while true {
+            lookAhead(&cursor)
+            guard cursor.count > 0 else { return }
+            visit(cursor.ahead.span.extracting(first: cursor.count))
         }
-        return number
     }
 
     private func lookAhead(_ cursor: inout Cursor) {
