@@ -212,12 +212,11 @@ struct Parts {
         CRC32C.of(label, value)
     }
 
-    /// Notes damage, if that is looked for.
-    func verify(_ key: Bytes, _ stored: Bytes) {
+    private func verify(_ key: Bytes, _ stored: Bytes) {
         if isVerifying, !verifies(key, stored) { damage += 1 }
     }
 
-    /// The same, of what a visitor was shown and may have overlooked.
+    /// Notes damage in what a visitor was shown, if that is looked for and he did not overlook it.
     func verifyShown(_ key: Bytes, _ stored: Bytes) {
         if !isOverlooked { verify(key, stored) }
         isOverlooked = false
@@ -232,6 +231,13 @@ struct Parts {
     @_lifetime(copy stored)
     func value(of stored: Bytes) -> Bytes {
         stored.extracting(0..<max(0, stored.count - trailer))
+    }
+
+    /// The same, of what is read; notes damage, if that is looked for.
+    @_lifetime(copy stored)
+    func value(of stored: Bytes, under key: Bytes) -> Bytes {
+        verify(key, stored)
+        return value(of: stored)
     }
 
     func open(_ name: String, creates: Bool = true) throws(DiskFailure) -> MDB_dbi {
@@ -318,9 +324,7 @@ struct Parts {
             return unsafe mdb_cursor_get(cursor, &key, &value, MDB_SET)
         }
         guard isFound(code) else { return body(nil) }
-        let stored = unsafe bytes(value)
-        verify(key, stored)
-        return body(self.value(of: stored))
+        return body(self.value(of: unsafe bytes(value), under: key))
     }
 
     /// Whether what lies under a key is what was put there.

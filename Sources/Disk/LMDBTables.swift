@@ -55,8 +55,7 @@ package final class LMDBTables: Tables {
         for index in awaited.prefix(2) {
             guard let stored = terrain.scout.stored(key, at: nodes[index]) else { continue }
             awaited = index + 1..<awaited.upperBound
-            transaction.verify(key, stored)
-            return body(transaction.value(of: stored))
+            return body(transaction.value(of: stored, under: key))
         }
         awaited.removeFirst()
         return trie.get(table, key, body)

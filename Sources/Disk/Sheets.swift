@@ -73,9 +73,7 @@ extension Trie {
         let sheet = Sheet(cursor.value)
         let index = sheet.index(of: key)
         guard index < sheet.count, sheet.key(index).compared(to: key) == 0 else { return nil }
-        let stored = sheet.stored(index)
-        transaction.verify(key, stored)
-        return body(transaction.value(of: stored))
+        return body(transaction.value(of: sheet.stored(index), under: key))
     }
 
     private func sheet(for key: Bytes) -> Cursor? {
