@@ -9,8 +9,9 @@ package final class LMDBTables: Tables {
     private let transaction: Transaction
     private let trie: Trie
     private(set) var terrain: Terrain?
+    private var signposts = Signposts()
     /// Where the scout found the keys that it was last told of, and which of those are still to be asked for.
-    private var nodes = InlineArray<16, Int>(repeating: 0)
+    private var nodes = Scout.Handful(repeating: 0)
     private var awaited = 0..<0
 
     init(_ engine: Engine) throws(DiskFailure) {
@@ -22,6 +23,7 @@ package final class LMDBTables: Tables {
 
     private func survey() {
         terrain = transaction.terrain(of: Databases.current)
+        signposts = Signposts()
         awaited = 0..<0
         // Keys often come in order, and where they do not it costs two comparisons.
         transaction.walk(engine.databases[.current])
@@ -74,7 +76,7 @@ package final class LMDBTables: Tables {
 
     package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
         guard let terrain else { return }
-        nodes = terrain.scout.find(keys, pages: toWrite)
+        nodes = terrain.scout.find(keys, pages: toWrite, by: &signposts)
         awaited = 0..<keys.count
     }
 }

@@ -8,6 +8,30 @@ internal import Units
 /// Performance through Prefetching", 2004: group prefetching). It only ever says where a key is: what it does
 /// not find, as on a page that is not what it should be, LMDB is asked for. The layout is that of `TreePage`.
 struct Scout: ~Escapable {
+    /// A number for each key of a `KeyHandful`.
+    typealias Handful = InlineArray<16, Int>
+
+    /// A page above the leaves. Its first node has no key.
+    struct Branch: ~Escapable {
+        fileprivate let scout: Scout
+        fileprivate let page: Int
+        /// Of its nodes; 0 when it is no page.
+        let count: Int
+
+        @_lifetime(copy scout)
+        fileprivate init(_ scout: Scout, page: Int) {
+            self.scout = scout
+            self.page = page
+            count = scout.nodeCount(of: page)
+        }
+
+        @_lifetime(copy self)
+        func key(_ index: Int) -> Bytes { scout.key(index, on: page) }
+
+        /// The number of a page. LMDB has 16 bits more for it, which begin to count at 16 TiB.
+        func child(_ index: Int) -> UInt32 { scout.file.little(at: scout.node(index, on: page)) }
+    }
+
     /// A search by halves, for the first node of a page that is behind the key.
     private struct Search {
         /// Where it begins in the file; 0 when the search is lost.
@@ -22,8 +46,10 @@ struct Scout: ~Escapable {
     private let pageBytes: Int
     private let tree: PageTree
 
-    /// Of a branch and of a leaf, its head and where its nodes are, as a rule.
-    private static let indexBytes = (branch: 256, leaf: 64)
+    /// Of a leaf, its head and where its nodes are, as a rule.
+    private static let indexBytes = 64
+    /// LMDB makes no deeper tree.
+    private static let mostLevels = 32
 
     @_lifetime(copy file)
     init(_ tree: PageTree, in file: Bytes, pageBytes: Int) {
@@ -32,27 +58,26 @@ struct Scout: ~Escapable {
         self.tree = tree
     }
 
+    var root: UInt32 { UInt32(truncatingIfNeeded: tree.root) }
+    var branchLevels: Int { min(max(0, tree.depth - 1), Scout.mostLevels) }
+    var pageCount: Int { file.count >> pageBytes.trailingZeroBitCount }
+
     /// Where the nodes of these keys begin, if they are there; else those of others, or 0. Asks the memory for
     /// their records, or for all of their pages.
-    func find(_ keys: borrowing KeyHandful, pages isWhole: Bool) -> InlineArray<16, Int> {
-        let (fork, levels) = fork(of: keys)
-        var searches = InlineArray<16, Search>(repeating: Search(page: fork))
-        for level in 0..<levels {
-            search(&searches, for: keys)
-            let bytes = level < levels - 1 ? Scout.indexBytes.branch : Scout.indexBytes.leaf
-            for index in 0..<keys.count {
-                searches[index] = Search(page: child(searches[index]))
-                file.prefetch(at: searches[index].page, count: bytes)
-            }
-        }
-        if isWhole {
-            for index in 0..<keys.count
-            where index == 0 || searches[index].page != searches[index - 1].page {
-                file.prefetch(at: searches[index].page, count: pageBytes)
-            }
+    ///
+    /// - Parameter signposts: new ones, or those of this tree.
+    func find(
+        _ keys: borrowing KeyHandful, pages isWhole: Bool, by signposts: inout Signposts
+    ) -> Handful {
+        let leaves = signposts.leaves(of: keys, by: self)
+        var searches = InlineArray<16, Search>(repeating: Search())
+        for index in 0..<keys.count {
+            searches[index].page = start(of: leaves[index])
+            guard index == 0 || leaves[index] != leaves[index - 1] else { continue }
+            file.prefetch(at: searches[index].page, count: isWhole ? pageBytes : Scout.indexBytes)
         }
         search(&searches, for: keys)
-        var nodes = InlineArray<16, Int>(repeating: 0)
+        var nodes = Handful(repeating: 0)
         for index in 0..<keys.count where searches[index].page > 0 {
             nodes[index] = node(searches[index].low - 1, on: searches[index].page)
             if !isWhole { prefetchRecord(nodes[index]) }
@@ -75,22 +100,17 @@ struct Scout: ~Escapable {
         return file.extracting(start..<end)
     }
 
-    /// The last page on the way of all keys, and how many levels are below it.
-    private func fork(of keys: borrowing KeyHandful) -> (page: Int, levels: Int) {
-        guard let (least, greatest) = keys.extremes else { return (0, 0) }
-        var (page, levels) = (start(of: tree.root), max(0, tree.depth - 1))
-        while levels > 0 {
-            let next = child(of: page, for: keys.key(least))
-            guard next == child(of: page, for: keys.key(greatest)) else { break }
-            (page, levels) = (next, levels - 1)
-        }
-        return (page, levels)
+    @_lifetime(copy self)
+    func branch(_ number: Int) -> Branch {
+        file.prefetch(at: start(of: number), count: pageBytes)
+        return Branch(self, page: start(of: number))
     }
 
-    private func child(of page: Int, for key: Bytes) -> Int {
-        var search = begin(on: page)
+    /// Of the node of a branch that leads to this key.
+    func place(of key: Bytes, on branch: Int) -> Int {
+        var search = begin(on: start(of: branch))
         while search.low < search.high { step(&search, key) }
-        return child(search)
+        return max(0, search.low - 1)
     }
 
     /// Each to the end of its page.
@@ -108,10 +128,9 @@ struct Scout: ~Escapable {
 
     /// The first node is behind no key that comes to its page.
     private func begin(on page: Int) -> Search {
-        guard page > 0 else { return Search() }
-        let end = Int(file.little(UInt16.self, at: page + 12))
-        guard end > TreePage.head, end <= pageBytes - 2 else { return Search() }
-        let search = Search(page: page, low: 1, high: (end - TreePage.head) / 2)
+        let count = nodeCount(of: page)
+        guard count > 0 else { return Search() }
+        let search = Search(page: page, low: 1, high: count)
         prefetchKey(search)
         return search
     }
@@ -119,9 +138,7 @@ struct Scout: ~Escapable {
     @inline(__always)
     private func step(_ search: inout Search, _ key: Bytes) {
         let middle = search.middle
-        let node = node(middle, on: search.page)
-        let end = min(node + 8 + Int(file.little(UInt16.self, at: node + 6)), file.count)
-        let isBehind = file.extracting(node + 8..<end).compared(to: key) > 0
+        let isBehind = self.key(middle, on: search.page).compared(to: key) > 0
         search.high = isBehind ? middle : search.high
         search.low = isBehind ? search.low : middle + 1
         prefetchKey(search)
@@ -146,13 +163,18 @@ struct Scout: ~Escapable {
         return page + min(start, pageBytes - 8)
     }
 
-    private func child(_ search: Search) -> Int {
-        guard search.page > 0 else { return 0 }
-        let head = file.little(UInt64.self, at: node(search.low - 1, on: search.page))
-        return start(of: head & 0xFFFF_FFFF_FFFF)
+    @inline(__always) @_lifetime(copy self)
+    private func key(_ index: Int, on page: Int) -> Bytes {
+        let node = node(index, on: page)
+        let end = min(node + 8 + Int(file.little(UInt16.self, at: node + 6)), file.count)
+        return file.extracting(node + 8..<end)
     }
 
-    private func start(of page: UInt64) -> Int {
-        page < file.count >> pageBytes.trailingZeroBitCount ? Int(page) * pageBytes : 0
+    private func nodeCount(of page: Int) -> Int {
+        guard page > 0 else { return 0 }
+        let end = Int(file.little(UInt16.self, at: page + 12))
+        return end > TreePage.head && end <= pageBytes - 2 ? (end - TreePage.head) / 2 : 0
     }
+
+    private func start(of page: Int) -> Int { page < pageCount ? page * pageBytes : 0 }
 }

@@ -38,20 +38,6 @@ public struct KeyHandful {
     @inlinable @_lifetime(borrow self)
     public func key(_ index: Int) -> Swift.Span<UInt8> { bytes.span.extracting(places[index]) }
 
-    /// Their places; nil when there are no keys.
-    package var extremes: (least: Int, greatest: Int)? {
-        guard count > 0 else { return nil }
-        var (least, greatest) = (0, 0)
-        for index in 1..<count {
-            if key(index).compared(to: key(greatest)) > 0 {
-                greatest = index
-            } else if key(index).compared(to: key(least)) < 0 {
-                least = index
-            }
-        }
-        return (least, greatest)
-    }
-
     fileprivate mutating func keep(where isKept: (_ index: Int) -> Bool) {
         var kept = 0
         for index in 0..<count where isKept(index) {

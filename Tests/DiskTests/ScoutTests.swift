@@ -1,3 +1,4 @@
+import Glibc
 import MVCC
 import Testing
 import Units
@@ -19,30 +20,62 @@ import Units
         return handful
     }
 
-    func vast() throws -> Counting {
+    func vast(_ key: (UInt64) -> [UInt8] = Self.key) throws -> Counting {
         var counting = try Counting(Engine(scratch.path, mapBytes: 256 << 20))
         #expect(!counting.view.isVast)
-        for key in (0..<Self.count).map(Self.key) {
+        for key in (0..<Self.count).map(key) {
             try counting.state.put(key: key.span, value: Self.value.span)
         }
         try counting.checkpoint()
         return counting
     }
 
-    @Test func findsEachKey() throws {
-        let counting = try vast()
+    /// How keys differ: in what a signpost tells of them, or behind it, or where it has only zeros.
+    enum Shape: CaseIterable {
+        case short, scattered, paths, zeros
+
+        func key(_ number: UInt64) -> [UInt8] {
+            switch self {
+            case .short: ScoutTests.key(number)
+            case .scattered: [UInt8](bigEndian: ~(number &* 0x9E37_79B9_7F4A_7C15)) + [1, 2, 3]
+            case .paths: Array("/\(number / 50)/the same for long/\(number % 50)".utf8)
+            case .zeros: [UInt8(number >> 7)] + repeatElement(0, count: Int(number & 127))
+            }
+        }
+    }
+
+    @Test(arguments: Shape.allCases) func findsEachKey(shape: Shape) throws {
+        let counting = try vast(shape.key)
         let terrain = try #require(counting.view.terrain)
         var chance = Chance(seed: 1, name: "scout")
-        for round in 0..<120 {
-            let spread = [1, 8, 400, Self.count][round % 4]
-            let first = chance.below(Self.count - spread + 1)
-            let keys = (0...chance.below(16)).map { _ in Self.key(first + chance.below(spread)) }
-            let nodes = terrain.scout.find(Self.handful(keys), pages: round % 3 == 0)
+        var signposts = Signposts()
+        var left = (0..<Self.count).map { shape.key($0 * 7_919 % Self.count) }[...]
+        while !left.isEmpty {
+            let keys = Array(left.prefix(1 + Int(chance.below(16))))
+            left.removeFirst(keys.count)
+            let isWhole = chance.below(3) == 0
+            let nodes = terrain.scout.find(Self.handful(keys), pages: isWhole, by: &signposts)
             for (index, key) in keys.enumerated() {
-                let stored = terrain.scout.stored(key.span, at: nodes[index])?.array
-                let record = counting.view.get(.current, key.span) { $0?.array }
-                #expect(record != nil && stored.map { Array($0.dropLast(4)) } == record)
+                let isFound = terrain.scout.stored(key.span, at: nodes[index])?.count != nil
+                try #require(isFound, "\(key)")
             }
+        }
+    }
+
+    @Test func aDamagedRecordCounts() throws {
+        let counting = try vast()
+        let terrain = try #require(counting.view.terrain)
+        let keys = [Self.key(7), Self.key(9_000)]
+        var signposts = Signposts()
+        let nodes = terrain.scout.find(Self.handful(keys), pages: false, by: &signposts)
+        let wrong: [UInt8] = [1]
+        try Descriptor(opening: scratch.path(Engine.name), O_RDWR).write(
+            wrong.span, at: nodes[1] + 500)
+        counting.view.isVerifying = true
+        counting.view.prefetch(Self.handful(keys), toWrite: false)
+        for (damage, key) in keys.enumerated() {
+            counting.view.get(.current, key.span) { _ in }
+            #expect(counting.view.damage == damage)
         }
     }
 
@@ -116,7 +149,9 @@ import Units
                 [UInt8](repeating: UInt8($0 % 3), count: Int($0))
             }
             let scout = Scout(tree, in: file.span, pageBytes: 512)
-            let nodes = scout.find(Self.handful(keys), pages: chance.below(2) == 0)
+            var signposts = Signposts()
+            _ = scout.find(Self.handful(keys.reversed()), pages: false, by: &signposts)
+            let nodes = scout.find(Self.handful(keys), pages: chance.below(2) == 0, by: &signposts)
             for (index, key) in keys.enumerated() where nodes[index] != 0 {
                 let count = scout.stored(key.span, at: nodes[index])?.count ?? 0
                 #expect(nodes[index] + 8 + count <= file.count)
