@@ -92,8 +92,8 @@ internal import Units
         set { parts.withLock { $0 = newValue } }
     }
 
-    /// Notes durably what the state is before transaction `number`, and returns it.
-    func intend(_ number: UInt64) throws(DiskFailure) -> PageMeta.Page {
+    /// Notes durably what the state is before transaction `number`, and returns it with where there is room.
+    func intend(_ number: UInt64) throws(DiskFailure) -> (page: PageMeta.Page, blanks: Blanks) {
         let file = try descriptor()
         var facts = MDB_stat()
         unsafe _ = mdb_env_stat(pointer, &facts)
@@ -102,17 +102,20 @@ internal import Units
         guard let page = PageMeta.Page(bytes), page.meta.transaction == number - 1 else {
             throw .of("read", path, EILSEQ)
         }
+        let blanks = try Blanks(after: page.meta, in: PageFile(self.file()))
         try file.note(page)
-        return page
+        return (page, blanks)
     }
 
     /// Hands the disk what was written so far; it counts no sooner for that.
-    fileprivate func sync() throws(DiskFailure) { try descriptor().syncInPieces() }
+    fileprivate func sync(_ blanks: Blanks) throws(DiskFailure) {
+        try descriptor().syncInPieces(blanks)
+    }
 
     /// Makes everything durable that was written since `intend`.
-    func settle() throws(DiskFailure) {
+    func settle(_ blanks: Blanks) throws(DiskFailure) {
         let file = try descriptor()
-        try file.syncInPieces()
+        try file.syncInPieces(blanks)
         try file.note(nil)
         isInParts = false
     }
@@ -154,16 +157,19 @@ internal import Units
     fileprivate func beginParts(_ number: UInt64) throws(DiskFailure) -> Parts {
         // LMDB uses no page again that somebody sees.
         let before = try begin(writing: false)
-        let page = try intend(number)
+        let (page, blanks) = try intend(number)
         isInParts = true
-        return Parts(page: page, before: before)
+        return Parts(page: page, blanks: blanks, before: before)
     }
 }
 
 /// What the state was before a checkpoint that is there in part.
 struct Parts {
     let page: PageMeta.Page
+    let blanks: Blanks
     let before: Transaction
+    /// How many were committed.
+    var count = 0
 }
 
 /// Ends without effect unless it is committed.
@@ -189,7 +195,6 @@ struct Parts {
     private var walk: Stand?
     /// Set when a part of what it writes is committed.
     private var parts: Parts?
-    private var partCount = 0
     /// Pages that were written to since, more or less, and the newest place.
     private var pages = 0
     private var place = 0
@@ -254,9 +259,10 @@ struct Parts {
         guard isWriting else { return try end() }
         do throws(DiskFailure) {
             if let failure { throw failure }
-            if parts == nil { _ = try environment.intend(number) }
+            let blanks =
+                if let parts { parts.blanks } else { try environment.intend(number).blanks }
             try end()
-            try environment.settle()
+            try environment.settle(blanks)
             parts = nil
         } catch {
             try takeBack()
@@ -281,8 +287,10 @@ struct Parts {
         do throws(DiskFailure) {
             if parts == nil { parts = try environment.beginParts(number) }
             try end()
-            partCount += 1
-            if partCount % Disk.Limits.unsyncedParts == 0 { try environment.sync() }
+            parts?.count += 1
+            if let parts, parts.count % Disk.Limits.unsyncedParts == 0 {
+                try environment.sync(parts.blanks)
+            }
             unsafe pointer = unsafe try environment.start(writing: true)
             walk(walked)
         } catch {

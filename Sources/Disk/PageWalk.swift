@@ -297,6 +297,12 @@ struct PageWalk {
         return true
     }
 
+    /// False when none of these was met, nor one of the 63 beside them. Of those behind the file it is not known.
+    func mayHaveMet(_ pages: ClosedRange<Int>) -> Bool {
+        pages.upperBound >= self.pages
+            || seen[pages.lowerBound / 64...pages.upperBound / 64].contains { $0 != 0 }
+    }
+
     private mutating func mark(_ page: UInt64, inUse: Bool = true) {
         guard page < pages else { return }
         seen[Int(page / 64)] |= 1 << (page % 64)

@@ -205,7 +205,7 @@ import Units
         func sync(answering code: Int32) throws(DiskFailure) {
             var calls = faults.calls
             calls.writeOut = { _, _, _ in code }
-            try Descriptor(opening: scratch.path("f"), O_RDWR, calls: calls).syncInPieces()
+            try Descriptor(opening: scratch.path("f"), O_RDWR, calls: calls).syncInPieces(.all)
         }
         Scratch.write(scratch.path("f"), [1])
         for code in [EIO, ENOSPC] {
