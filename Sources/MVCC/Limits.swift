@@ -32,8 +32,8 @@ package enum Limits {
     package static let removalsPerCheckpoint = 2_000
     /// Records that are looked at before they are removed together.
     package static let removalBatch = 16_384
-    /// Writes are sparse where there are more keys than this for each: a page holds about twice as many.
-    package static let keysPerWrite = 5
+    /// Writes are sparse where there are more keys than this for each: a page holds about three times as many.
+    package static let keysPerWrite = 4
     /// Bytes of memory for each write from which on it fills most of a page by itself.
     package static let smallWrite = 2_048
     /// Districts that are looked at to see how sparse writes are: at least so many, and fewer than twice.
