@@ -325,6 +325,10 @@ class Cluster(Members):
         except (OSError, martlet_client.CallError, martlet_client.Closed):
             return False
 
+    def revision(self):
+        with self.client() as client:
+            return client.status().header.revision
+
     def leader(self):
         """Place of the leader, or None."""
         import martlet_client
