@@ -178,7 +178,11 @@ struct Form {
             return refuse("'\(here(name))' is no map", found.line)
         }
         for entry in entries {
-            if let text = String(entry.value) {
+            if entry.key.isEmpty || entry.key.utf8.contains(UInt8(ascii: "=")) {
+                refuse(
+                    "'\(here(name))' has the key '\(entry.key)': write a name without '='",
+                    entry.line)
+            } else if let text = String(entry.value) {
                 pairs.append(Pair(entry.key, text))
             } else {
                 refuse("'\(here(name)).\(entry.key)' is not \(String.kind)", entry.line)

@@ -90,6 +90,14 @@ import YAML
             pod("resources: {limits: {nvidia.com/gpu: 1}}"),
             "line 10: 'spec.containers[0].resources.limits.nvidia.com/gpu' is not supported"
         ),
+        (
+            "apiVersion: v1\nkind: Pod\nmetadata: {name: a, labels: {&app : b}}",
+            "line 3: 'metadata.labels' has the key '': write a name without '='"
+        ),
+        (
+            pod(spec: "nodeSelector: {a=b: c}"),
+            "line 6: 'spec.nodeSelector' has the key 'a=b': write a name without '='"
+        ),
         (pod("volumeMounts: [{name: x, mountPath: /x}]"), "line 8: there is no volume 'x'"),
         (
             pod(spec: "volumes: [{name: x, nfs: {server: s, path: /}}]"),
