@@ -36,7 +36,8 @@ struct PageWalk {
 
     private static let misplaced = "it is in two places, or none of this state"
     private static let maximumFaults = 20
-    private static let maximumDepth = 32
+    /// LMDB makes no deeper tree.
+    static let maximumDepth = 32
 
     /// Of the file, whatever a page says.
     private let pages: UInt64

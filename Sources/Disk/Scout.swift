@@ -1,15 +1,15 @@
 internal import MVCC
 internal import Units
 
-/// Goes down a tree for a handful of keys at once.
+/// Searches leaves of a tree for a handful of keys at once; `Signposts` say which.
 ///
 /// Among millions of keys one search waits for the memory a dozen times, one after the other. Here all searches
 /// take one step in turns, and each asks for what its next step needs (Chen et al., "Improving Hash Join
 /// Performance through Prefetching", 2004: group prefetching). It only ever says where a key is: what it does
 /// not find, as on a page that is not what it should be, LMDB is asked for. The layout is that of `TreePage`.
 struct Scout: ~Escapable {
-    /// A number for each key of a `KeyHandful`.
-    typealias Handful = InlineArray<16, Int>
+    /// A number for each key.
+    typealias Handful = KeyHandful.Each<Int>
 
     /// A page above the leaves. Its first node has no key.
     struct Branch: ~Escapable {
@@ -48,8 +48,6 @@ struct Scout: ~Escapable {
 
     /// Of a leaf, its head and where its nodes are, as a rule.
     private static let indexBytes = 64
-    /// LMDB makes no deeper tree.
-    private static let mostLevels = 32
 
     @_lifetime(copy file)
     init(_ tree: PageTree, in file: Bytes, pageBytes: Int) {
@@ -59,7 +57,7 @@ struct Scout: ~Escapable {
     }
 
     var root: UInt32 { UInt32(truncatingIfNeeded: tree.root) }
-    var branchLevels: Int { min(max(0, tree.depth - 1), Scout.mostLevels) }
+    var branchLevels: Int { min(max(0, tree.depth - 1), PageWalk.maximumDepth) }
     var pageCount: Int { file.count >> pageBytes.trailingZeroBitCount }
 
     /// Where the nodes of these keys begin, if they are there; else those of others, or 0. Asks the memory for
@@ -70,7 +68,7 @@ struct Scout: ~Escapable {
         _ keys: borrowing KeyHandful, pages isWhole: Bool, by signposts: inout Signposts
     ) -> Handful {
         let leaves = signposts.leaves(of: keys, by: self)
-        var searches = InlineArray<16, Search>(repeating: Search())
+        var searches = KeyHandful.Each<Search>(repeating: Search())
         for index in 0..<keys.count {
             searches[index].page = start(of: leaves[index])
             guard index == 0 || leaves[index] != leaves[index - 1] else { continue }
@@ -114,7 +112,7 @@ struct Scout: ~Escapable {
     }
 
     /// Each to the end of its page.
-    private func search(_ searches: inout InlineArray<16, Search>, for keys: borrowing KeyHandful) {
+    private func search(_ searches: inout KeyHandful.Each<Search>, for keys: borrowing KeyHandful) {
         for index in 0..<keys.count { searches[index] = begin(on: searches[index].page) }
         var isOn = true
         while isOn {

@@ -63,7 +63,7 @@ struct Signposts {
             stems.span.prefetch(at: post.stem.lowerBound, count: post.stem.count)
             arms.prefetch(post.arms.lowerBound + post.arms.count / 2)
         }
-        var searches = InlineArray<16, Search>(repeating: Search())
+        var searches = KeyHandful.Each<Search>(repeating: Search())
         for index in 0..<keys.count {
             searches[index] = begin(at: post(behind: taken[index]), keys.key(index))
         }
@@ -81,7 +81,7 @@ struct Signposts {
         }
     }
 
-    private func finish(_ searches: inout InlineArray<16, Search>, count: Int) {
+    private func finish(_ searches: inout KeyHandful.Each<Search>, count: Int) {
         var longest = 0
         for index in 0..<count { longest = max(longest, searches[index].rest) }
         while longest > 0 {

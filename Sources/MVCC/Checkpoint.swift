@@ -45,20 +45,20 @@ package struct Checkpoint: Sendable {
         var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
         overlay.handfuls { numbers in
             foresee(numbers, in: tables)
-            for index in numbers.indices { replaced.prefetch(key(of: numbers[index])) }
+            for index in numbers.indices { replaced.prefetch(keyNumber(of: numbers[index])) }
             for index in numbers.indices {
                 let number = numbers[index]
                 let bookmark = tables.bookmark(overlay.versions.key(of: number))
                 detach(bookmark, in: tables)
                 write(number, into: tables)
-                replaced[key(of: number)] = bookmark
+                replaced[keyNumber(of: number)] = bookmark
                 tables.pause()
             }
         }
         return replaced
     }
 
-    private func key(of number: UInt32) -> Int { Int(overlay.versions[number].key) }
+    private func keyNumber(of number: UInt32) -> Int { Int(overlay.versions[number].key) }
 
     /// Tells the tables of keys that are about to be written.
     private func foresee(_ numbers: Swift.Span<UInt32>, in tables: some WritableTables) {

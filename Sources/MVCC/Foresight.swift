@@ -23,8 +23,11 @@ package struct Foresight {
 
 /// Copies of at most `Foresight.limit` keys. Public, to be inlined where the tables are.
 public struct KeyHandful {
+    /// One for each key.
+    public typealias Each<Element> = InlineArray<16, Element>
+
     @usableFromInline var bytes: [UInt8] = []
-    @usableFromInline var places = InlineArray<16, Range<Int>>(repeating: 0..<0)
+    @usableFromInline var places = Each<Range<Int>>(repeating: 0..<0)
     public private(set) var count = 0
 
     package init() { bytes.reserveCapacity(48 * Foresight.limit) }

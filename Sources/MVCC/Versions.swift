@@ -58,7 +58,7 @@ struct Versions: Sendable {
     }
 
     /// As many as the memory is asked for at a time.
-    typealias Handful = InlineArray<16, UInt32>
+    typealias Handful = KeyHandful.Each<UInt32>
 
     /// Asks for the newest versions of the first `count` of these keys, and puts their numbers in place of the
     /// keys'. The memory works on all of them at once.
