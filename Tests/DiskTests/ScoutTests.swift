@@ -56,8 +56,10 @@ import Units
             let isWhole = chance.below(3) == 0
             let nodes = terrain.scout.find(Self.handful(keys), pages: isWhole, by: &signposts)
             for (index, key) in keys.enumerated() {
-                let isFound = terrain.scout.stored(key.span, at: nodes[index])?.count != nil
-                try #require(isFound, "\(key)")
+                let stored = terrain.scout.stored(key.span, at: nodes[index])?.array
+                let record = counting.view.get(.current, key.span) { $0?.array }
+                // Behind a record stands its checksum.
+                try #require(record != nil && stored?.dropLast(4) == record?[...], "\(key)")
             }
         }
     }
