@@ -97,6 +97,13 @@ struct Leases: Sendable {
         return true
     }
 
+    /// Searches that nothing waits for overlap, and so do their waits for the memory.
+    func prefetch(_ ids: ArraySlice<Int64>) {
+        for id in ids {
+            if let slot = index[QuickKey(id)] { slots.prefetch(Int(slot)..<Int(slot) + 1) }
+        }
+    }
+
     /// Returns it as it was; nil when there is none.
     mutating func renew(_ id: LeaseID, from start: Instant) -> Lease? {
         guard let slot = index[QuickKey(id.rawValue)] else { return nil }

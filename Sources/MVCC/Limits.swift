@@ -25,6 +25,8 @@ package enum Limits {
     package static let leases = 4_000_000
     /// Leases end together in steps of this, so that none ends early, and none later than this.
     package static let leaseTick = Instant.Span(nanoseconds: 1 << 25)
+    /// Leases that are asked of the memory together, before they are kept alive one by one.
+    package static let prefetchedLeases = 256
     /// Watchers that are registered at one time; one more is refused (`Failure.tooManyWatchers`).
     package static let watchers = 1_000_000
     /// Compacted events that one checkpoint removes, with the versions they replaced: this many, and

@@ -230,6 +230,16 @@ extension MVCC {
         return lease.ttl
     }
 
+    /// The same for each; 0 seconds for those that are not there.
+    package mutating func keepAlive(each ids: [Int64]) -> [Int64] {
+        ids.indices.map { place in
+            if place % Limits.prefetchedLeases == 0 {
+                leaseBook.prefetch(ids[place...].prefix(Limits.prefetchedLeases))
+            }
+            return (try? keepAlive(LeaseID(rawValue: ids[place]))) ?? 0
+        }
+    }
+
     /// Seconds left by cluster time, rounded up, and seconds granted.
     package func timeToLive(
         _ id: LeaseID

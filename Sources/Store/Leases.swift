@@ -348,7 +348,7 @@ extension Store {
         _ group: KeepAlives.Group, refuse: (Int, Refusal) -> Void
     ) -> [Int64] {
         checkApplyingInvariants()
-        guard access.isEnabled else { return group.leases.map { renew($0) } }
+        guard access.isEnabled else { return mvcc.keepAlive(each: group.leases) }
         return group.leases.enumerated().map { place, lease in
             do throws(Refusal) {
                 try authorise(
@@ -358,16 +358,7 @@ extension Store {
                 refuse(place, error)
                 return 0
             }
-            return renew(lease)
-        }
-    }
-
-    /// Seconds that it lives from now; 0 when it has ended.
-    private mutating func renew(_ lease: Int64) -> Int64 {
-        do throws(MVCC::Failure) {
-            return try mvcc.keepAlive(LeaseID(rawValue: lease))
-        } catch {
-            return 0
+            return (try? mvcc.keepAlive(LeaseID(rawValue: lease))) ?? 0
         }
     }
 
@@ -426,7 +417,7 @@ extension Store {
 
     mutating func keepAliveMany(_ body: Bytes, _ answer: Bool) throws(Refusal) {
         let request = try LeaseKeepAliveManyRequest(request: body)
-        let ttls = request.ids.map { renew($0) }
+        let ttls = mvcc.keepAlive(each: request.ids)
         precondition(ttls.count == request.ids.count, "every lease has its answer")
         guard answer else { return }
         precondition(effects.bytes.count == applying.start, "an answer begins at its place")

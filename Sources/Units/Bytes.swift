@@ -131,6 +131,17 @@ extension Array {
         precondition(indices.contains(index), "no such element")
         unsafe withUnsafeBufferPointer { unsafe prefetchMemory($0.baseAddress! + index, 1) }
     }
+
+    /// The same for all of these, to their last byte, which may be on one more line of the cache.
+    @inlinable
+    public func prefetch(_ range: Range<Int>) {
+        precondition(range.lowerBound >= 0 && range.upperBound <= count, "no such elements")
+        let bytes = range.count * MemoryLayout<Element>.stride + 63
+        unsafe withUnsafeBufferPointer {
+            guard let start = $0.baseAddress else { return }
+            unsafe prefetchMemory(start + range.lowerBound, bytes)
+        }
+    }
 }
 
 @usableFromInline

@@ -31,6 +31,18 @@ import Units
         #expect(store.leases.isEmpty)
     }
 
+    @Test(arguments: [0, 1, 2 * Limits.prefetchedLeases + 1])
+    func manyAreKeptAliveAsOneByOne(count: Int) throws {
+        var together = MVCC(tables: MemoryTables())
+        for id: Int64 in 1...300 { try together.grant(LeaseID(rawValue: id), ttl: id) }
+        together.begin(clusterTime: Instant(nanoseconds: 500_000_000))
+        var alone = together
+        let ids = (0..<count).map { Int64(1 + $0 * 7 % 400) }
+        #expect(together.keepAlive(each: ids) == ids.map { $0 <= 300 ? $0 : 0 })
+        for id in ids where id <= 300 { try alone.keepAlive(LeaseID(rawValue: id)) }
+        #expect(together.meta.digest == alone.meta.digest)
+    }
+
     @Test func whatIsLeftSurvivesACheckpoint() throws {
         let tables = MemoryTables()
         var store = MVCC(tables: tables)
