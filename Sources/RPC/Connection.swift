@@ -158,6 +158,7 @@ package final class Connection {
         + "with them"
 
     private func read(_ bytes: Bytes) -> Int {
+        session.prefetch()
         session.hear(at: stream.loop.now)
         let limit = Int(session.settings.hello.maximumFrame)
         var used = 0
@@ -261,6 +262,9 @@ package final class Connection {
     }
 
     // MARK: Output
+
+    /// Several calls are about to be answered.
+    package func prefetch() { session.prefetch() }
 
     /// Adds a frame to what leaves at the end of this turn. RESPONSE and ERROR end their call.
     ///

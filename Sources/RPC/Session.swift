@@ -55,14 +55,15 @@ package struct Session: Equatable {
         package var message: String
     }
 
+    /// Widest first: so two fit a line of the cache, with their numbers.
     struct Call: Equatable, Sendable {
-        var method: Method
-        /// Callee: bytes of the request.
-        var size: UInt32 = 0
         /// Callee: STREAM bytes we may still send. Caller: bytes they may still send.
         var credit: Int
         /// Caller: bytes consumed and not yet given back.
         var consumed = 0
+        /// Callee: bytes of the request.
+        var size: UInt32 = 0
+        var method: Method
     }
 
     package let side: Side
@@ -99,6 +100,9 @@ package struct Session: Equatable {
     package var openNumbers: [UInt32] { calls.numbers }
     package func isOpen(_ stream: UInt32) -> Bool { calls.contains(stream) }
     package func method(of stream: UInt32) -> Method? { calls[stream]?.method }
+
+    /// Several calls are about to begin or to end.
+    package func prefetch() { calls.prefetch() }
 
     /// The longest body that the other side takes.
     package var longestBody: Int { Int(peer.maximumFrame) }
@@ -193,7 +197,7 @@ package struct Session: Equatable {
         if !header.flags.contains(.oneWay) {
             calls.insert(
                 header.stream,
-                Call(method: header.method, size: UInt32(size), credit: Int(peer.streamCredit)))
+                Call(credit: Int(peer.streamCredit), size: UInt32(size), method: header.method))
             openBytes += size
         }
         return .request
@@ -312,7 +316,7 @@ package struct Session: Equatable {
         lastCall += 1
         if !oneWay {
             calls.insert(
-                lastCall, Call(method: method, credit: Int(settings.hello.streamCredit)))
+                lastCall, Call(credit: Int(settings.hello.streamCredit), method: method))
         }
         return lastCall
     }

@@ -1,3 +1,5 @@
+public import Units
+
 /// Values by call number. Linear probing in a flat array: a call is added and removed for every
 /// request, and the standard dictionary would take most of a request's time for it.
 ///
@@ -5,9 +7,9 @@
 public struct Table<Value> {
     @usableFromInline
     struct Slot {
+        @usableFromInline var value: Value?
         /// 0 when it is empty.
         @usableFromInline var key: UInt32
-        @usableFromInline var value: Value?
 
         @inlinable
         init(key: UInt32, value: Value?) {
@@ -52,6 +54,13 @@ public struct Table<Value> {
         guard held > 0 else { return nil }
         let slot = place(of: key)
         return slots[slot].key == 0 ? nil : slot
+    }
+
+    /// Before several are added or removed: since its last turn a connection has left the processor's cache, and
+    /// each would wait for the memory. Of a large table too little is used at a time.
+    @inlinable
+    public func prefetch() {
+        if slots.count <= 64 { slots.prefetch(slots.indices) }
     }
 
     package func contains(_ key: UInt32) -> Bool { find(key) != nil }

@@ -66,6 +66,7 @@ final class Load {
     let plan: Plan
     let loop: Loop
     private var workers: [Worker] = []
+    private var lastHeard: ObjectIdentifier?
     private var chance: Chance
     private let value: [UInt8]
     private var nextKey = 0
@@ -258,6 +259,8 @@ final class Load {
     }
 
     private func answered(_ worker: Worker, _ number: UInt32, _ fault: String?) {
+        if lastHeard != ObjectIdentifier(worker) { worker.due.prefetch() }
+        lastHeard = ObjectIdentifier(worker)
         guard let due = worker.due.remove(number) else { return }
         answered += 1
         if let fault {

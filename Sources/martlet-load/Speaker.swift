@@ -102,7 +102,8 @@ final class MartletSpeaker: Speaker {
         let settings = RPC::Settings(software: "martlet-load/0.2.0")
         connection = Connection(stream, .caller, settings, security)
         connection.onReady = { [unowned self] _, _ in onReady() }
-        connection.onFrame = { [unowned self] in took($1, $2) }
+        // Not unowned, which is dear for each answer: a connection lets go when it closes.
+        connection.onFrame = { [self] in took($1, $2) }
         connection.onClose = { [unowned self] _, reason in onLost("\(reason)") }
     }
 

@@ -327,6 +327,7 @@ final class Shell {
             for frame in frames { probes.answered(frame.stream, frame.type) }
         }
         guard let client = clients[session] else { return }
+        if frames.count > 1 { client.prefetch() }
         for frame in frames {
             let method = Method(rawValue: Int32(bitPattern: frame.method))
             let body = bytes.extracting(frame.body)
