@@ -48,7 +48,8 @@ package final class Line {
         case .callee:
             session = TLS::Session(answering: security.expectation, security.keyring.context)
         }
-        stream.seal = { [weak self] in self?.seal(&$0, &$1) }
+        // Not weakly, which makes each use of it dear: a stream lets go when it closes.
+        stream.seal = seal
         stream.sendSealed { $0 += first }
     }
 
@@ -59,7 +60,11 @@ package final class Line {
     /// Takes what came from the network; what it means waits for `show`.
     package func receive(_ bytes: Bytes) {
         if inbox.capacity == 0 { inbox = keyring.takeBuffer() }
-        stream.sendSealed { session.receive(bytes, plain: &inbox, out: &$0) }
+        let wasOpen = state == .open
+        var reply: [UInt8] = []
+        session.receive(bytes, plain: &inbox, out: &reply)
+        // Though there is no reply: what waited for the handshake may leave now.
+        if !reply.isEmpty || !wasOpen { stream.sendSealed { $0 += reply } }
     }
 
     /// Shows all plain bytes that are there to `reader`, which says how many of them it used.

@@ -131,6 +131,11 @@ package final class Keyring {
 
 /// What the library says.
 enum Library {
+    /// Before a call whose error is to be known. Clearing goes through all of the queue, though it is empty.
+    static func forgetErrors() {
+        if ERR_peek_error() != 0 { ERR_clear_error() }
+    }
+
     /// The reason of the last error, in its words; forgets all errors.
     static func lastWords() -> String {
         defer { ERR_clear_error() }

@@ -84,7 +84,7 @@ package import Units
         unsafe plain.withUnsafeBytes { plain in
             unsafe conduit.with(UnsafeRawBufferPointer(start: nil, count: 0), &out) {
                 var written = 0
-                ERR_clear_error()
+                Library.forgetErrors()
                 let status = unsafe SSL_write_ex(raw, plain.baseAddress, plain.count, &written)
                 if status != 1 { fail(unsafe SSL_get_error(raw, status)) }
             }
@@ -142,11 +142,11 @@ package import Units
         isProven = true
     }
 
-    /// A record at a time, until nothing whole is left.
+    /// A record at a time, until nothing whole is left. There is room for the longest, so the library keeps none back.
     private mutating func read(_ plain: inout [UInt8]) {
-        while state == .open, hasMore {
+        while state == .open, conduit.hasInput {
             var status: Int32 = 0
-            ERR_clear_error()
+            Library.forgetErrors()
             plain.append(addingCapacity: Limits.record) { span in
                 unsafe span.withUnsafeMutableBufferPointer { buffer, initialized in
                     var count = 0
@@ -161,11 +161,6 @@ package import Units
             if error == SSL_ERROR_WANT_READ { return }
             return fail(error)
         }
-    }
-
-    private var hasMore: Bool {
-        let pending = unsafe SSL_pending(raw)
-        return conduit.hasInput || pending > 0
     }
 
     private mutating func fail(_ error: Int32) {

@@ -72,6 +72,24 @@ struct SecureTests {
         }
     }
 
+    /// A line and its stream hold one another.
+    @Test func aLineEndsWithItsStream() throws {
+        try withLoop { loop in
+            let (near, far) = try EventLoop.Stream.pair(on: loop)
+            weak var line: Line?
+            do {
+                let security = Security(try papery.server(), expecting: .user)
+                let made = Line(near, .callee, security)
+                line = made
+            }
+            #expect(line != nil)
+            near.close()
+            far.close()
+            loop.turn { line == nil }
+            #expect(line == nil)
+        }
+    }
+
     @Test func unixSocketsStayPlainAndTheKernelSaysWhoIsThere() throws {
         try withLoop { loop in
             let path = "/tmp/martlet-test-\(getpid())-\(Loop.seed())"
