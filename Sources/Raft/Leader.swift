@@ -74,7 +74,7 @@ extension Raft {
             leadership.bundleDue = .never
         }
         guard now >= leadership.heartbeatDue else { return }
-        guard membership.hasMajority({ isInTouch($0) }) else {
+        guard membership.hasMajority({ isInTouch($0) || isExcused($0) }) else {
             Rare.majoritySilent.mark()
             return follow(nil, into: &effects)
         }
@@ -92,6 +92,16 @@ extension Raft {
     func isInTouch(_ id: MemberID) -> Bool {
         precondition(role == .leader, "only leaders keep track")
         return leadership[id].map(isInTouch) ?? false
+    }
+
+    /// A leader that stood still for a beat has asked nobody meanwhile, and not read what came. It waits for as
+    /// long as a follower may; no longer, since the time of leases runs while it leads.
+    private func isExcused(_ id: MemberID) -> Bool {
+        precondition(role == .leader, "only leaders keep track")
+        precondition(now >= leadership.heartbeatDue, "silence is judged at a beat")
+        guard now >= leadership.heartbeatDue + settings.heartbeat, let member = leadership[id]
+        else { return false }
+        return now < member.heard + settings.election + settings.election
     }
 
     mutating func sendHeartbeats(
