@@ -61,6 +61,8 @@ struct Reading {
     private let seed: UInt32
     private(set) var records: [Journal.Record] = []
     private var cut: Journal.TornTail?
+    /// A group behind the place where the segment that was read last broke off.
+    private var stranded: UInt64?
 
     init(_ journal: Journal, after: UInt64) {
         precondition(
@@ -101,6 +103,10 @@ struct Reading {
         _ bytes: Bytes, of number: UInt64, isNewest: Bool
     ) -> Journal.Recovery? {
         precondition(cut == nil, "only the end of the log can be torn")
+        // No header tells where the segment before has ended, so that it has to tell by itself.
+        if let stranded {
+            return damaged(.badGroup, segment: number - 1, at: journal.offset, before: stranded)
+        }
         let isPlausible = !journal.live.isEmpty || number == Journal.Limits.firstSegment
         let survivor = search(bytes, of: number, from: Journal.Limits.segmentHeaderBytes)
         guard isNewest, isPlausible, survivor == nil else {
@@ -140,6 +146,7 @@ struct Reading {
                 return damaged(.badRecord, segment: header.number, at: group.offset)
             }
         }
+        stranded = search(bytes, of: header.number, from: journal.offset)
         return isNewest ? end(bytes, of: header.number) : nil
     }
 
@@ -212,8 +219,8 @@ struct Reading {
     private mutating func end(_ bytes: Bytes, of number: UInt64) -> Journal.Recovery? {
         precondition(cut == nil, "a log has one end")
         precondition(journal.live.last?.number == number, "the newest segment is read last")
-        if let survivor = search(bytes, of: number, from: journal.offset) {
-            return damaged(.badGroup, segment: number, at: journal.offset, before: survivor)
+        if let stranded {
+            return damaged(.badGroup, segment: number, at: journal.offset, before: stranded)
         }
         if journal.offset + Journal.Limits.groupHeaderBytes <= bytes.count,
             bytes.little(UInt32.self, at: journal.offset) == Group.magic,

@@ -91,6 +91,24 @@ import Units
                 + Array(repeating: 2, count: 9))
     }
 
+    /// Only the groups behind it tell of this damage, and the new log's first file comes after them.
+    @Test func aMendingThatIsCutShortHidesNothing() {
+        var notebook = Notebook()
+        for index in UInt64(1)...3 { notebook.append(index...index) }
+        notebook.disk.change(1) { $0[4096 + 64 + 24] ^= 1 }
+        guard case .part(_, _, let writes) = salvage(notebook) else {
+            return #expect(Bool(false), "entry 1 is lost")
+        }
+        for count in 0...writes.count {
+            var broken = notebook
+            broken.disk.perform(writes.prefix(count))
+            #expect(broken.disk.recover(knownDurable: 0).damage?.segment == 1)
+            guard case .part = salvage(broken) else {
+                return #expect(Bool(false), "entry 1 is lost still after \(count) writes")
+            }
+        }
+    }
+
     /// The half-made log of an earlier attempt is not taken for what follows the damage.
     @Test func anEarlierAttemptIsNotTakenForTheRest() {
         var notebook = notebook()
