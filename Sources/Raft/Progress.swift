@@ -148,12 +148,13 @@ struct Progress: Equatable {
         checkInvariants()
     }
 
-    /// The link broke: wait for a sign of life, then look where we are.
+    /// The link broke: wait for a sign of life, then look where we are. A probe goes on from its place:
+    /// a new leader knows of no match yet, and from there only a snapshot would lead.
     mutating func lost() {
         precondition(match < next, "what is known is not sent again")
         guard phase != .snapshot else { return }
         if !flights.isEmpty { Rare.linkLostWithEntries.mark() }
-        probe(from: match.next)
+        probe(from: phase == .pipeline ? match.next : next)
         phase = .probed
         checkInvariants()
     }
