@@ -8,7 +8,7 @@ extension Raft {
         precondition(sender != settings.id, "nobody writes to themselves")
         precondition(sender != .none, "a message has a sender")
         if message.term < term { return answerOld(message, from: sender, into: &effects) }
-        guard isHeard(message) else { return Rare.electionUnheard.mark() }
+        guard isHeard(message, from: sender) else { return Rare.electionUnheard.mark() }
         if message.term > term && changesTerm(message) { follow(in: message.term, into: &effects) }
         dispatch(message, from: sender, into: &effects)
     }
@@ -25,10 +25,11 @@ extension Raft {
         }
     }
 
-    /// Elections are not heard while a leader is, unless it asked for them itself.
-    private func isHeard(_ message: Message) -> Bool {
+    /// Elections are not heard while a leader is, unless it asked for them itself, or stands for a
+    /// later term and so leads no more.
+    private func isHeard(_ message: Message, from sender: MemberID) -> Bool {
         guard case .voteRequest(let request) = message else { return true }
-        return request.transfer || !isSticky
+        return request.transfer || !isSticky || (sender == leader && request.term > term)
     }
 
     /// Pre-votes, and answers that grant them, speak of a term that may never come.
