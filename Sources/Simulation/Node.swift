@@ -37,6 +37,8 @@ final class Node {
     var scrubbing: ScrubJob?
     /// Something on its disk was damaged, and it is not known to be mended.
     var isHurt = false
+    /// Where the logs ended when it was last given a state: an alarm about the old one may lie before.
+    var horizon = LogIndex.zero
 
     var turnPlanned = false
     /// Bytes of requests in this turn.

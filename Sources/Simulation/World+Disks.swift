@@ -54,7 +54,9 @@ extension World {
                 case .checkpointed: tally.checkpoints += 1
                 case .snapshot(let event):
                     probe.transferred = now
-                    if case .restored = event { tally.snapshots += 1 }
+                    guard case .restored = event else { break }
+                    tally.snapshots += 1
+                    node.horizon = nodes.compactMap { $0.store?.lastIndex }.max() ?? .zero
                 default: break
                 }
                 step(node, event)
@@ -151,7 +153,7 @@ extension World {
         guard node.isHurt, !node.isRetired else { return false }
         let isMended =
             node.isUp && node.store!.health == .sound && !node.log.isWounded
-            && !node.engine.isRotten
+            && !node.engine.isRotten && node.store!.appliedIndex >= node.horizon
         if isMended { node.isHurt = false }
         return node.isHurt
     }

@@ -166,6 +166,7 @@ package struct Store {
     package var role: Raft::Role { raft.role }
     package var leader: MemberID? { raft.leader }
     package var term: Term { raft.term }
+    package var lastIndex: LogIndex { raft.lastIndex }
     package var revision: Revision { mvcc.meta.revision }
     package var digest: UInt64 { mvcc.meta.digest.state }
     package var appliedIndex: LogIndex { LogIndex(rawValue: mvcc.meta.mark.index) }

@@ -19,7 +19,10 @@ private let pastFailures: [PastFailure] = [
     PastFailure(462, "a frozen member slept on after all was healed"),
     PastFailure(469, "a backup of many keys was slower than who waited for it"),
     PastFailure(703, "of two members one doubted its state, and nobody could lead"),
+    PastFailure(1184, "late words of a leader kept a member from voting for that very one"),
     PastFailure(2154, "a member was admitted, which its machine was never told"),
+    PastFailure(2361, "a power cut while a log was mended hid the damage"),
+    PastFailure(2746, "a member passed for mended with the alarm about it yet to come"),
     PastFailure(20_261_121_000_030, "who joined read the old changes of members over today's"),
     PastFailure(20_261_217_000_437, "a voter was lost while two sets of voters were in force"),
     PastFailure(
