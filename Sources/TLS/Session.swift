@@ -96,7 +96,7 @@ package import Units
         guard state == .open || state == .closed, !hasParted else { return }
         hasParted = true
         unsafe conduit.with(UnsafeRawBufferPointer(start: nil, count: 0), &out) {
-            ERR_clear_error()
+            Library.forgetErrors()
             unsafe SSL_shutdown(raw)
         }
     }
@@ -126,7 +126,7 @@ package import Units
     }
 
     private mutating func handshake() {
-        ERR_clear_error()
+        Library.forgetErrors()
         let status = unsafe SSL_do_handshake(raw)
         guard status == 1 else { return fail(unsafe SSL_get_error(raw, status)) }
         var name: UnsafePointer<UInt8>?
