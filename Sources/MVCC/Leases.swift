@@ -100,7 +100,7 @@ struct Leases: Sendable {
     /// Searches that nothing waits for overlap, and so do their waits for the memory.
     func prefetch(_ ids: ArraySlice<Int64>) {
         for id in ids {
-            if let slot = index[QuickKey(id)] { slots.prefetch(Int(slot)..<Int(slot) + 1) }
+            if let slot = index[QuickKey(id)] { slots.prefetch(Int(slot)) }
         }
     }
 

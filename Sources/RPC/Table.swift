@@ -60,7 +60,8 @@ public struct Table<Value> {
     /// each would wait for the memory. Of a large table too little is used at a time.
     @inlinable
     public func prefetch() {
-        if slots.count <= 64 { slots.prefetch(slots.indices) }
+        let small = 64
+        if slots.count <= small { slots.prefetch(0, count: slots.count) }
     }
 
     package func contains(_ key: UInt32) -> Bool { find(key) != nil }

@@ -125,21 +125,13 @@ extension OutputSpan<UInt8> {
 }
 
 extension Array {
-    /// Asks for an element that will soon be used.
+    /// Asks for an element, or a block, that will soon be used.
     @inlinable
-    public func prefetch(_ index: Int) {
-        precondition(indices.contains(index), "no such element")
-        unsafe withUnsafeBufferPointer { unsafe prefetchMemory($0.baseAddress! + index, 1) }
-    }
-
-    /// The same for all of these, to their last byte, which may be on one more line of the cache.
-    @inlinable
-    public func prefetch(_ range: Range<Int>) {
-        precondition(range.lowerBound >= 0 && range.upperBound <= count, "no such elements")
-        let bytes = range.count * MemoryLayout<Element>.stride + 63
+    public func prefetch(_ index: Int, count: Int = 1) {
+        precondition(index >= 0 && index + count <= self.count, "no such elements")
         unsafe withUnsafeBufferPointer {
             guard let start = $0.baseAddress else { return }
-            unsafe prefetchMemory(start + range.lowerBound, bytes)
+            unsafe prefetchMemory(start + index, count * MemoryLayout<Element>.size)
         }
     }
 }

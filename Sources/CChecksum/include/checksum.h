@@ -16,9 +16,10 @@ uint64_t martlet_hash64(uint64_t seed, const void *bytes, size_t length);
 /// memcmp, which Swift has no name for outside the C library.
 int martlet_compare(const void *left, const void *right, size_t length);
 
-/// Asks for memory that will soon be read, and does not wait for it.
+/// Asks for memory that will soon be read, and does not wait for it: each line of the cache that has some of it.
 static inline void martlet_prefetch(const void *bytes, size_t length) {
-    for (size_t at = 0; at < length; at += 64) __builtin_prefetch((const char *)bytes + at);
+    const uintptr_t line = 64, start = (uintptr_t)bytes;
+    for (uintptr_t at = start - start % line; at < start + length; at += line) __builtin_prefetch((const void *)at);
 }
 
 #endif
