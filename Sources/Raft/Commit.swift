@@ -37,6 +37,8 @@ extension Raft {
         startRound(into: &effects)
         if membership.isJoint && memberships.index <= commitIndex {
             leaveJoint(into: &effects)
+            // Those whose word a round of reads still lacks may be the ones that go.
+            finishRound(into: &effects)
         }
         replicateToAll(into: &effects)
         guard memberships.index <= commitIndex, !membership.isJoint else { return }

@@ -101,7 +101,7 @@ extension Raft {
         finishRound(into: &effects)
     }
 
-    private mutating func finishRound(into effects: inout [Effect]) {
+    mutating func finishRound(into effects: inout [Effect]) {
         precondition(role == .leader, "only leaders hold rounds")
         guard !reads.rounds.underWay.isEmpty else { return }
         let isConfirmed = membership.hasMajority {
