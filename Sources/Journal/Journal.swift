@@ -80,6 +80,9 @@ package struct Journal: Equatable, Sendable {
     /// The segments that have files, oldest first.
     package var segments: [UInt64] { live.map(\.number) }
 
+    /// The segment being written; 0 before the first append.
+    package var newestSegment: UInt64 { live.last?.number ?? 0 }
+
     /// Adds one group with these records, whose indices go up by one, save where one restarts at or
     /// below the last index and thereby replaces what was there. Records that are too many for one
     /// segment become several groups, each synced before the next.
@@ -133,9 +136,12 @@ package struct Journal: Equatable, Sendable {
         checkInvariants()
     }
 
-    /// Gives up the segments that hold nothing above `index`. The one being written stays.
-    package mutating func release(through index: UInt64, into writes: inout [Write]) {
-        let count = live.dropLast().prefix { $0.last <= index }.count
+    /// Gives up the segments that hold nothing above `index`. The one being written stays, and so do
+    /// those from `needed` on.
+    package mutating func release(
+        through index: UInt64, before needed: UInt64 = .max, into writes: inout [Write]
+    ) {
+        let count = live.dropLast().prefix { $0.last <= index && $0.number < needed }.count
         precondition(live.isEmpty || count < live.count, "the segment being written stays")
         for segment in live.prefix(count) {
             Rare.segmentReleased.mark()

@@ -109,6 +109,11 @@ struct Persistence {
     var inFlight: (index: LogIndex, term: Term, group: UInt64)?
     /// When they will have taken too long.
     var stallDue = Instant.never
+    /// Segments from this one on stay until they are durable. A write that finds no room is overtaken by drops, and
+    /// should it never come about, the files that are left must be a log.
+    var neededSegment = UInt64.max
+    /// The index through which the log was given up meanwhile.
+    var released: UInt64?
     /// Everything up to here is durable.
     var durable = LogIndex.zero
     /// The same as a number of the journal's, which never falls.
@@ -196,6 +201,9 @@ extension Store {
         else { return }
         var writes: [Journal.Write] = []
         var last = (index: LogIndex.zero, term: Term.zero)
+        let replaces =
+            persistence.restart != nil || persistence.unwritten[0].index <= journal.lastIndex
+        persistence.neededSegment = replaces ? 0 : journal.newestSegment
         if let index = persistence.restart {
             journal.restart(after: index.rawValue, into: &writes)
             persistence.restart = nil
@@ -241,6 +249,8 @@ extension Store {
         precondition(mark.group <= journal.lastGroup, "only groups that there are become durable")
         persistence.stallDue = .never
         persistence.reached(mark.group, at: now)
+        persistence.neededSegment = .max
+        if let index = persistence.released.take() { releaseLog(through: index) }
         guard mark.index > .zero else { return }
         persistence.durable = max(persistence.durable, mark.index)
         if let first = persistence.unwritten.first, first.index <= persistence.durable.rawValue {

@@ -1,3 +1,4 @@
+import Journal
 import MVCC
 import Testing
 import Units
@@ -40,6 +41,26 @@ import Wire
             office.finishAll()
         }
         return office
+    }
+
+    /// On a full disk, drops overtake the write that begins a segment.
+    @Test func aSegmentStaysUntilTheNextOneIsThere() {
+        var settings = settings
+        settings.trailingLogBytes = 0
+        let office = Office(settings: settings)
+        office.store.journal = Journal(
+            identity: office.store.journal.identity, segmentBytes: 16_384)
+        office.lead()
+        office.isStateSlow = true
+        begin(office)
+        let newest = office.store.journal.newestSegment
+        office.put("long", value(12_000))
+        #expect(newest > 1 && office.store.journal.newestSegment == newest + 1)
+        office.isStateSlow = false
+        office.finishStateJob()
+        #expect(office.store.journal.segments == [newest, newest + 1])
+        office.finishLogJob()
+        #expect(office.store.journal.segments == [newest + 1])
     }
 
     @Test func slowWritesDownAndNeverStopThem() throws {
