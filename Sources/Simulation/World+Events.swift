@@ -65,11 +65,12 @@ extension World {
             at: now + .milliseconds(faultChance.draw(1...300)))
     }
 
-    /// Somebody starts a learner again on an empty disk. Nothing is expected of it any more.
+    /// Somebody starts a learner again on an empty disk. Nothing is expected of it any more. The leader may
+    /// promote it before it notices, and a sole voter could not go on then.
     func forgetLearner() {
         guard operation.task == nil, let leader else { return }
         let members = leader.store!.members
-        guard members.allSatisfy({ !isLost($0.id) }),
+        guard members.allSatisfy({ !isLost($0.id) }), members.count(where: { !$0.isLearner }) > 1,
             let learner = members.first(where: \.isLearner),
             nodes.indices.contains(Int(learner.id.rawValue) - 1)
         else { return }

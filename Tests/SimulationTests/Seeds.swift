@@ -23,6 +23,10 @@ private let pastFailures: [PastFailure] = [
     PastFailure(2154, "a member was admitted, which its machine was never told"),
     PastFailure(2361, "a power cut while a log was mended hid the damage"),
     PastFailure(2746, "a member passed for mended with the alarm about it yet to come"),
+    PastFailure(20_674, "a sole voter promoted a learner that had just lost its disk"),
+    PastFailure(20_975, "a segment was dropped while the next one found no room"),
+    PastFailure(21_509, "reads waited for a member that was removed"),
+    PastFailure(22_748, "the only segment was dropped while the next one found no room"),
     PastFailure(20_261_121_000_030, "who joined read the old changes of members over today's"),
     PastFailure(20_261_217_000_437, "a voter was lost while two sets of voters were in force"),
     PastFailure(
