@@ -109,8 +109,8 @@ struct Persistence {
     var inFlight: (index: LogIndex, term: Term, group: UInt64)?
     /// When they will have taken too long.
     var stallDue = Instant.never
-    /// Segments from this one on stay until they are durable. A write that finds no room is overtaken by drops, and
-    /// should it never come about, the files that are left must be a log.
+    /// Segments from this one on stay while groups are in flight. A write that finds no room is overtaken by
+    /// drops, and should it never come about, the files that are left must be a log.
     var neededSegment = UInt64.max
     /// The index through which the log was given up meanwhile.
     var released: UInt64?
