@@ -9,7 +9,8 @@ import Wire
 // everything, and live.
 extension World {
     private static let reader = SessionID(rawValue: .max - 1)
-    private static let patience = 2_000
+    /// Turns of 5 ms: enough for all of the reader's credit at the slow pace.
+    private static let patience = 16_000
 
     func restoreElsewhere(from node: Node) throws(Violation) {
         let (head, boxes) = try backUp(node)
