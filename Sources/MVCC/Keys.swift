@@ -28,9 +28,9 @@ struct Keys: Sendable {
     private static let fewestSlots = 16
 
     var count: Int { entries.count }
-    var byteCount: Int {
-        arena.count + entries.byteCount + slots.count * MemoryLayout<UInt64>.size
-    }
+    /// A key has two to four slots, and counts for three: writes are paced by this figure, so it must not
+    /// leap when the slots are doubled.
+    var byteCount: Int { arena.count + entries.byteCount + 3 * count * MemoryLayout<UInt64>.size }
 
     @_lifetime(borrow self)
     func bytes(of number: UInt32) -> Bytes {

@@ -3,6 +3,18 @@ import Testing
 import Units
 
 @Suite struct PutTests {
+    /// Writes wait for the disk by this figure: for a leap of it they would all stand still.
+    @Test func whatIsInMemoryGrowsEvenly() throws {
+        var store = MVCC(tables: MemoryTables())
+        var leap = 0
+        for number in 0..<10_000 {
+            let before = store.overlayBytes
+            try store.put("key \(number)", "v")
+            leap = max(leap, store.overlayBytes - before)
+        }
+        #expect((1..<8_192).contains(leap))
+    }
+
     @Test func countsRevisionsFromTwo() throws {
         var store = MVCC(tables: MemoryTables())
         #expect(store.revision.rawValue == 1)
