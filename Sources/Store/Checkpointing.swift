@@ -277,7 +277,7 @@ extension Store {
     mutating func releaseLog(through index: UInt64) {
         precondition(index <= checkpointing.durable, "only what a checkpoint holds is forgotten")
         var writes: [Journal.Write] = []
-        journal.release(through: index, before: persistence.neededSegment, into: &writes)
+        journal.release(through: index, before: persistence.inFlight?.needed ?? .max, into: &writes)
         if persistence.inFlight != nil {
             persistence.released = max(index, persistence.released ?? 0)
         }

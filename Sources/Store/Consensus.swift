@@ -105,13 +105,12 @@ struct Persistence {
     var writeDue = Instant.zero
     /// The log begins anew after this index, before `unwritten`.
     var restart: LogIndex?
-    /// Last entry of the groups in flight, and the number of the last group.
-    var inFlight: (index: LogIndex, term: Term, group: UInt64)?
+    /// Last entry of the groups in flight, the number of the last group, and the segment from which on all
+    /// stay meanwhile. A write that finds no room is overtaken by drops, and should it never come about,
+    /// the files that are left must be a log.
+    var inFlight: (index: LogIndex, term: Term, group: UInt64, needed: UInt64)?
     /// When they will have taken too long.
     var stallDue = Instant.never
-    /// Segments from this one on stay while groups are in flight. A write that finds no room is overtaken by
-    /// drops, and should it never come about, the files that are left must be a log.
-    var neededSegment = UInt64.max
     /// The index through which the log was given up meanwhile.
     var released: UInt64?
     /// Everything up to here is durable.
@@ -203,7 +202,7 @@ extension Store {
         var last = (index: LogIndex.zero, term: Term.zero)
         let replaces =
             persistence.restart != nil || persistence.unwritten[0].index <= journal.lastIndex
-        persistence.neededSegment = replaces ? 0 : journal.newestSegment
+        let needed = replaces ? 0 : journal.newestSegment
         if let index = persistence.restart {
             journal.restart(after: index.rawValue, into: &writes)
             persistence.restart = nil
@@ -214,7 +213,7 @@ extension Store {
             last = (LogIndex(rawValue: record.index), Term(rawValue: record.term))
             stages.handed(through: last.index, at: now)
         }
-        persistence.inFlight = (last.index, last.term, journal.lastGroup)
+        persistence.inFlight = (last.index, last.term, journal.lastGroup, needed)
         precondition(
             journal.lastGroup > persistence.durableGroup,
             "a group that is being written is not durable yet")
@@ -249,7 +248,6 @@ extension Store {
         precondition(mark.group <= journal.lastGroup, "only groups that there are become durable")
         persistence.stallDue = .never
         persistence.reached(mark.group, at: now)
-        persistence.neededSegment = .max
         if let index = persistence.released.take() { releaseLog(through: index) }
         guard mark.index > .zero else { return }
         persistence.durable = max(persistence.durable, mark.index)

@@ -217,7 +217,7 @@ extension Store {
             return
         }
         guard appliedIndex.rawValue >= last, checkpointing.inFlight == nil,
-            journal.segments.last != bad
+            journal.newestSegment != bad
         else { return }
         checkpointing.isDue = true
     }
@@ -227,7 +227,7 @@ extension Store {
         precondition(checkpointing.inFlight == nil, "one checkpoint at a time")
         precondition(mark.index <= appliedIndex, "a checkpoint holds what was carried out")
         guard let bad = scrub.bad, let last = journal.lastIndex(in: bad),
-            last <= mark.index.rawValue, journal.segments.last != bad
+            last <= mark.index.rawValue, journal.newestSegment != bad
         else { return }
         scrub.bad = nil
         scrub.note("log segment \(bad) was dropped: a checkpoint holds what was in it")

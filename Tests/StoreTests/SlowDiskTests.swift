@@ -63,6 +63,38 @@ import Wire
         #expect(office.store.journal.segments == [newest + 1])
     }
 
+    /// What replaces records may reach back into any segment.
+    @Test func allSegmentsStayWhileRecordsAreReplaced() {
+        var settings = settings
+        settings.trailingLogBytes = 0
+        let street = Street(3, settings: settings)
+        for office in street.offices {
+            office.store.journal = Journal(
+                identity: office.store.journal.identity, segmentBytes: 16_384)
+        }
+        let old = street.elect()
+        old.isStateSlow = true
+        for number in 0..<200 where old.store.journal.newestSegment < 2 || old.stateJobs.isEmpty {
+            old.put("key \(number)", value(10_000))
+            street.pass(Street.unhurried)
+        }
+        street.cutOff = [old.id]
+        old.put("lost", value(500))
+        _ = street.elect()
+        street.cutOff = []
+        street.stalled = [old.id]
+        for _ in 0..<40 where old.store.persistence.inFlight == nil {
+            old.finishLogJob()
+            street.pass(50)
+        }
+        let segments = old.store.journal.segments
+        old.isStateSlow = false
+        old.finishStateJob()
+        #expect(segments.count > 1 && old.store.journal.segments == segments)
+        while old.finishLogJob() {}
+        #expect(old.store.journal.segments[0] > segments[0])
+    }
+
     @Test func slowWritesDownAndNeverStopThem() throws {
         let office = busy()
         let streams = (0..<200).map { number in
