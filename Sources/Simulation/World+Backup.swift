@@ -9,8 +9,9 @@ import Wire
 // everything, and live.
 extension World {
     private static let reader = SessionID(rawValue: .max - 1)
-    /// Turns of 5 ms: enough for all of the reader's credit at the slow pace.
-    private static let patience = 16_000
+    private static let credit = 64 << 20
+    /// Turns of 5 ms, for an answer that nobody has asked to be slow.
+    private static let patience = 2_000
 
     func restoreElsewhere(from node: Node) throws(Violation) {
         let (head, boxes) = try backUp(node)
@@ -96,7 +97,9 @@ extension World {
         // Some are not to take all of a disk's time.
         let pace: UInt64 = nodeChance.coin() ? 0 : 1_000_000
         let request = BackupRequest(bytesPerSecond: pace, serializable: true)
-        let answer = try alone(node, .backup, request.encoded) { part in
+        let paced = pace == 0 ? 0 : World.credit / Int(pace) * 200
+        let answer = try alone(node, .backup, request.encoded, turns: World.patience + paced) {
+            part in
             guard let part = try? BackupResponse(decoding: part.span) else { return }
             head = head ?? part.head
             boxes.append(part.records)
@@ -119,15 +122,17 @@ extension World {
     /// Asks a member that hears of nobody else any more, and does its work at once: the bytes of the
     /// answer, after the parts that came before it.
     private func alone(
-        _ node: Node, _ method: Wire::Method, _ body: [UInt8], part: ([UInt8]) -> Void
+        _ node: Node, _ method: Wire::Method, _ body: [UInt8], turns: Int = patience,
+        part: ([UInt8]) -> Void
     ) throws(Violation) -> [UInt8] {
         var time = node.clock.instant(at: now)
         var isAsked = false
         node.store!.step(
-            .opened(World.reader, streamCredit: 64 << 20, connectionCredit: 64 << 20), at: time)
+            .opened(World.reader, streamCredit: World.credit, connectionCredit: World.credit),
+            at: time)
         node.store!.step(
             .identified(World.reader, .certificate(name: AccessModel.root)), at: time)
-        for _ in 0..<World.patience {
+        for _ in 0..<turns {
             time = time + .milliseconds(5)
             node.store!.step(.tick, at: time)
             if !isAsked, method == .backup || node.store!.role == .leader {
