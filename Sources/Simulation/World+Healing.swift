@@ -156,6 +156,10 @@ extension World {
                 return "\(node.identity.name) applied \(store.appliedIndex.rawValue) of "
                     + "\(ledger.count) entries"
             }
+            // It would do so when it is asked what it has, and be ahead of the ledger.
+            guard store.commitIndex <= store.appliedIndex else {
+                return "\(node.identity.name) has more to apply"
+            }
         }
         if lingers, ledger.leases.living(ttl: 6) > 0 { return "short leases live" }
         for caller in callers {

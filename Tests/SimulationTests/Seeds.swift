@@ -37,6 +37,7 @@ private let pastFailures: [PastFailure] = [
         20_261_226_000_139, "who had replaced another and was removed at once was let in again"),
     PastFailure(
         10_011, "the world gave a member that thawed more at once than a segment holds"),
+    PastFailure(3_366, "the world was taken to be at rest while the leader had more to apply"),
 ]
 
 struct PastFailure: Sendable, CustomTestStringConvertible {
