@@ -3,14 +3,27 @@ package enum Difference {
     /// Lines around a change that are shown with it.
     private static let around = 3
 
-    private enum Edit: Equatable { case keep, remove, add }
+    /// By the sign before its line: ' ', '-' or '+'.
+    private enum Edit: UInt8 {
+        case keep = 0x20
+        case remove = 0x2D
+        case add = 0x2B
+    }
 
-    private struct Step {
-        var edit: Edit
-        var line: ArraySlice<UInt8>
-        /// Lines of the old and the new text before it.
-        var old: Int
-        var new: Int
+    /// Each with its line feed, which the last may lack. A text can have millions.
+    private struct Lines: RandomAccessCollection {
+        private let text: [UInt8]
+        private var bounds = [0]
+
+        init(_ text: [UInt8]) {
+            self.text = text
+            for at in text.indices where text[at] == 0x0A { bounds.append(at + 1) }
+            if bounds.last != text.count { bounds.append(text.count) }
+        }
+
+        var startIndex: Int { 0 }
+        var endIndex: Int { bounds.count - 1 }
+        subscript(line: Int) -> ArraySlice<UInt8> { text[bounds[line]..<bounds[line + 1]] }
     }
 
     /// Empty when nothing changes.
@@ -19,80 +32,57 @@ package enum Difference {
     ) -> [UInt8] {
         guard old != new else { return [] }
         var text = Array("--- \(names.old)\n+++ \(names.new)\n".utf8)
-        let steps = steps(lines(old), lines(new))
+        let lines = (old: Lines(old), new: Lines(new))
+        let edits = edits(lines.old, lines.new)
+        var rest = (old: lines.old[...], new: lines.new[...])
         var at = 0
-        while let first = steps[at...].firstIndex(where: { $0.edit != .keep }) {
+        while let first = edits[at...].firstIndex(where: { $0 != .keep }) {
             let start = max(at, first - around)
             var end = first
             var kept = 0
-            while end < steps.count, kept <= 2 * around {
-                kept = steps[end].edit == .keep ? kept + 1 : 0
+            while end < edits.count, kept <= 2 * around {
+                kept = edits[end] == .keep ? kept + 1 : 0
                 end += 1
             }
             end -= max(0, kept - around)
-            add(steps[start..<end], to: &text)
+            rest = (rest.old.dropFirst(start - at), rest.new.dropFirst(start - at))
+            add(edits[start..<end], taking: &rest, to: &text)
             at = end
         }
         return text
     }
 
-    private static func lines(_ text: [UInt8]) -> [ArraySlice<UInt8>] {
-        var lines = text.split(separator: 0x0A, omittingEmptySubsequences: false)
-        if lines.last?.isEmpty == true {
-            lines.removeLast()
-        } else {
-            lines[lines.count - 1] += Array("\n\\ No newline at end of file".utf8)
-        }
-        return lines
-    }
-
-    private static func add(_ steps: ArraySlice<Step>, to text: inout [UInt8]) {
-        guard let first = steps.first else { return }
-        let old = steps.count { $0.edit != .add }
-        let new = steps.count { $0.edit != .remove }
-        let places = (first.old + (old > 0 ? 1 : 0), first.new + (new > 0 ? 1 : 0))
+    /// One hunk, of the lines that come first in `rest`.
+    private static func add(
+        _ edits: ArraySlice<Edit>, taking rest: inout (old: Slice<Lines>, new: Slice<Lines>),
+        to text: inout [UInt8]
+    ) {
+        let old = edits.count { $0 != .add }
+        let new = edits.count { $0 != .remove }
+        let places = (rest.old.startIndex + min(old, 1), rest.new.startIndex + min(new, 1))
         text += Array("@@ -\(places.0),\(old) +\(places.1),\(new) @@\n".utf8)
-        for step in steps {
-            switch step.edit {
-            case .keep: text.append(UInt8(ascii: " "))
-            case .remove: text.append(UInt8(ascii: "-"))
-            case .add: text.append(UInt8(ascii: "+"))
-            }
-            text += step.line
-            text.append(0x0A)
+        for edit in edits {
+            text.append(edit.rawValue)
+            text += edit == .add ? rest.new.removeFirst() : rest.old.removeFirst()
+            if edit == .keep { rest.new.removeFirst() }
+            if text.last != 0x0A { text += Array("\n\\ No newline at end of file\n".utf8) }
         }
     }
 
-    private static func steps(
-        _ old: [ArraySlice<UInt8>], _ new: [ArraySlice<UInt8>]
-    ) -> [Step] {
+    private static func edits(_ old: Lines, _ new: Lines) -> [Edit] {
         let least = min(old.count, new.count)
         let head = (0..<least).first { old[$0] != new[$0] } ?? least
         let tail =
             (0..<(least - head)).first { old[old.count - 1 - $0] != new[new.count - 1 - $0] }
             ?? least - head
-        var steps: [Step] = []
-        var place = (old: 0, new: 0)
-        func take(_ edit: Edit) {
-            let line = edit == .add ? new[place.new] : old[place.old]
-            steps.append(Step(edit: edit, line: line, old: place.old, new: place.new))
-            if edit != .add { place.old += 1 }
-            if edit != .remove { place.new += 1 }
-        }
-        for _ in 0..<head { take(.keep) }
-        for edit in edits(old[head..<(old.count - tail)], new[head..<(new.count - tail)]) {
-            take(edit)
-        }
-        for _ in 0..<tail { take(.keep) }
-        return steps
+        let middle = shortest(old[head..<(old.count - tail)], new[head..<(new.count - tail)])
+        return Array(repeating: .keep, count: head) + middle + Array(repeating: .keep, count: tail)
     }
 
     /// By the longest common subsequence; of long texts it is not looked for.
-    private static func edits(
-        _ old: ArraySlice<ArraySlice<UInt8>>, _ new: ArraySlice<ArraySlice<UInt8>>
-    ) -> [Edit] {
+    private static func shortest(_ old: Slice<Lines>, _ new: Slice<Lines>) -> [Edit] {
         guard old.count + new.count <= Limits.comparedLines else {
-            return old.map { _ in .remove } + new.map { _ in .add }
+            return old.indices.map { _ in .remove } + new.indices.map { _ in .add }
         }
         let width = new.count + 1
         var common = [Int32](repeating: 0, count: (old.count + 1) * width)
