@@ -7,10 +7,13 @@ struct Function: Sendable {
 
     /// How many values it is given.
     let takes: ClosedRange<Int>
+    /// It may look at every key.
+    let searches: Bool
     let body: Body
 
-    init(_ takes: ClosedRange<Int>, _ body: @escaping Body) {
+    init(_ takes: ClosedRange<Int>, _ body: @escaping Body, searches: Bool = false) {
         self.takes = takes
+        self.searches = searches
         self.body = body
     }
 
@@ -18,10 +21,12 @@ struct Function: Sendable {
 
     static let named: [String: Function] = [
         "getv": Function(1...2, Lookups.getv), "get": Function(1...1, Lookups.get),
-        "exists": Function(1...1, Lookups.exists), "gets": Function(1...1, Lookups.gets),
-        "getvs": Function(1...1, Lookups.getvs), "ls": Function(1...1, Lookups.ls),
-        "lsdir": Function(1...1, Lookups.lsdir), "service": Function(1...1, Lookups.service),
-        "services": Function(0...0, Lookups.services),
+        "exists": Function(1...1, Lookups.exists),
+        "gets": Function(1...1, Lookups.gets, searches: true),
+        "getvs": Function(1...1, Lookups.getvs, searches: true),
+        "ls": Function(1...1, Lookups.ls, searches: true),
+        "lsdir": Function(1...1, Lookups.lsdir, searches: true),
+        "service": Function(1...1, Lookups.service), "services": Function(0...0, Lookups.services),
         "base": Function(1...1, Texts.base), "dir": Function(1...1, Texts.dir),
         "split": Function(2...2, Texts.split), "join": Function(2...2, Texts.join),
         "toUpper": Function(1...1, Texts.toUpper), "toLower": Function(1...1, Texts.toLower),
@@ -94,8 +99,9 @@ private enum Lookups {
 
 private enum Texts {
     @Sendable static func base(_ given: Given) throws(Trouble) -> Value {
-        let parts = try given.bytes(0).split(separator: UInt8(ascii: "/"))
-        return .text(Array(parts.last ?? []))
+        let slash = UInt8(ascii: "/")
+        let backwards = try given.bytes(0).reversed().drop { $0 == slash }.prefix { $0 != slash }
+        return .text(backwards.reversed())
     }
 
     @Sendable static func dir(_ given: Given) throws(Trouble) -> Value {
@@ -107,20 +113,20 @@ private enum Texts {
     @Sendable static func split(_ given: Given) throws(Trouble) -> Value {
         let separator = try given.bytes(1)
         guard !separator.isEmpty else { throw Trouble("'split' needs something to split at") }
-        let parts = cut(try given.bytes(0), separator)
+        let parts = Array(Cuts(try given.bytes(0), at: separator, atMost: Limits.items))
         guard parts.count <= Limits.items else {
             throw Trouble("'split' makes at most \(Limits.items) parts")
         }
-        return .list(parts.map { .text($0) })
+        return .list(parts.map { .text(Array($0)) })
     }
 
     @Sendable static func join(_ given: Given) throws(Trouble) -> Value {
-        var parts: [[UInt8]] = []
+        var parts: [ArraySlice<UInt8>] = []
         for item in try given.list(0) {
             guard let text = item.written else {
                 throw Trouble("'join' takes a list of texts, and this holds \(item.kind)")
             }
-            parts.append(text)
+            parts.append(text[...])
         }
         return try joined(parts, try given.bytes(1))
     }
@@ -136,14 +142,14 @@ private enum Texts {
     @Sendable static func contains(_ given: Given) throws(Trouble) -> Value {
         let part = try given.bytes(1)
         let text = try given.bytes(0)
-        return .truth(part.isEmpty || cut(text, part, atMost: 1).count > 1)
+        return .truth(part.isEmpty || Array(Cuts(text, at: part, atMost: 1)).count > 1)
     }
 
     @Sendable static func replace(_ given: Given) throws(Trouble) -> Value {
         let old = try given.bytes(1)
         guard !old.isEmpty else { throw Trouble("'replace' needs something to replace") }
         let limit = given.values.count == 4 ? try given.number(3) : -1
-        let parts = cut(try given.bytes(0), old, atMost: limit < 0 ? .max : Int(limit))
+        let parts = Cuts(try given.bytes(0), at: old, atMost: limit < 0 ? .max : Int(limit))
         return try joined(parts, try given.bytes(2))
     }
 
@@ -174,34 +180,18 @@ private enum Texts {
         }
     }
 
-    /// What stands between the first `limit` separators, and the rest.
-    private static func cut(
-        _ text: [UInt8], _ separator: [UInt8], atMost limit: Int = .max
-    ) -> [[UInt8]] {
-        var parts: [[UInt8]] = []
-        var start = 0
-        var at = 0
-        while at + separator.count <= text.count, parts.count < limit {
-            guard text[at] == separator[0], text[at...].starts(with: separator) else {
-                at += 1
-                continue
-            }
-            parts.append(Array(text[start..<at]))
-            at += separator.count
-            start = at
-        }
-        return parts + [Array(text[start...])]
-    }
-
     private static func joined(
-        _ parts: [[UInt8]], _ separator: [UInt8]
+        _ parts: some Sequence<ArraySlice<UInt8>>, _ separator: [UInt8]
     ) throws(Trouble) -> Value {
-        let size = parts.reduce(0) { $0 + $1.count }
-        let (between, overflow) = separator.count.multipliedReportingOverflow(by: parts.count)
-        guard !overflow, size + between <= Limits.output else {
-            throw Trouble("this text would be longer than \(Limits.output) bytes")
+        var text: [UInt8] = []
+        for (place, part) in parts.enumerated() {
+            if place > 0 { text += separator }
+            text += part
+            guard text.count <= Limits.output else {
+                throw Trouble("this text would be longer than \(Limits.output) bytes")
+            }
         }
-        return .text(Array(parts.joined(separator: separator)))
+        return .text(text)
     }
 }
 

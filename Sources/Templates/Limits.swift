@@ -8,10 +8,10 @@ package enum Limits {
     package static let output = 16 << 20
     /// How deep blocks and brackets nest.
     package static let nesting = 64
-    /// Things looked at while one is filled in: loops in loops end here.
+    /// Things looked at or made while one is filled in: loops in loops end here.
     package static let steps = 2_000_000
-    /// How much text is worked on in one.
-    static let bytesPerStep = 256
+    /// Bytes of a text, or items, names or keys, that are gone through in one.
+    static let perStep = 64
     /// Items of a list that a function makes.
     package static let items = 100_000
     /// Lines that are compared one by one; of longer texts all in the middle is told as changed.

@@ -13,9 +13,11 @@ package struct Template: Equatable, Sendable {
         asksForServices = !parser.called.isDisjoint(with: ["service", "services"])
     }
 
-    /// The file that it makes of `facts`.
-    package func filled(with facts: Facts) throws(TemplateFault) -> [UInt8] {
-        var filling = Filling(file, facts)
+    /// The file that it makes of `facts`, in at most so many `steps`.
+    package func filled(
+        with facts: Facts, steps: Int = Limits.steps
+    ) throws(TemplateFault) -> [UInt8] {
+        var filling = Filling(file, facts, steps)
         _ = try filling.add(parts)
         return filling.output
     }
@@ -28,20 +30,25 @@ private struct Filling {
     private(set) var output: [UInt8] = []
     private var dot = Value.nothing
     private var variables: [(name: String, value: Value)] = [("", .nothing)]
+    private let mostSteps: Int
     private var steps = 0
+    /// Of the last step: text between actions has none of its own.
+    private var line = 1
 
     /// How a loop goes on.
     enum Flow { case onward, nextRound, out }
 
-    init(_ file: String, _ facts: Facts) {
+    init(_ file: String, _ facts: Facts, _ mostSteps: Int) {
         self.file = file
         self.facts = facts
+        self.mostSteps = mostSteps
     }
 
     private mutating func step(_ line: Int, weight: Int = 1) throws(TemplateFault) {
+        self.line = line
         steps += weight
-        guard steps <= Limits.steps else {
-            throw TemplateFault(file, line, "this takes more than \(Limits.steps) steps")
+        guard steps <= mostSteps else {
+            throw TemplateFault(file, line, "this takes more than \(mostSteps) steps")
         }
     }
 
@@ -59,7 +66,7 @@ private struct Filling {
 
     private mutating func add(_ part: Part) throws(TemplateFault) -> Flow {
         switch part {
-        case .text(let text): output += text
+        case .text(let text): try write(text)
         case .output(let expression): try write(expression)
         case .assign(let name, let expression, let isNew):
             let value = try value(of: expression)
@@ -67,10 +74,7 @@ private struct Filling {
                 variables.append((name, value))
                 break
             }
-            guard let place = variables.lastIndex(where: { $0.name == name }) else {
-                throw unknown(name, expression.line)
-            }
-            variables[place].value = value
+            variables[try place(of: name, expression.line)].value = value
         case .choice(let branches, let otherwise): return try choose(branches, otherwise)
         case .loop(let loop): return try go(through: loop)
         case .leave(let isForGood, let line):
@@ -87,9 +91,12 @@ private struct Filling {
             throw TemplateFault(
                 file, expression.line, "\(value.kind) cannot be written into a file\(advice)")
         }
+        try write(text)
+    }
+
+    private mutating func write(_ text: [UInt8]) throws(TemplateFault) {
         guard output.count + text.count <= Limits.output else {
-            throw TemplateFault(
-                file, expression.line, "the file would be longer than \(Limits.output) bytes")
+            throw TemplateFault(file, line, "the file would be longer than \(Limits.output) bytes")
         }
         output += text
     }
@@ -131,14 +138,17 @@ private struct Filling {
         return .onward
     }
 
+    /// Each with its place, and only when it is come to: a loop may be left early.
     private mutating func items(
         of expression: Expression
-    ) throws(TemplateFault) -> [(Value, Value)] {
+    ) throws(TemplateFault) -> LazyMapSequence<Range<Int>, (Value, Value)> {
         let value = try value(of: expression)
+        let places = (0..<value.size).lazy
         switch value {
-        case .nothing: return []
-        case .list(let items): return items.enumerated().map { (.number(Int64($0)), $1) }
-        case .record(let record): return record.fields.map { (.string($0.name), $0.value) }
+        case .nothing: return places.map { _ in (.nothing, .nothing) }
+        case .list(let items): return places.map { (.number(Int64($0)), items[$0]) }
+        case .record(let record):
+            return places.map { (.string(record.fields[$0].name), record.fields[$0].value) }
         case .text, .number, .truth:
             throw TemplateFault(
                 file, expression.line, "'range' goes through lists, and this is \(value.kind)")
@@ -147,8 +157,13 @@ private struct Filling {
 
     // MARK: Expressions
 
-    private func unknown(_ name: String, _ line: Int) -> TemplateFault {
-        TemplateFault(file, line, "there is no '$\(name)' here; '$\(name) := …' makes one")
+    private mutating func place(of name: String, _ line: Int) throws(TemplateFault) -> Int {
+        guard let place = variables.lastIndex(where: { $0.name == name }) else {
+            throw TemplateFault(
+                file, line, "there is no '$\(name)' here; '$\(name) := …' makes one")
+        }
+        try step(line, weight: (variables.count - place) / Limits.perStep)
+        return place
     }
 
     private mutating func value(of expression: Expression) throws(TemplateFault) -> Value {
@@ -156,13 +171,10 @@ private struct Filling {
         switch expression.term {
         case .value(let value): return value
         case .dot: return dot
-        case .variable(let name):
-            guard let known = variables.last(where: { $0.name == name }) else {
-                throw unknown(name, expression.line)
-            }
-            return known.value
+        case .variable(let name): return variables[try place(of: name, expression.line)].value
         case .field(let whole, let name):
             let value = try value(of: whole)
+            try step(expression.line, weight: value.size / Limits.perStep)
             return try located(expression.line) { () throws(Trouble) in
                 guard case .record(let record) = value else {
                     throw Trouble("\(value.kind) has no field '.\(name)'")
@@ -174,14 +186,22 @@ private struct Filling {
         case .call(let name, let given):
             var values: [Value] = []
             for expression in given { values.append(try value(of: expression)) }
-            // Long texts and many keys are work, too.
-            try step(
-                expression.line,
-                weight: values.reduce(facts.pairs.count) { $0 + $1.size } / Limits.bytesPerStep)
-            return try located(expression.line) { () throws(Trouble) in
-                try Function.named[name]!.body(Given(name: name, values: values, facts: facts))
-            }
+            return try call(name, values, expression.line)
         }
+    }
+
+    /// What a function goes through and what it makes are work, too.
+    private mutating func call(
+        _ name: String, _ values: [Value], _ line: Int
+    ) throws(TemplateFault) -> Value {
+        let function = Function.named[name]!
+        let size = values.reduce(function.searches ? facts.pairs.count : 0) { $0 + $1.size }
+        try step(line, weight: size / Limits.perStep)
+        let made = try located(line) { () throws(Trouble) in
+            try function.body(Given(name: name, values: values, facts: facts))
+        }
+        try step(line, weight: made.weight)
+        return made
     }
 
     /// What comes after it is not looked at, so that `and (exists $k) (getv $k)` is safe.

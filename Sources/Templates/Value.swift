@@ -24,12 +24,23 @@ indirect enum Value: Equatable, Sendable {
         }
     }
 
-    /// Bytes of a text, items of a list.
+    /// Bytes of a text, items of a list, fields of a record.
     var size: Int {
         switch self {
         case .text(let bytes): bytes.count
         case .list(let items): items.count
-        case .nothing, .number, .truth, .record: 0
+        case .record(let record): record.fields.count
+        case .nothing, .number, .truth: 0
+        }
+    }
+
+    /// The steps that it takes to make it.
+    var weight: Int {
+        switch self {
+        case .text(let bytes): bytes.count / Limits.perStep
+        case .list(let items): items.reduce(items.count) { $0 + $1.weight }
+        case .record(let record): record.fields.reduce(record.fields.count) { $0 + $1.value.weight }
+        case .nothing, .number, .truth: 0
         }
     }
 

@@ -5,8 +5,10 @@ import Templates
 public func fuzzTemplate(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let text = [UInt8](UnsafeBufferPointer(start: start, count: count))
     guard let template = try? Template(text, file: "fuzz") else { return 0 }
-    let once = try? template.filled(with: facts)
-    precondition((try? template.filled(with: facts)) == once, "the same template makes two files")
+    // A tenth of the steps, for code that libFuzzer watches is at least ten times as slow.
+    func file() -> [UInt8]? { try? template.filled(with: facts, steps: Limits.steps / 10) }
+    let once = file()
+    precondition(file() == once, "the same template makes two files")
     let changes = Difference.unified(text, once ?? [], names: ("a", "b"))
     precondition(changes.isEmpty == (text == once ?? []), "a difference is not shown")
     return 0

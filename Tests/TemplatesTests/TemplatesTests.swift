@@ -69,6 +69,7 @@ import Wire
             #"{{$j := json (getv "/json")}}{{index $j.a 0}}{{(index $j.a 1).b}}{{$j.f}}{{if $j.no}}x{{end}}"#,
             "1x1.5"
         ),
+        (#"{{base "a/bc//"}},{{base "/"}},{{base "de"}}"#, "bc,,de"),
         (#"{{base "/a/b"}} {{dir "/a/b"}} {{dir "/a"}} {{trimSuffix "a.b" ".b"}}"#, "b /a / a"),
         (
             #"{{replace "a-b-c" "-" "+" 1}} {{replace "a-b-c" "-" ""}} {{contains "abc" "bc"}}"#,
@@ -132,6 +133,56 @@ import Wire
         facts[Array("k".utf8)] = long
         let text = #"{{range seq 1 20}}{{getv "k"}}{{end}}"#
         #expect(throws: TemplateFault.self) { try Self.fill(text, facts) }
+    }
+
+    @Test func textBetweenActionsCountsAsOutput() {
+        let text = "\n{{range seq 1 99999}}" + String(repeating: "x", count: 200) + "{{end}}"
+        let fault = TemplateFault("t", 2, "the file would be longer than 16777216 bytes")
+        #expect(throws: fault) { try Self.fill(text).utf8.count }
+    }
+
+    /// Whether 100 rounds of `round` fit into 2,000 steps, with 2,000 keys in a folder.
+    private static func fits(_ round: String, after start: String = "") throws -> Bool {
+        var facts = Facts()
+        for key in 1_000..<3_000 { facts[Array("/many/\(key)".utf8)] = [] }
+        facts[Array("/long".utf8)] = Array(repeating: 0x61, count: 2_000)
+        let text = start + "{{range seq 1 100}}" + round + "{{end}}"
+        let template = try Template(Array(text.utf8), file: "t")
+        do throws(TemplateFault) {
+            _ = try template.filled(with: facts, steps: 2_000)
+            return true
+        } catch {
+            #expect(error.message == "this takes more than 2000 steps")
+            return false
+        }
+    }
+
+    @Test(arguments: [
+        ("{{range seq 1 99}}{{break}}{{end}}", ""),
+        (#"{{$x := split "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t" ","}}"#, ""),
+        (#"{{$x := json "[[1,2,3,4,5,6,7,8,9],{\"a\":[1,2,3,4,5,6,7,8,9]}]"}}"#, ""),
+        (#"{{$x := getv "/long"}}"#, ""), (#"{{contains $x "b"}}"#, #"{{$x := getv "/long"}}"#),
+        (#"{{$x := gets "/none/*"}}"#, ""),
+        ("{{$a}}{{$a}}{{$a}}", "{{$a := 1}}" + String(repeating: "{{$b := 1}}", count: 400)),
+    ])
+    func whatIsMadeOrGoneThroughCountsAsSteps(_ round: String, _ start: String) throws {
+        #expect(try !Self.fits(round, after: start))
+    }
+
+    @Test func onlyASearchPaysForTheKeysAndALoopForItsRounds() throws {
+        #expect(try Self.fits(#"{{add . 1}}{{exists "/long"}}"#))
+        #expect(try Self.fits("{{range $all}}{{break}}{{end}}", after: "{{$all := seq 1 999}}"))
+    }
+
+    @Test func aTextIsCutAsTheLibraryCutsIt() {
+        var chance = Chance(seed: 7, name: "cuts")
+        func word(_ count: UInt64) -> [UInt8] { (0..<count).map { _ in UInt8(chance.below(2)) } }
+        for round in 0..<2_000 as Range<UInt64> {
+            let (text, separator, limit) = (word(round % 41), word(1 + round % 7), Int(round % 5))
+            let expected = text.split(
+                separator: separator, maxSplits: limit, omittingEmptySubsequences: false)
+            #expect(Array(Cuts(text, at: separator, atMost: limit)) == expected)
+        }
     }
 
     @Test func bytesThatAreNoTextStayAsTheyAre() throws {

@@ -47,6 +47,11 @@ package struct TemplateNoun: ParsableCommand {
                 toUpper toLower contains replace trimSuffix base64Encode base64Decode json atoi add sub \
                 mul div mod seq len index reverse and or not eq ne lt le gt ge. A key that is not there \
                 is a mistake, and never an empty text.
+
+                A template has at most \(Templates::Limits.template >> 20) MiB and makes at most \
+                \(Templates::Limits.output >> 20) MiB, in \(Templates::Limits.steps) steps: one for \
+                each round of a loop, each value and each item that a function makes, and more for long \
+                texts and searches among many keys.
                 """, subcommands: [TemplateRenderVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -83,16 +88,16 @@ package struct TemplateRenderVerb: Verb {
             let template = try order.readTemplate()
             let new = try filled(template, order, session)
             let old = try order.current()
-            let changes = Difference.unified(
-                old, new, names: (order.target, "\(order.target) (new)"))
+            let names = (order.target, "\(order.target) (new)")
+            let text = diff ? Difference.unified(old, new, names: names) : new
             guard !session.isJSON else {
                 return session.print(
                     Rendering.object([
                         ("target", .string(order.target)), ("changed", .bool(old != new)),
-                        Rendering.bytes(diff ? "diff" : "text", diff ? changes : new),
+                        Rendering.bytes(diff ? "diff" : "text", text),
                     ]))
             }
-            session.terminal.print(diff ? changes : new)
+            session.terminal.print(text)
         } catch {
             throw .failed(error.message)
         }

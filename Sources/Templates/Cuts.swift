@@ -1,0 +1,45 @@
+/// What stands between the separators of a text, from left to right; at least one piece.
+///
+/// Knuth, Morris and Pratt, "Fast pattern matching in strings" (1977): no byte is gone back to, however
+/// much of the separator the text repeats.
+struct Cuts: Sequence, IteratorProtocol {
+    private let separator: [UInt8]
+    /// For each beginning of the separator, the longest shorter one that it ends with.
+    private var borders: [Int32] = [0]
+    private var rest: ArraySlice<UInt8>?
+    private var left: Int
+
+    /// After `limit` separators, all the rest is one piece.
+    init(_ text: [UInt8], at separator: [UInt8], atMost limit: Int = .max) {
+        precondition(!separator.isEmpty, "there is something to cut at")
+        self.separator = separator
+        rest = text[...]
+        left = limit
+        var matched = 0
+        for byte in separator.dropFirst() {
+            matched = length(of: matched, followedBy: byte)
+            borders.append(Int32(matched))
+        }
+    }
+
+    /// How much of the separator is matched after one more byte.
+    private func length(of matched: Int, followedBy byte: UInt8) -> Int {
+        var matched = matched
+        while matched > 0, separator[matched] != byte { matched = Int(borders[matched - 1]) }
+        return separator[matched] == byte ? matched + 1 : 0
+    }
+
+    mutating func next() -> ArraySlice<UInt8>? {
+        guard let text = rest.take() else { return nil }
+        guard left > 0 else { return text }
+        left -= 1
+        var matched = 0
+        for at in text.indices {
+            matched = length(of: matched, followedBy: text[at])
+            guard matched == separator.count else { continue }
+            rest = text[(at + 1)...]
+            return text[..<(at + 1 - matched)]
+        }
+        return text
+    }
+}
