@@ -10,8 +10,9 @@ import Wire
 extension World {
     private static let reader = SessionID(rawValue: .max - 1)
     private static let credit = 64 << 20
-    /// Turns of 5 ms, for an answer that nobody has asked to be slow.
-    private static let patience = 2_000
+    private static let turnsInASecond = 200
+    /// Turns, for an answer that nobody has asked to be slow.
+    private static let patience = 10 * turnsInASecond
 
     func restoreElsewhere(from node: Node) throws(Violation) {
         let (head, boxes) = try backUp(node)
@@ -97,7 +98,7 @@ extension World {
         // Some are not to take all of a disk's time.
         let pace: UInt64 = nodeChance.coin() ? 0 : 1_000_000
         let request = BackupRequest(bytesPerSecond: pace, serializable: true)
-        let paced = pace == 0 ? 0 : World.credit / Int(pace) * 200
+        let paced = pace == 0 ? 0 : World.credit / Int(pace) * World.turnsInASecond
         let answer = try alone(node, .backup, request.encoded, turns: World.patience + paced) {
             part in
             guard let part = try? BackupResponse(decoding: part.span) else { return }
@@ -133,7 +134,7 @@ extension World {
         node.store!.step(
             .identified(World.reader, .certificate(name: AccessModel.root)), at: time)
         for _ in 0..<turns {
-            time = time + .milliseconds(5)
+            time = time + .milliseconds(UInt64(1_000 / World.turnsInASecond))
             node.store!.step(.tick, at: time)
             if !isAsked, method == .backup || node.store!.role == .leader {
                 isAsked = true
