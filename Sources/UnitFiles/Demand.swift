@@ -207,7 +207,9 @@ package struct Demand: Equatable, Sendable {
     /// "2", "0.25", "250m"
     package static func cores(_ text: String) throws(UnitFault) -> Int {
         let thousandths: Int?
-        if text.hasSuffix("m") {
+        if text.contains("-") {
+            thousandths = nil
+        } else if text.hasSuffix("m") {
             thousandths = Int(text.dropLast())
         } else {
             let halves = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)

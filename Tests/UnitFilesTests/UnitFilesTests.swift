@@ -195,6 +195,8 @@ private func demand(
         ("[X-Fleet]\nMachineMetdata=a=b", "did you mean 'MachineMetadata'?"),
         ("[X-Fleet]\nCPU=1", "has no setting 'CPU'"),
         ("[X-Martlet]\nCPU=much", "no part of a machine's cores"),
+        ("[X-Martlet]\nCPU=-99999999999999999", "no part of a machine's cores"),
+        ("[X-Martlet]\nCPU=1.-5", "no part of a machine's cores"),
         ("[X-Martlet]\nMemory=12Q", "no amount of memory"),
         ("[X-Martlet]\nPorts=0", "no port"), ("[X-Martlet]\nCount=3", "only a template"),
         ("[X-Fleet]\nMachineMetadata=region", "says nothing of a label"),
