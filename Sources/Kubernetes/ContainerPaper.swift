@@ -295,7 +295,7 @@ extension Mount {
     }
 
     fileprivate init?(_ flag: String, _ pod: Pod, _ names: Names) {
-        let parts = flag.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        let parts = flag.fields(":")
         guard (2...3).contains(parts.count), let path = Literal.unescape(parts[1]) else {
             return nil
         }
@@ -303,7 +303,7 @@ extension Mount {
         guard options.allSatisfy({ ["ro", "rw", "z", "Z", "U"].contains($0) }) else { return nil }
         let within = pod.volumes.filter { volume in
             let source = volume.source(names, pod)
-            return parts[0] == source || parts[0].hasPrefix(source + "/")
+            return parts[0] == source || parts[0].utf8.starts(with: (source + "/").utf8)
         }
         // Of one within another, the inner one.
         let known = within.max {
@@ -311,8 +311,10 @@ extension Mount {
         }
         guard let known else { return nil }
         volume = known.name
-        let rest = parts[0].dropFirst(known.source(names, pod).utf8.count + 1)
-        guard let inner = Literal.unescape(String(rest)) else { return nil }
+        let rest = parts[0].utf8.dropFirst(known.source(names, pod).utf8.count + 1)
+        guard let inner = Literal.unescape(String(decoding: rest, as: UTF8.self)) else {
+            return nil
+        }
         self.inner = inner.isEmpty ? nil : inner
         self.path = path
         isReadOnly = options.contains("ro") ? true : nil

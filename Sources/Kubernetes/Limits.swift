@@ -10,6 +10,4 @@ package enum Limits {
     package static let name = 200
     /// Of all numbers; two of them can be multiplied.
     package static let number = Int(Int32.max)
-    /// Cores of one container.
-    package static let cores = 1_024
 }

@@ -189,8 +189,7 @@ extension Paper {
         var rest = words.dropFirst(verb.count)
         while let word = rest.first, word.hasPrefix("-"), word != "--" {
             rest.removeFirst()
-            let halves = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-                .map(String.init)
+            let halves = word.fields("=", maxSplits: 1)
             let key = Podman.short[halves[0]] ?? halves[0]
             if halves.count == 2 || Podman.alone.contains(key) {
                 lines.append(Line(key: key, value: halves.count == 2 ? halves[1] : "", line: line))

@@ -47,6 +47,16 @@ enum Quoting {
     }
 }
 
+extension String {
+    /// What stands between separators, for programs that read bytes. `split` goes by characters, and so it
+    /// misses a separator that an accent follows.
+    func fields(_ separator: Unicode.Scalar, maxSplits: Int = .max) -> [String] {
+        unicodeScalars.split(
+            separator: separator, maxSplits: maxSplits, omittingEmptySubsequences: false
+        ).map(String.init)
+    }
+}
+
 private struct Splitter {
     var rest: ArraySlice<UInt8>
     var isBroken = false

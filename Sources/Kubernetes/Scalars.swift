@@ -61,7 +61,7 @@ struct Cores: Scalar {
 
     /// "250m", "2"
     var word: String { thousandths % 1_000 == 0 ? "\(thousandths / 1_000)" : "\(thousandths)m" }
-    var yaml: YAML { thousandths % 1_000 == 0 ? .text(word) : .text(word) }
+    var yaml: YAML { .text(word) }
 
     /// As `CPUQuota=` has it: "25%", "12.5%".
     var percent: String {
@@ -73,7 +73,7 @@ struct Cores: Scalar {
         guard percent.hasSuffix("%") else { return nil }
         let halves = percent.dropLast().split(separator: ".", omittingEmptySubsequences: false)
         guard let whole = halves.first.flatMap({ Int($0) }), halves.count <= 2,
-            (0...Limits.cores).contains(whole)
+            (0...UnitFiles.Limits.cpu / 10).contains(whole)
         else { return nil }
         let part = halves.count == 2 ? halves[1].utf8.count == 1 ? Int(halves[1]) : nil : 0
         guard let part, part >= 0 else { return nil }

@@ -147,11 +147,10 @@ extension Paper {
 extension Literal {
     /// In settings other than commands, only `%` has a meaning.
     static func percent(_ text: String) -> String {
-        text.split(separator: "%", omittingEmptySubsequences: false).joined(separator: "%%")
+        text.fields("%").joined(separator: "%%")
     }
 
     static func unpercent(_ text: String) -> String? {
-        unescape(
-            text.split(separator: "$", omittingEmptySubsequences: false).joined(separator: "$$"))
+        unescape(text.fields("$").joined(separator: "$$"))
     }
 }

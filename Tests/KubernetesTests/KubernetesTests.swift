@@ -133,6 +133,18 @@ import YAML
         #expect(imported.faults.map(\.description).contains(complaint), "\(imported.faults)")
     }
 
+    @Test(arguments: [
+        pod("resources: {limits: {cpu: 16}}"), pod("resources: {limits: {cpu: 1024}}"),
+        pod(spec: #"dnsConfig: {searches: ["\u0301"]}"#),
+        pod(
+            #"volumeMounts: [{name: x, mountPath: "/\u00e9\u0600", subPath: sub}]"#,
+            spec: #"volumes: [{name: x, hostPath: {path: "/caf\u00e9"}}]"#),
+    ])
+    func largeNumbersAndAccentsComeBack(_ manifest: String) {
+        #expect(Self.units(manifest).faults == [])
+        #expect(manifestComplaint(Array(manifest.utf8)) == nil)
+    }
+
     @Test func whatDoesNothingHereIsSaid() {
         let remarks = Self.units(Self.pod(spec: "enableServiceLinks: false")).remarks
         #expect(
