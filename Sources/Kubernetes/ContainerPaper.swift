@@ -158,14 +158,6 @@ extension Container {
     }
 }
 
-extension JSON {
-    var line: String {
-        var bytes: [UInt8] = []
-        write(into: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
-    }
-}
-
 // MARK: Variables
 
 extension Variable {
