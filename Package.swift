@@ -2,7 +2,7 @@
 import Glibc
 import PackageDescription
 
-/// What every room is compiled with.
+/// Compiler settings of every target.
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
@@ -13,7 +13,7 @@ let settings: [SwiftSetting] = [
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
-/// Rooms that tests go through millions of times are optimised in debug builds, too; what they
+/// Targets that tests go through millions of times are optimised in debug builds, too; what they
 /// assert is kept.
 let busy = ["Units", "Wire", "MVCC", "Journal", "Disk", "Placement", "ClusterSimulation"]
 let quick: [SwiftSetting] = [
@@ -32,15 +32,23 @@ let testSettings: [SwiftSetting] = [
 let parser: [LinkerSetting] =
     access("/usr/share/llhttp/llhttp.c", R_OK) == 0 ? [] : [.linkedLibrary("llhttp")]
 
-func room(_ name: String, _ imports: [Target.Dependency] = []) -> Target {
+/// The name of the target at `path`, which is `GROUP/NAME` below Sources.
+func name(at path: String) -> String { String(path.split(separator: "/")[1]) }
+
+func library(_ path: String, _ imports: [Target.Dependency] = []) -> Target {
     .target(
-        name: name, dependencies: imports,
-        swiftSettings: settings + (busy.contains(name) ? quick : []))
+        name: name(at: path), dependencies: imports, path: "Sources/" + path,
+        swiftSettings: settings + (busy.contains(name(at: path)) ? quick : []))
 }
 
-func program(_ name: String, _ imports: [Target.Dependency]) -> Target {
-    .executableTarget(name: name, dependencies: imports, swiftSettings: settings)
+func program(_ path: String, _ imports: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name(at: path), dependencies: imports, path: "Sources/" + path,
+        swiftSettings: settings)
 }
+
+let argumentParser = Target.Dependency.product(
+    name: "ArgumentParser", package: "swift-argument-parser")
 
 func tests(_ name: String, _ imports: [Target.Dependency], resources: [String] = []) -> Target {
     .testTarget(
@@ -53,118 +61,116 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2")
     ],
     targets: [
-        // Floor 0: C behind one door each.
-        .systemLibrary(name: "CUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
-        .systemLibrary(name: "CLMDB", pkgConfig: "lmdb", providers: [.apt(["liblmdb-dev"])]),
-        .systemLibrary(name: "CTLS", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
+        // c
         .systemLibrary(
-            name: "CSystemd", pkgConfig: "libsystemd", providers: [.apt(["libsystemd-dev"])]),
-        .target(name: "CHTTP", linkerSettings: parser),
-        .target(name: "CCurl"),
-        .target(name: "CChecksum"),
-        .target(name: "CLinux"),
-        .target(name: "CNFT"),
-        .target(name: "CProtobuf", linkerSettings: [.linkedLibrary("protobuf-c")]),
-        .target(name: "CDNS", linkerSettings: [.linkedLibrary("resolv")]),
-        .target(name: "CYAML", linkerSettings: [.linkedLibrary("yaml")]),
-        // Floor 1: words.
-        room("Units", ["CChecksum"]),
-        room("Wire", ["CProtobuf", "Units"]),
-        room("DNS", ["CDNS", "Units"]),
-        room("Roff", ["Units"]),
-        room("YAML", ["CYAML"]),
-        // Floor 2: cores.
-        room("Raft", ["Units"]),
-        room("MVCC", ["Units"]),
-        room("Journal", ["Units"]),
-        room("Archive", ["Units"]),
-        room("Catalog", ["Wire", "Units"]),
-        room("KeysAPI", ["Wire", "Units"]),
-        room("GatewayAPI", ["Wire", "Units"]),
-        room("Names", ["Catalog", "DNS", "Wire", "Units"]),
-        room("Offers", ["UnitFiles", "Wire", "Units"]),
-        room("Balance", ["Wire", "Units"]),
-        room("Templates", ["Catalog", "Wire", "Units"]),
-        room("UnitFiles", ["Units"]),
-        room("Placement", ["UnitFiles", "Units"]),
-        room("Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Units"]),
-        room("Tickets", ["UnitFiles", "Wire", "Units"]),
-        room("Fleet", ["UnitFiles", "Wire", "Units"]),
-        room("Kubernetes", ["YAML", "UnitFiles", "Units"]),
-        // Floor 3: the node.
-        room("Store", ["Raft", "MVCC", "Journal", "Archive", "Wire", "Units"]),
-        // Floor 4: IO.
-        room("EventLoop", ["CUV", "Units"]),
-        room("HTTP", ["CHTTP", "EventLoop", "Units"]),
-        room("Fetch", ["CCurl", "EventLoop", "Units"]),
-        room("Probes", ["Offers", "Fetch", "EventLoop", "Units"]),
-        room("SystemdBus", ["CSystemd", "EventLoop"]),
-        room("Relay", ["CLinux", "CNFT", "EventLoop", "Units"]),
-        room("TLS", ["CTLS", "Units"]),
-        room("RPC", ["EventLoop", "TLS", "Wire", "Units"]),
-        room("Client", ["RPC", "EventLoop", "TLS", "Wire", "Units"]),
-        room("Daemon", ["CLinux", "EventLoop", "TLS", "Units"]),
-        room(
-            "TemplateFiles",
-            ["Templates", "Catalog", "Client", "Daemon", "EventLoop", "Wire", "Units"]),
-        room("Passwords", ["CTLS", "Units"]),
-        room("Disk", ["Journal", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Units"]),
-        room("Salvage", ["Archive", "Journal", "MVCC", "Raft", "Store", "Disk", "Units"]),
-        // Floor 5: programs.
-        room(
-            "Command",
-            [
-                "Client", "EventLoop", "TLS", "Wire", "Units",
-                "Archive", "Disk", "Salvage", "DNS", "Catalog", "Offers",
-                "Balance", "Templates", "TemplateFiles", "UnitFiles", "Tickets", "Roff", "Fleet",
-                "Daemon", "Records", "Placement", "Kubernetes",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ]),
-        program("martlet", ["Command"]),
+            name: "CUV", path: "Sources/c/CUV", pkgConfig: "libuv",
+            providers: [.apt(["libuv1-dev"])]),
+        .systemLibrary(
+            name: "CLMDB", path: "Sources/c/CLMDB", pkgConfig: "lmdb",
+            providers: [.apt(["liblmdb-dev"])]),
+        .systemLibrary(
+            name: "CTLS", path: "Sources/c/CTLS", pkgConfig: "openssl",
+            providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(
+            name: "CSystemd", path: "Sources/c/CSystemd", pkgConfig: "libsystemd",
+            providers: [.apt(["libsystemd-dev"])]),
+        .target(name: "CHTTP", path: "Sources/c/CHTTP", linkerSettings: parser),
+        .target(name: "CCurl", path: "Sources/c/CCurl"),
+        .target(name: "CChecksum", path: "Sources/c/CChecksum"),
+        .target(name: "CLinux", path: "Sources/c/CLinux"),
+        .target(name: "CNFT", path: "Sources/c/CNFT"),
+        .target(
+            name: "CProtobuf", path: "Sources/c/CProtobuf",
+            linkerSettings: [.linkedLibrary("protobuf-c")]),
+        .target(name: "CDNS", path: "Sources/c/CDNS", linkerSettings: [.linkedLibrary("resolv")]),
+        .target(name: "CYAML", path: "Sources/c/CYAML", linkerSettings: [.linkedLibrary("yaml")]),
+        // base
+        library("base/Units", ["CChecksum"]),
+        library("base/YAML", ["CYAML"]),
+        library("base/EventLoop", ["CUV", "Units"]),
+        library("base/HTTP", ["CHTTP", "EventLoop", "Units"]),
+        library("base/Fetch", ["CCurl", "EventLoop", "Units"]),
+        library("base/TLS", ["CTLS", "Units"]),
+        // protocol
+        library("protocol/Wire", ["CProtobuf", "Units"]),
+        library("protocol/RPC", ["EventLoop", "TLS", "Wire", "Units"]),
+        library("protocol/Client", ["RPC", "EventLoop", "TLS", "Wire", "Units"]),
+        // host
+        library("host/Roff", ["Units"]),
+        library("host/Offers", ["UnitFiles", "Wire", "Units"]),
+        library("host/UnitFiles", ["Units"]),
+        library("host/Probes", ["Offers", "Fetch", "EventLoop", "Units"]),
+        library("host/SystemdBus", ["CSystemd", "EventLoop"]),
+        library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Units"]),
+        // store
+        library("store/Raft", ["Units"]),
+        library("store/MVCC", ["Units"]),
+        library("store/Journal", ["Units"]),
+        library("store/Archive", ["Units"]),
+        library("store/Store", ["Raft", "MVCC", "Journal", "Archive", "Wire", "Units"]),
+        library("store/Passwords", ["CTLS", "Units"]),
+        library(
+            "store/Disk", ["Journal", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Units"]),
+        library("store/Salvage", ["Archive", "Journal", "MVCC", "Raft", "Store", "Disk", "Units"]),
         program(
-            "martlet-store",
+            "store/martlet-store",
             [
                 "Store", "Raft", "MVCC", "Journal", "Disk", "RPC", "EventLoop", "Daemon", "TLS",
-                "Passwords", "Wire", "Roff",
-                "Units", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                "Passwords", "Wire", "Roff", "Units", argumentParser,
             ]),
+        // discovery
+        library("discovery/DNS", ["CDNS", "Units"]),
+        library("discovery/Catalog", ["Wire", "Units"]),
+        library("discovery/KeysAPI", ["Wire", "Units"]),
+        library("discovery/GatewayAPI", ["Wire", "Units"]),
+        library("discovery/Names", ["Catalog", "DNS", "Wire", "Units"]),
+        library("discovery/Balance", ["Wire", "Units"]),
+        library("discovery/Templates", ["Catalog", "Wire", "Units"]),
+        library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Units"]),
+        library(
+            "discovery/TemplateFiles",
+            ["Templates", "Catalog", "Client", "Daemon", "EventLoop", "Wire", "Units"]),
         program(
-            "martlet-discovery",
+            "discovery/martlet-discovery",
             [
-                "Names", "DNS",
-                "Offers", "SystemdBus", "Probes",
-                "KeysAPI", "GatewayAPI",
-                "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Units",
-                "Balance", "Relay", "TemplateFiles", "Roff",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
+                "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Units", "Balance",
+                "Relay", "TemplateFiles", "Roff", argumentParser,
             ]),
+        // scheduler
+        library("scheduler/Placement", ["UnitFiles", "Units"]),
+        library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Units"]),
+        library("scheduler/Tickets", ["UnitFiles", "Wire", "Units"]),
+        library("scheduler/Fleet", ["UnitFiles", "Wire", "Units"]),
+        library("scheduler/Kubernetes", ["YAML", "UnitFiles", "Units"]),
         program(
-            "martlet-scheduler",
+            "scheduler/martlet-scheduler",
             [
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
-                "CLinux", "RPC",
-                "TLS", "Client", "Fleet", "HTTP",
-                "EventLoop", "Daemon", "Wire", "Roff", "Units",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
+                "Roff", "Units", argumentParser,
             ]),
-        // Floor 6: proof.
-        program(
-            "martlet-load",
+        // cli
+        library(
+            "cli/Command",
             [
-                "RPC", "EventLoop", "TLS", "Wire", "Units", "CLinux",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                "Client", "EventLoop", "TLS", "Wire", "Units", "Archive", "Disk", "Salvage", "DNS",
+                "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
+                "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
+                argumentParser,
             ]),
-        room("Simulation", ["Store", "Raft", "MVCC", "Journal", "Wire", "Units"]),
-        room(
-            "ClusterSimulation",
+        program("cli/martlet", ["Command"]),
+        // testing
+        program(
+            "testing/martlet-load",
+            ["RPC", "EventLoop", "TLS", "Wire", "Units", "CLinux", argumentParser]),
+        library("testing/Simulation", ["Store", "Raft", "MVCC", "Journal", "Wire", "Units"]),
+        library(
+            "testing/ClusterSimulation",
             ["Simulation", "Placement", "Records", "UnitFiles", "Wire", "Units"]),
         program(
-            "martlet-simulate",
-            [
-                "Simulation", "ClusterSimulation", "Store", "Units",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ]
-        ),
+            "testing/martlet-simulate",
+            ["Simulation", "ClusterSimulation", "Store", "Units", argumentParser]),
         // Tests.
         tests("UnitsTests", ["Units"]),
         tests("WireTests", ["Wire", "CProtobuf", "Units"]),
@@ -206,7 +212,7 @@ let package = Package(
             "CommandTests",
             [
                 "Command", "Client", "Fleet", "RPC", "EventLoop", "TLS", "Wire", "Units", "Roff",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                argumentParser,
             ],
             resources: ["Golden"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Units"]),

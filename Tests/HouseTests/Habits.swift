@@ -164,10 +164,10 @@ enum ServiceRule {
     }
 }
 
-/// The top of the repository holds six things and the customary files.
+/// The top of the repository holds seven things and the customary files.
 enum TopLevelRule {
     static let permitted: Set = [
-        "Package.swift", "Sources", "Tests", "proto", "services", "compose", "README.md",
+        "Package.swift", "Sources", "Tests", "proto", "services", "compose", "docs", "README.md",
         "LICENSE", "CHANGELOG.md", ".ci", ".gitignore", ".swift-format", ".git",
     ]
 

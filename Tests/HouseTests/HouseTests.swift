@@ -2,9 +2,9 @@ import Testing
 
 /// The house as it stands keeps its rules.
 @Suite struct House {
-    @Test func roomsImportOnlyWhatTheFloorPlanAllows() {
-        expectNone(ImportRule.complaints(Tree.sources, allowed: Floors.allowed))
-        expectNone(ImportRule.complaints(Manifest(Tree.package), allowed: Floors.allowed))
+    @Test func importsFollowTheManifestAndTheLayers() {
+        expectNone(ImportRule.complaints(Tree.sources, manifest: Manifest(Tree.package)))
+        expectNone(ImportRule.complaints(Manifest(Tree.package)))
     }
 
     @Test func theManifestIsUnderstood() {
@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test func coresNeverIterateWhatHasNoOrder() {
-        let cores = Tree.sources.filter { Floors.cores.contains($0.room) }
+        let cores = Tree.sources.filter { Layers.cores.contains($0.room) }
         expectNone(IterationRule.complaints(cores))
     }
 
@@ -53,7 +53,7 @@ import Testing
     @Test func nothingTellsOfTheDesk() {
         let all = Tree.files(
             "Package.swift", "Sources", "Tests", "proto", "services", "compose", ".ci", "README.md",
-            "CHANGELOG.md", ".gitignore")
+            "CHANGELOG.md", ".gitignore", "docs")
         expectNone(WordRule.complaints(all))
     }
 

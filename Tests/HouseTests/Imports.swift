@@ -1,90 +1,24 @@
-/// Who may import whom. This table is the floor plan; the README shows the same one.
-enum Floors {
-    static let allowed: [String: Set<String>] = [
-        // Floor 1: words.
-        "Units": ["CChecksum"],
-        "Wire": ["CProtobuf", "Units"],
-        "DNS": ["CDNS", "Units"],
-        "Roff": ["Units", "Glibc"],
-        "YAML": ["CYAML"],
-        // Floor 2: cores.
-        "Raft": ["Units"],
-        "MVCC": ["Units"],
-        "Journal": ["Units"],
-        "Archive": ["Units"],
-        "Catalog": ["Wire", "Units"],
-        "KeysAPI": ["Wire", "Units"],
-        "GatewayAPI": ["Wire", "Units"],
-        "Names": ["Catalog", "DNS", "Wire", "Units"],
-        "Offers": ["UnitFiles", "Wire", "Units"],
-        "Balance": ["Wire", "Units"],
-        "Templates": ["Catalog", "Wire", "Units"],
-        "UnitFiles": ["Units"],
-        "Placement": ["UnitFiles", "Units"],
-        "Records": ["Placement", "Fleet", "UnitFiles", "Wire", "Units"],
-        "Tickets": ["UnitFiles", "Wire", "Units"],
-        "Fleet": ["UnitFiles", "Wire", "Units"],
-        "Kubernetes": ["YAML", "UnitFiles", "Units"],
-        // Floor 3: the node.
-        "Store": ["Raft", "MVCC", "Journal", "Archive", "Wire", "Units"],
-        // Floor 4: IO.
-        "EventLoop": ["CUV", "Units", "Glibc", "Synchronization"],
-        "HTTP": ["CHTTP", "EventLoop", "Units", "Glibc"],
-        "Fetch": ["CCurl", "EventLoop", "Units", "Glibc"],
-        "Probes": ["Offers", "Fetch", "EventLoop", "Units", "Glibc"],
-        "SystemdBus": ["CSystemd", "EventLoop", "Glibc"],
-        "Relay": ["CLinux", "CNFT", "EventLoop", "Units", "Glibc"],
-        "TLS": ["CTLS", "Units", "Glibc"],
-        "RPC": ["EventLoop", "TLS", "Wire", "Units"],
-        "Client": ["RPC", "EventLoop", "TLS", "Wire", "Units"],
-        "Daemon": ["CLinux", "EventLoop", "TLS", "Units", "Glibc"],
-        "TemplateFiles": [
-            "Templates", "Catalog", "Client", "Daemon", "EventLoop", "Wire", "Units", "Glibc",
-        ],
-        "Passwords": ["CTLS", "Units"],
-        "Disk": [
-            "Journal", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Units", "Glibc",
-            "Synchronization",
-        ],
-        "Salvage": ["Archive", "Journal", "MVCC", "Raft", "Store", "Disk", "Units", "Glibc"],
-        // Floor 5: programs.
-        "martlet-store": [
-            "Store", "Raft", "MVCC", "Journal", "Disk", "RPC", "Daemon", "EventLoop", "TLS",
-            "Wire", "Units", "Passwords", "Roff", "ArgumentParser", "Glibc",
-        ],
-        "martlet-discovery": [
-            "Names", "DNS", "TemplateFiles", "Roff",
-            "Offers", "SystemdBus", "Probes",
-            "KeysAPI", "GatewayAPI", "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire",
-            "Units",
-            "Balance", "Relay", "ArgumentParser", "Glibc",
-        ],
-        "martlet-scheduler": [
-            "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
-            "CLinux", "RPC", "TLS",
-            "Client", "EventLoop", "Daemon", "Wire", "Units", "Roff", "ArgumentParser", "Glibc",
-            "Fleet", "HTTP",
-        ],
-        "Command": [
-            "Client", "RPC", "EventLoop", "TLS", "Wire", "Units", "ArgumentParser", "Glibc",
-            "Archive", "Disk", "Salvage", "DNS", "Catalog", "Offers",
-            "Balance", "Templates", "TemplateFiles", "UnitFiles", "Tickets", "Roff", "Fleet",
-            "Daemon", "Records", "Placement", "Kubernetes",
-        ],
-        "martlet": ["Command", "ArgumentParser"],
-        // Floor 6: proof.
-        "Simulation": ["Store", "Raft", "MVCC", "Journal", "Wire", "Units"],
-        "ClusterSimulation": [
-            "Simulation", "Placement", "Records", "UnitFiles", "Wire", "Units",
-        ],
-        "martlet-simulate": [
-            "Simulation", "ClusterSimulation", "Store", "Units", "ArgumentParser", "Glibc",
-        ],
-        "martlet-load": [
-            "RPC", "EventLoop", "TLS", "Wire", "Units", "ArgumentParser", "Glibc", "CLinux",
-        ],
+/// The groups of `Sources/`, and the direction of imports between them.
+enum Layers {
+    /// A target may import its own group and groups of a lower rank.
+    static let ranks = [
+        "c": 0, "base": 1, "protocol": 2, "host": 3,
+        "store": 4, "discovery": 4, "scheduler": 4, "update": 4, "provision": 4,
+        "cli": 5, "compat": 5, "testing": 5,
     ]
-    /// Rooms whose values are replayed: no iteration in an order that nobody chose.
+
+    /// Targets without IO. They import no system module.
+    static let pure: Set = [
+        "Units", "Wire", "DNS", "YAML", "Raft", "MVCC", "Journal", "Archive", "Catalog", "KeysAPI",
+        "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
+        "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
+        "Simulation", "ClusterSimulation",
+    ]
+
+    /// The system modules that all other targets may import.
+    static let system: Set = ["Glibc", "Synchronization"]
+
+    /// Targets whose values are replayed: they iterate no `Dictionary` or `Set`.
     static let cores: Set = ["Raft", "MVCC", "Journal", "Store"]
 }
 
@@ -92,6 +26,7 @@ enum Floors {
 struct Manifest {
     struct Target: Equatable {
         var kind: String
+        var group: String
         var name: String
         var imports: [String]
     }
@@ -101,18 +36,21 @@ struct Manifest {
         let text = file.text.split(separator: "\n")
             .map { $0.split(separator: "//", maxSplits: 1, omittingEmptySubsequences: false)[0] }
             .joined(separator: " ")
-        let declaration = #/(room|program)\(\s*"([^"]+)"(?:\s*,\s*\[(.*?)\]\s*)?,?\s*\)/#
-        let quoted = #/(?:name:\s*)?"([^"]+)"(?:\s*,\s*package:\s*"[^"]*")?/#
+        let declaration = #/(library|program)\(\s*"(\w+)\/([^"]+)"(?:\s*,\s*\[(.*?)\]\s*)?,?\s*\)/#
+        let quoted = #/"([^"]+)"/#
         targets = text.matches(of: declaration).map { found in
-            let imports = (found.3.map(String.init) ?? "").matches(of: quoted).map { String($0.1) }
-            return Target(kind: String(found.1), name: String(found.2), imports: imports)
+            let list = (found.4.map(String.init) ?? "")
+                .replacing("argumentParser", with: #""ArgumentParser""#)
+            return Target(
+                kind: String(found.1), group: String(found.2), name: String(found.3),
+                imports: list.matches(of: quoted).map { String($0.1) })
         }
     }
 
     var programs: [String] { targets.filter { $0.kind == "program" }.map(\.name) }
 }
 
-/// Imports, in the sources and in Package.swift, against the floor plan.
+/// Sources import what Package.swift lists for their target, and that list follows the layers.
 enum ImportRule {
     static func imports(in file: SourceFile) -> [(line: Int, module: String)] {
         let statement =
@@ -122,22 +60,29 @@ enum ImportRule {
         }
     }
 
-    static func complaints(_ files: [SourceFile], allowed: [String: Set<String>]) -> [String] {
+    static func complaints(_ files: [SourceFile], manifest: Manifest) -> [String] {
         files.filter(\.isSwift).flatMap { file -> [String] in
-            guard let mine = allowed[file.room] else {
-                return [file.complaint(1, "the room '\(file.room)' is not on the floor plan")]
+            guard let target = manifest.targets.first(where: { $0.name == file.room }) else {
+                return [file.complaint(1, "the target '\(file.room)' is not in Package.swift")]
             }
-            return imports(in: file).filter { !mine.contains($0.module) && $0.module != file.room }
+            let system = Layers.pure.contains(target.name) ? [] : Layers.system
+            let allowed = system.union(target.imports + [target.name])
+            return imports(in: file).filter { !allowed.contains($0.module) }
                 .map { file.complaint($0.line, "'\(file.room)' may not import '\($0.module)'") }
         }
     }
 
-    static func complaints(_ manifest: Manifest, allowed: [String: Set<String>]) -> [String] {
+    static func complaints(_ manifest: Manifest) -> [String] {
         manifest.targets.flatMap { target -> [String] in
-            guard let mine = allowed[target.name] else {
-                return ["Package.swift: '\(target.name)' is not on the floor plan"]
+            guard let rank = Layers.ranks[target.group] else {
+                return ["Package.swift: the group '\(target.group)' is not known"]
             }
-            return target.imports.filter { !mine.contains($0) }
+            let upward = manifest.targets.filter {
+                target.imports.contains($0.name) && $0.group != target.group
+                    && Layers.ranks[$0.group, default: rank] >= rank
+            }
+            let loop = target.name == "EventLoop" ? [] : target.imports.filter { $0 == "CUV" }
+            return (upward.map(\.name) + loop)
                 .map { "Package.swift: '\(target.name)' may not depend on '\($0)'" }
         }
     }
@@ -149,8 +94,8 @@ enum FrontDoorRule {
         let swift = files.filter { $0.isSwift && $0.path.hasPrefix("Sources/") }
         let rooms = Set(swift.map(\.room)).filter { $0.first?.isUppercase == true }.sorted()
         return rooms.flatMap { room -> [String] in
-            let path = "Sources/\(room)/\(room).swift"
-            guard let door = swift.first(where: { $0.path == path }) else {
+            let path = "\(room)/\(room).swift"
+            guard let door = swift.first(where: { $0.path.hasSuffix("/" + path) }) else {
                 return ["\(path): the room has no front door"]
             }
             let comment = openingComment(of: door.text)

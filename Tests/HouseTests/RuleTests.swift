@@ -28,7 +28,7 @@ import Testing
         ] as [(String, Int)])
     func imports(text: String, count: Int) {
         let found = ImportRule.complaints(
-            [file("Sources/Raft/Raft.swift", text)], allowed: ["Raft": ["Units"]])
+            [file("Sources/store/Raft/Raft.swift", text)], manifest: Manifest(Tree.package))
         #expect(found.count == count)
     }
 
@@ -48,34 +48,35 @@ import Testing
         #expect(ScenarioRule.complaints(page, tests: tests).count == count)
     }
 
-    @Test func roomsOffThePlan() {
-        let strange = [file("Sources/Helpers/Helpers.swift", "")]
-        #expect(ImportRule.complaints(strange, allowed: Floors.allowed).count == 1)
+    @Test func targetsOutsideTheManifest() {
+        let strange = [file("Sources/base/Helpers/Helpers.swift", "")]
+        #expect(ImportRule.complaints(strange, manifest: Manifest(Tree.package)).count == 1)
     }
 
     @Test func manifests() {
         let text = """
-            room("Raft", ["Units", "Wire"]),   // no "CUV"
+            library("store/Raft", ["Units", "Catalog"]),   // no "CUV"
             program(
-                "martlet", ["Client", .product(name: "ArgumentParser", package: "swift-argument-parser")]),
-            room("Bare"),
+                "cli/martlet", ["Raft", argumentParser]),
+            library("discovery/Catalog"),
+            library("base/Units", ["Catalog", "CUV"]),
             """
         let manifest = Manifest(file("Package.swift", text))
-        #expect(manifest.targets.map(\.name) == ["Raft", "martlet", "Bare"])
-        #expect(manifest.targets[1].imports == ["Client", "ArgumentParser"])
+        #expect(manifest.targets.map(\.name) == ["Raft", "martlet", "Catalog", "Units"])
+        #expect(manifest.targets[1].imports == ["Raft", "ArgumentParser"])
         #expect(manifest.programs == ["martlet"])
-        let found = ImportRule.complaints(manifest, allowed: ["Raft": ["Units"], "Bare": []])
-        #expect(found.count == 2)
+        #expect(ImportRule.complaints(manifest).count == 3)
     }
 
     @Test func frontDoors() {
         let good = "/// A room.\n///\n/// Imports: nothing. Never: files.\nstruct A {}"
-        #expect(FrontDoorRule.complaints([file("Sources/A/A.swift", good)]).isEmpty)
-        #expect(FrontDoorRule.complaints([file("Sources/A/B.swift", good)]).count == 1)
-        #expect(FrontDoorRule.complaints([file("Sources/A/A.swift", "/// A room.")]).count == 2)
+        #expect(FrontDoorRule.complaints([file("Sources/base/A/A.swift", good)]).isEmpty)
+        #expect(FrontDoorRule.complaints([file("Sources/base/A/B.swift", good)]).count == 1)
+        #expect(
+            FrontDoorRule.complaints([file("Sources/base/A/A.swift", "/// A room.")]).count == 2)
         let late = "import B\n" + good
-        #expect(FrontDoorRule.complaints([file("Sources/A/A.swift", late)]).count == 2)
-        #expect(FrontDoorRule.complaints([file("Sources/martlet/main.swift", "")]).isEmpty)
+        #expect(FrontDoorRule.complaints([file("Sources/base/A/A.swift", late)]).count == 2)
+        #expect(FrontDoorRule.complaints([file("Sources/cli/martlet/main.swift", "")]).isEmpty)
     }
 
     @Test(
@@ -102,13 +103,13 @@ import Testing
             ("var seen: Set<Int>\nfor x in seen.list {", 0),
         ] as [(String, Int)])
     func iteration(text: String, count: Int) {
-        #expect(IterationRule.complaints([file("Sources/Raft/A.swift", text)]).count == count)
+        #expect(IterationRule.complaints([file("Sources/store/Raft/A.swift", text)]).count == count)
     }
 
     @Test func iterationAcrossFilesOfARoom() {
-        let declaration = file("Sources/Raft/A.swift", "var seen: Set<Int>")
-        let use = file("Sources/Raft/B.swift", "for x in seen {")
-        let elsewhere = file("Sources/MVCC/B.swift", "for x in seen {")
+        let declaration = file("Sources/store/Raft/A.swift", "var seen: Set<Int>")
+        let use = file("Sources/store/Raft/B.swift", "for x in seen {")
+        let elsewhere = file("Sources/store/MVCC/B.swift", "for x in seen {")
         #expect(IterationRule.complaints([declaration, use, elsewhere]).count == 1)
     }
 
@@ -120,17 +121,18 @@ import Testing
             ("private mutating func a()\n{\n    b()\n    c()\n}\nfunc d() { e() }", 1),
         ] as [(String, Int)])
     func functionsWithABody(text: String, count: Int) {
-        #expect(AssertionRule.functions(in: file("Sources/Raft/A.swift", text)) == count)
+        #expect(AssertionRule.functions(in: file("Sources/store/Raft/A.swift", text)) == count)
     }
 
     @Test func assertions() {
         let function =
             "func a() {\n    precondition(b, \"precondition(\")\n    checkInvariants()\n}"
         let check = "private func checkInvariants() {\n    preconditionFailure()\n}"
-        let good = file("Sources/Raft/A.swift", function + "\n" + check)
+        let good = file("Sources/store/Raft/A.swift", function + "\n" + check)
         #expect(AssertionRule.assertions(in: good) == 3)
         #expect(AssertionRule.complaints([good], rooms: ["Raft"]) == [])
-        let bad = file("Sources/Raft/A.swift", "func a() {\n    b()\n    checkInvariants()\n}")
+        let bad = file(
+            "Sources/store/Raft/A.swift", "func a() {\n    b()\n    checkInvariants()\n}")
         #expect(AssertionRule.complaints([bad], rooms: ["Raft"]).count == 1)
     }
 
@@ -151,8 +153,10 @@ import Testing
     }
 
     @Test func words() {
-        let told = WordRule.words.map { file("Sources/A/A.swift", "seen at " + $0.uppercased()) }
+        let told = WordRule.words.map {
+            file("Sources/base/A/A.swift", "seen at " + $0.uppercased())
+        }
         #expect(WordRule.complaints(told).count == WordRule.words.count)
-        #expect(WordRule.complaints([file("Sources/A/A.swift", "a plain line")]).isEmpty)
+        #expect(WordRule.complaints([file("Sources/base/A/A.swift", "a plain line")]).isEmpty)
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 
 /// A file of the repository as the rules see it.
 struct SourceFile {
-    /// From the top of the repository: `Sources/Raft/Raft.swift`.
+    /// From the top of the repository: `Sources/store/Raft/Raft.swift`.
     var path: String
     var text: String
     /// The Swift code alone: comments and the insides of strings are blanks, lines stay lines.
@@ -16,7 +16,8 @@ struct SourceFile {
 
     var room: String {
         let parts = path.split(separator: "/")
-        return parts.count > 2 ? String(parts[1]) : ""
+        let depth = parts.first == "Sources" ? 2 : 1
+        return parts.count > depth + 1 ? String(parts[depth]) : ""
     }
 
     var name: String { String(path.split(separator: "/").last ?? "") }

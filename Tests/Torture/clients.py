@@ -1,4 +1,4 @@
-"""Clients that write down what they ask and what they are told; see Sources/Simulation/RecordedHistory.swift."""
+"""Clients that write down what they ask and what they are told; see Sources/testing/Simulation/RecordedHistory.swift."""
 
 import importlib
 import json

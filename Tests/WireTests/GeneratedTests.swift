@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test func nothingElseLiesAmongTheMessages() throws {
-        let folder = Self.root.appending(path: "Sources/Wire/Messages")
+        let folder = Self.root.appending(path: "Sources/protocol/Wire/Messages")
         #expect(
             try files(in: folder).sorted()
                 == Self.protos().map { $0.capitalized + "Messages.swift" })

@@ -836,7 +836,8 @@ package struct SnapshotChunk: WireMessage {
     package var digest: UInt64
     /// A hash of all records up to here, each chunk's seeded by that of the one before
     /// (martlet_hash64 in
-    /// Sources/CChecksum); 0: not told. A receiver that comes to another one refuses the transfer.
+    /// Sources/c/CChecksum); 0: not told. A receiver that comes to another one refuses the
+    /// transfer.
     package var recordsHash: UInt64
     /// The sender can go on where the receiver stands: see `resume` below. The digest is told with
     /// every

@@ -228,7 +228,7 @@ struct  Martlet__Upkeep__RecordingRequest
 
 /*
  * A piece of the recording: STREAM frames have `part`, and the parts one after the other are the file
- * that Sources/Store/Recording.swift describes. The RESPONSE has `bytes` and `checksum` of the whole.
+ * that Sources/store/Store/Recording.swift describes. The RESPONSE has `bytes` and `checksum` of the whole.
  * OVERLOADED while others are being sent.
  */
 struct  Martlet__Upkeep__RecordingResponse

@@ -392,7 +392,7 @@ struct  Martlet__Raft__SnapshotChunk
   uint64_t digest;
   /*
    * A hash of all records up to here, each chunk's seeded by that of the one before (martlet_hash64 in
-   * Sources/CChecksum); 0: not told. A receiver that comes to another one refuses the transfer.
+   * Sources/c/CChecksum); 0: not told. A receiver that comes to another one refuses the transfer.
    */
   uint64_t records_hash;
   /*
