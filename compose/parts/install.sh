@@ -80,8 +80,12 @@ find_swift() {
             "Type 'swiftly install latest' (https://www.swift.org/install/linux/)."
 }
 
-# Builds the programs for release and finds them.
+# Builds the programs for release and finds them. MARTLET_BINARIES names a build to use instead.
 build_release() {
+    if [[ -n ${MARTLET_BINARIES:-} ]]; then
+        find_binaries
+        return
+    fi
     local log=$state/build.log start
     start=$(uptime_now)
     say "building (release)"
@@ -95,7 +99,7 @@ build_release() {
 
 # Sets $binaries to where the release build puts its programs.
 find_binaries() {
-    binaries=$(cd "$root" && swift build -c release --show-bin-path)
+    binaries=${MARTLET_BINARIES:-$(cd "$root" && swift build -c release --show-bin-path)}
     local program
     for program in martlet-store martlet-discovery martlet-scheduler martlet; do
         [[ -x $binaries/$program ]] || fail "'$binaries/$program' is missing. Type 'swift build -c release'."
