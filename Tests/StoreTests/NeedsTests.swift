@@ -43,7 +43,9 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
     /// Members and machines have doors of their own.
     private func isElsewhere(_ method: Wire::Method) -> Bool {
         switch method {
-        case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput: true
+        case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
+            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .joinStatus, .join:
+            true
         default: false
         }
     }

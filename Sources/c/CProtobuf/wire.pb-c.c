@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[68] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[74] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -691,11 +691,17 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[68]
   { "MACHINE_REACH", "MARTLET__WIRE__METHOD__MACHINE_REACH", 145 },
   { "MACHINE_CALL", "MARTLET__WIRE__METHOD__MACHINE_CALL", 146 },
   { "MACHINE_INPUT", "MARTLET__WIRE__METHOD__MACHINE_INPUT", 147 },
+  { "UPDATE_STATUS", "MARTLET__WIRE__METHOD__UPDATE_STATUS", 160 },
+  { "UPDATE_INSTALL", "MARTLET__WIRE__METHOD__UPDATE_INSTALL", 161 },
+  { "UPDATE_REBOOT", "MARTLET__WIRE__METHOD__UPDATE_REBOOT", 162 },
+  { "UPDATE_ROLLBACK", "MARTLET__WIRE__METHOD__UPDATE_ROLLBACK", 163 },
+  { "JOIN_STATUS", "MARTLET__WIRE__METHOD__JOIN_STATUS", 176 },
+  { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 34},{96, 37},{128, 56},{144, 64},{0, 68}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 34},{96, 37},{128, 56},{144, 64},{160, 68},{176, 72},{0, 74}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[68] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[74] =
 {
   { "ALARMS", 56 },
   { "AUTHENTICATE", 37 },
@@ -710,6 +716,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "DIGEST", 57 },
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
+  { "JOIN", 73 },
+  { "JOIN_STATUS", 72 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
   { "LEASE_KEEP_ALIVE_MANY", 13 },
@@ -756,6 +764,10 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "TREE_WATCH", 35 },
   { "TXN", 4 },
   { "UNLOCK", 18 },
+  { "UPDATE_INSTALL", 69 },
+  { "UPDATE_REBOOT", 70 },
+  { "UPDATE_ROLLBACK", 71 },
+  { "UPDATE_STATUS", 68 },
   { "USER_ADD", 41 },
   { "USER_DELETE", 44 },
   { "USER_GET", 42 },
@@ -773,11 +785,11 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  68,
+  74,
   martlet__wire__method__enum_values_by_number,
-  68,
+  74,
   martlet__wire__method__enum_values_by_name,
-  8,
+  10,
   martlet__wire__method__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

@@ -374,7 +374,37 @@ typedef enum _Martlet__Wire__Method {
   /*
    * MachineInputRequest → MachineInputResponse
    */
-  MARTLET__WIRE__METHOD__MACHINE_INPUT = 147
+  MARTLET__WIRE__METHOD__MACHINE_INPUT = 147,
+  /*
+   * Of martlet-update (update.proto)
+   */
+  /*
+   * UpdateStatusRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_STATUS = 160,
+  /*
+   * UpdateInstallRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_INSTALL = 161,
+  /*
+   * UpdateRebootRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_REBOOT = 162,
+  /*
+   * UpdateRollbackRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_ROLLBACK = 163,
+  /*
+   * Of martlet-provision (join.proto)
+   */
+  /*
+   * JoinStatusRequest → JoinStatusResponse
+   */
+  MARTLET__WIRE__METHOD__JOIN_STATUS = 176,
+  /*
+   * JoinRequest → JoinResponse
+   */
+  MARTLET__WIRE__METHOD__JOIN = 177
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*

@@ -172,6 +172,18 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case machineCall
     /// MachineInputRequest → MachineInputResponse
     case machineInput
+    /// Of martlet-update (update.proto)
+    case updateStatus
+    /// UpdateInstallRequest → UpdateStatusResponse
+    case updateInstall
+    /// UpdateRebootRequest → UpdateStatusResponse
+    case updateReboot
+    /// UpdateRollbackRequest → UpdateStatusResponse
+    case updateRollback
+    /// Of martlet-provision (join.proto)
+    case joinStatus
+    /// JoinRequest → JoinResponse
+    case join
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
@@ -245,6 +257,12 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 145: self = .machineReach
         case 146: self = .machineCall
         case 147: self = .machineInput
+        case 160: self = .updateStatus
+        case 161: self = .updateInstall
+        case 162: self = .updateReboot
+        case 163: self = .updateRollback
+        case 176: self = .joinStatus
+        case 177: self = .join
         default: self = .unrecognized(rawValue)
         }
     }
@@ -319,6 +337,12 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .machineReach: 145
         case .machineCall: 146
         case .machineInput: 147
+        case .updateStatus: 160
+        case .updateInstall: 161
+        case .updateReboot: 162
+        case .updateRollback: 163
+        case .joinStatus: 176
+        case .join: 177
         case .unrecognized(let number): number
         }
     }

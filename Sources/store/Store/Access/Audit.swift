@@ -88,7 +88,8 @@ enum Audit {
             .roleGet, .roleList,
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
             .machineCall,
-            .machineInput, .none, .peer, .unrecognized:
+            .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
+            .joinStatus, .join, .none, .peer, .unrecognized:
             .looking
         }
     }

@@ -74,8 +74,9 @@ enum Needs {
         case .authEnable, .authDisable, .userAdd, .userList, .userDelete, .userGrantRole,
             .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrant, .roleRevoke, .quotaSet:
             [.root]
-        // Members speak at a door of their own, machines at theirs.
+        // Served on the peer port, or by other daemons.
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
+            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .joinStatus, .join,
             .unrecognized:
             throw .unknownMethod(method)
         }
