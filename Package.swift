@@ -74,6 +74,9 @@ let package = Package(
         .systemLibrary(
             name: "CSystemd", path: "Sources/c/CSystemd", pkgConfig: "libsystemd",
             providers: [.apt(["libsystemd-dev"])]),
+        .systemLibrary(
+            name: "CZstd", path: "Sources/c/CZstd", pkgConfig: "libzstd",
+            providers: [.apt(["libzstd-dev"])]),
         .target(name: "CHTTP", path: "Sources/c/CHTTP", linkerSettings: parser),
         .target(name: "CCurl", path: "Sources/c/CCurl"),
         .target(name: "CChecksum", path: "Sources/c/CChecksum"),
@@ -150,6 +153,8 @@ let package = Package(
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
                 "Roff", "Units", argumentParser,
             ]),
+        // update
+        library("update/ReleaseBundle", ["CTLS", "CZstd", "Units"]),
         // cli
         library(
             "cli/Command",
@@ -157,6 +162,7 @@ let package = Package(
                 "Client", "EventLoop", "TLS", "Wire", "Units", "Archive", "Disk", "Salvage", "DNS",
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
+                "ReleaseBundle",
                 argumentParser,
             ]),
         program("cli/martlet", ["Command"]),

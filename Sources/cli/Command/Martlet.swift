@@ -22,7 +22,7 @@ package struct Martlet: ParsableCommand {
                 ServiceNoun.self,
                 UnitNoun.self, MachineNoun.self, SecretNoun.self, TemplateNoun.self, TokenNoun.self,
                 CertNoun.self,
-                DNSNoun.self, ClusterTopVerb.self,
+                DNSNoun.self, ReleaseNoun.self, ClusterTopVerb.self,
             ])
     }
 
@@ -41,7 +41,7 @@ package struct Martlet: ParsableCommand {
         guard let folder = manPages else {
             throw .misused(
                 "say what to do: status, trace, store, keys, service, unit, machine, secret, template, token, "
-                    + "cert, dns or top. "
+                    + "cert, dns, release or top. "
                     + "Try 'martlet --help'")
         }
         for page in try Manual.pages() {

@@ -1,0 +1,17 @@
+/// The limits of format version 1. A bundle beyond them is refused before anything is allocated.
+package enum BundleLimits {
+    package static let manifestSize = 1 << 20
+    package static let signatures = 8
+    package static let parts = 16
+    /// Of a segment's content.
+    package static let segmentSize = 8 << 20
+    /// Of a segment as it is stored: zstd expands incompressible data by less than 1/256.
+    package static let storedSegmentSize = segmentSize + segmentSize / 128
+    package static let partSize = 16 << 30
+    /// Of a version, product, architecture or part name.
+    package static let nameLength = 64
+
+    package static let defaultSegmentSize = 4 << 20
+    package static let defaultLevel = 12
+    package static let levels = 1...19
+}

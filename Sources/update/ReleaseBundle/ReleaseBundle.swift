@@ -1,0 +1,22 @@
+/// The file in which a release travels: a signed manifest, then the compressed segments of the root
+/// file system and of the kernel image. docs/updates.md specifies the format.
+///
+/// - The format is frozen: a machine must be able to install every later release. New manifest fields
+///   and new parts are ignored by this reader; any other change needs a new format version.
+/// - `BundleReader` parses no manifest before its signature is verified, and decompresses no segment
+///   before its hash is verified. It holds one segment at a time.
+///
+/// Imports: `CTLS` (SHA-256, Ed25519), `CZstd`, `Units`; the C library for the builder's threads.
+/// Never: files, sockets, slots.
+package enum ReleaseBundle {
+    package static let magic = Array("MARTLETU".utf8)
+    package static let formatVersion: UInt32 = 1
+    package static let product = "martlet"
+
+    /// The architecture of this program, as systemd names it.
+    #if arch(arm64)
+        package static let architecture = "arm64"
+    #else
+        package static let architecture = "x86-64"
+    #endif
+}

@@ -1,0 +1,34 @@
+internal import CTLS
+internal import Units
+
+/// OpenSSL's SHA-256. Digests are 64 lower-case hexadecimal digits.
+@safe package final class SHA256 {
+    private let context: OpaquePointer
+
+    package init() {
+        unsafe context = EVP_MD_CTX_new()!
+        let status = unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil)
+        precondition(status == 1, "OpenSSL has SHA-256")
+    }
+
+    deinit { unsafe EVP_MD_CTX_free(context) }
+
+    package func update(_ bytes: [UInt8]) {
+        let status = unsafe EVP_DigestUpdate(context, bytes, bytes.count)
+        precondition(status == 1, "a digest is not updated after it is finished")
+    }
+
+    package func finish() -> String {
+        var digest = [UInt8](repeating: 0, count: 32)
+        let status = unsafe EVP_DigestFinal_ex(context, &digest, nil)
+        precondition(status == 1, "a digest is finished once")
+        let digits = digest.flatMap { [Hex.digit($0 >> 4), Hex.digit($0 & 15)] }
+        return String(decoding: digits, as: UTF8.self)
+    }
+
+    package static func of(_ bytes: [UInt8]) -> String {
+        let hash = SHA256()
+        hash.update(bytes)
+        return hash.finish()
+    }
+}
