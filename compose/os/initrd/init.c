@@ -1,0 +1,139 @@
+// The order of the boot. See initrd.h.
+#include "initrd.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/reboot.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+enum {
+    poll_interval_us = 50 * 1000,
+    polls_before_storage_modules = 4,
+    max_polls = 400,
+    seconds_before_reboot = 3,
+};
+
+void fail(const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    char message[512], line[600];
+    vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    // The kernel log reaches every console; stderr reaches only the last.
+    int log = open("/dev/kmsg", O_WRONLY);
+    int length = snprintf(line, sizeof line, "<2>martlet-initrd: %s; rebooting\n", message);
+    if (write(log, line, length) < 0) fputs(line, stderr);
+    sync();
+    sleep(seconds_before_reboot);
+    reboot(RB_AUTOBOOT);
+    _exit(1);
+}
+
+size_t read_file(const char *path, char *buffer, size_t size) {
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t count = file < 0 ? 0 : read(file, buffer, size - 1);
+    if (file >= 0) close(file);
+    if (count < 0) count = 0;
+    buffer[count] = 0;
+    return count;
+}
+
+void mount_or_fail(const char *source, const char *target, const char *type, unsigned long flags,
+                   const char *options) {
+    if (mount(source, target, type, flags, options) != 0) {
+        fail("cannot mount '%s' on '%s': %m", source, target);
+    }
+}
+
+// A module for absent hardware refuses to load; one that matters makes a later step fail.
+static void load_modules(const char *pattern) {
+    glob_t files;
+    if (glob(pattern, 0, NULL, &files) != 0) return;
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        int file = open(files.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+        syscall(SYS_finit_module, file, "", 0);
+        close(file);
+    }
+    globfree(&files);
+}
+
+// The initrd's files stay in RAM unless they are deleted.
+static void delete_files(const char *pattern) {
+    glob_t files;
+    if (glob(pattern, 0, NULL, &files) != 0) return;
+    for (size_t i = 0; i < files.gl_pathc; i++) unlink(files.gl_pathv[i]);
+    globfree(&files);
+}
+
+// Both slots may hold the same release, so the boot loader's entry decides when there is one.
+static char wait_for_slot(const struct verity *verity, struct partition *root) {
+    char selected = selected_slot();
+    for (int poll = 0; poll < max_polls; poll++) {
+        for (char slot = 'a'; slot <= 'b'; slot++) {
+            char label[32];
+            snprintf(label, sizeof label, "martlet-root-%c", slot);
+            if ((!selected || selected == slot) && find_partition(label, NULL, verity, root)) return slot;
+        }
+        if (poll == polls_before_storage_modules) load_modules("/storage/*");
+        usleep(poll_interval_us);
+    }
+    fail("no root slot holds the file system with the hash %s", verity->root_hash);
+}
+
+static void switch_root(void) {
+    delete_files("/boot/*");
+    delete_files("/storage/*");
+    unlink("/init");
+    mount_or_fail("/dev", "/sysroot/dev", NULL, MS_MOVE, NULL);
+    mount_or_fail("/proc", "/sysroot/proc", NULL, MS_MOVE, NULL);
+    mount_or_fail("/sys", "/sysroot/sys", NULL, MS_MOVE, NULL);
+    if (chdir("/sysroot") != 0 || mount(".", "/", NULL, MS_MOVE, NULL) != 0 || chroot(".") != 0) {
+        fail("cannot switch to the root file system: %m");
+    }
+}
+
+static void record_slot(char slot) {
+    mount_or_fail("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=20%,nr_inodes=800k");
+    mkdir("/run/martlet-boot", 0755);
+    int file = open("/run/martlet-boot/slot", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    if (file < 0 || dprintf(file, "%c\n", slot) < 0) fail("cannot write '/run/martlet-boot/slot': %m");
+    close(file);
+}
+
+static struct partition sibling(const struct partition *root, const char *label) {
+    struct partition found;
+    if (!find_partition(label, root->disk, NULL, &found)) {
+        fail("the disk of '%s' has no partition '%s'", root->device, label);
+    }
+    return found;
+}
+
+int main(int count, char **arguments) {
+    const unsigned long no_programs = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+    mount_or_fail("devtmpfs", "/dev", "devtmpfs", MS_NOSUID, "mode=755");
+    mount_or_fail("proc", "/proc", "proc", no_programs, NULL);
+    mount_or_fail("sysfs", "/sys", "sysfs", no_programs, NULL);
+    load_modules("/boot/*");
+    mount("efivarfs", "/sys/firmware/efi/efivars", "efivarfs", no_programs, NULL);
+
+    struct verity verity = verity_argument();
+    struct partition root;
+    char slot = wait_for_slot(&verity, &root);
+    mount_or_fail(open_verity(root.device, &verity), "/sysroot", "erofs", MS_RDONLY, NULL);
+    switch_root();
+    record_slot(slot);
+    mount_state(sibling(&root, "martlet-state").device);
+    mount_or_fail(sibling(&root, "martlet-esp").device, "/efi", "vfat", no_programs | MS_NOATIME, "umask=0077");
+
+    (void)count;
+    arguments[0] = "/usr/lib/systemd/systemd";
+    execv(arguments[0], arguments);
+    fail("cannot run '%s': %m", arguments[0]);
+}

@@ -1,0 +1,48 @@
+// The state partition is /var. It also holds the changes to /etc and the other writable folders.
+#include "initrd.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define STATE "/var/.state"
+
+static void make_folder(const char *path, mode_t mode) {
+    if (mkdir(path, mode) != 0 && errno != EEXIST) fail("cannot create '%s': %m", path);
+}
+
+// Nobody can answer questions here. What `e2fsck -p` cannot repair, the mount gets to judge.
+static void check_file_system(const char *device) {
+    pid_t child = fork();
+    if (child == 0) {
+        execl("/usr/sbin/e2fsck", "e2fsck", "-p", device, (char *)NULL);
+        _exit(127);
+    }
+    if (child > 0) waitpid(child, NULL, 0);
+}
+
+static void bind_folder(const char *target, mode_t mode) {
+    char source[64];
+    snprintf(source, sizeof source, STATE "%s", target);
+    make_folder(source, mode);
+    mount_or_fail(source, target, NULL, MS_BIND, NULL);
+}
+
+void mount_state(const char *device) {
+    check_file_system(device);
+    mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
+    make_folder(STATE, 0700);
+    make_folder(STATE "/etc", 0755);
+    make_folder(STATE "/etc.work", 0700);
+    // With these features off, the lower folder may change between mounts, as it does in an update.
+    mount_or_fail("overlay", "/etc", "overlay", MS_NOATIME,
+                  "lowerdir=/etc,upperdir=" STATE "/etc,workdir=" STATE "/etc.work,"
+                  "index=off,metacopy=off,redirect_dir=off,xino=off");
+    bind_folder("/home", 0755);
+    bind_folder("/opt", 0755);
+    bind_folder("/srv", 0755);
+    bind_folder("/root", 0700);
+}

@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Folders that are slow to build, kept under a hash of their inputs. Checkouts that set
+# MARTLET_CACHE to the same folder share them.
+
+cache=$(realpath -m "${MARTLET_CACHE:-$state/cache}")
+
+# The hash of the names and contents of these files and folders, relative to the repository.
+hash_files() {
+    (cd "$root" && find "$@" -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum) | sha256sum | cut -c 1-16
+}
+
+# cached NAME COMMAND...: prints the path of the entry NAME. If it is missing, runs COMMAND as root
+# with the folder to fill as its last argument.
+cached() (
+    local name=$1 entry=$cache/$1
+    shift
+    mkdir -p "$cache"
+    exec 9>"$entry.lock"
+    flock 9
+    if [[ ! -d $entry ]]; then
+        say "building '$entry' (once)"
+        as_root rm -rf --one-file-system "$entry.new"
+        mkdir "$entry.new"
+        as_root "$@" "$entry.new" >"$entry.log" 2>&1 9>&- ||
+            fail "cannot build '$name': $(tail -n 1 "$entry.log"). See '$entry.log'."
+        mv "$entry.new" "$entry"
+    fi
+    echo "$entry"
+)
+
+# Prints the folder that compose/os/bootstrap fills.
+debian_packages() {
+    cached "debian-$(hash_files compose/os/{bootstrap,packages})" "$root/compose/os/bootstrap"
+}
+
+# Prints the folder that compose/os/make-base fills.
+base_system() {
+    local debian
+    debian=$(debian_packages) || exit
+    cached "base-$(hash_files compose/os/{bootstrap,packages,make-base,removed,modules,initrd})" \
+        "$root/compose/os/make-base" "$debian"
+}
