@@ -94,6 +94,7 @@ let package = Package(
         library("base/HTTP", ["CHTTP", "EventLoop", "Units"]),
         library("base/Fetch", ["CCurl", "EventLoop", "Units"]),
         library("base/TLS", ["CTLS", "Units"]),
+        library("base/Prometheus", ["Units"]),
         // protocol
         library("protocol/Wire", ["CProtobuf", "Units"]),
         library("protocol/RPC", ["EventLoop", "TLS", "Wire", "Units"]),
@@ -105,12 +106,19 @@ let package = Package(
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Units"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Units"]),
+        library(
+            "host/DaemonMain",
+            [
+                "Daemon", "Client", "Roff", "Prometheus", "EventLoop", "TLS", "Wire", "Units",
+                argumentParser,
+            ]),
         // store
         library("store/Raft", ["Units"]),
         library("store/MVCC", ["Units"]),
         library("store/Journal", ["Units"]),
         library("store/Archive", ["Units"]),
-        library("store/Store", ["Raft", "MVCC", "Journal", "Archive", "Wire", "Units"]),
+        library(
+            "store/Store", ["Raft", "MVCC", "Journal", "Archive", "Prometheus", "Wire", "Units"]),
         library("store/Passwords", ["CTLS", "Units"]),
         library(
             "store/Disk", ["Journal", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Units"]),
@@ -119,7 +127,7 @@ let package = Package(
             "store/martlet-store",
             [
                 "Store", "Raft", "MVCC", "Journal", "Disk", "RPC", "EventLoop", "Daemon", "TLS",
-                "Passwords", "Wire", "Roff", "Units", argumentParser,
+                "DaemonMain", "Passwords", "Wire", "Roff", "Units", argumentParser,
             ]),
         // discovery
         library("discovery/DNS", ["CDNS", "Units"]),
@@ -138,7 +146,7 @@ let package = Package(
             [
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Units", "Balance",
-                "Relay", "TemplateFiles", "Roff", argumentParser,
+                "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", argumentParser,
             ]),
         // scheduler
         library("scheduler/Placement", ["UnitFiles", "Units"]),
@@ -151,7 +159,7 @@ let package = Package(
             [
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
-                "Roff", "Units", argumentParser,
+                "Roff", "Units", "DaemonMain", argumentParser,
             ]),
         // update
         library("update/ReleaseBundle", ["CTLS", "CZstd", "Units"]),
@@ -222,7 +230,8 @@ let package = Package(
             ],
             resources: ["Golden"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Units"]),
-        tests("StoreTests", ["Store", "Raft", "MVCC", "Journal", "Wire", "Units"]),
+        tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", argumentParser]),
+        tests("StoreTests", ["Store", "Prometheus", "Raft", "MVCC", "Journal", "Wire", "Units"]),
         tests(
             "SimulationTests", ["Simulation", "Store", "Raft", "MVCC", "Journal", "Wire", "Units"],
             resources: ["Mutants"]),

@@ -3,6 +3,7 @@ import Testing
 import Units
 import Wire
 
+@testable import Prometheus
 @testable import Store
 
 @Suite struct ExpositionTests {

@@ -1,17 +1,13 @@
 import ArgumentParser
 import Balance
 import Daemon
+import DaemonMain
 import EventLoop
 import Offers
 import Units
 
 struct Flags: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "Where the store is: 'host:port' or 'unix:/path', several with commas between. Members that "
-                + "move are followed. Default: unix:/run/martlet/store.sock.",
-            valueName: "addresses"))
-    var store: String?
+    @OptionGroup var store: StoreFlags
 
     @Option(
         help: ArgumentHelp(
@@ -107,17 +103,11 @@ struct Flags: ParsableArguments {
             "Serve nobody, and keep the files up to date that the templates of this folder describe; "
                 + "see martlet-template(1).", valueName: "folder"))
     var templates: String?
-
-    @Option(
-        help: ArgumentHelp(
-            "What is logged: error, warning, notice, info or debug. Default: info.",
-            valueName: "level"))
-    var logLevel: String?
 }
 
 /// What the flags come to.
 struct Options {
-    static let version = "0.2.0"
+    static let version = DaemonMain.version
 
     /// Where programs of this machine find the daemon.
     static let socket = "/run/martlet/discovery.sock"
@@ -127,7 +117,7 @@ struct Options {
     /// How often it looks whether a container's port for names has become free.
     static let namesPause = Instant.Span.seconds(1)
 
-    var store: [Address]
+    var store: StoreSettings
     var attachSocket: String
     /// Where it must be served, or, with `isUsual`, wherever it can be.
     var listen: [Address]
@@ -140,7 +130,6 @@ struct Options {
     var grantsRouteWishes: Bool
     var hasKernelRoutes: Bool
     var registry: [Address]
-    var logLevel: LogLevel
     var advertise: [String]
     /// Nil for what is usual.
     var anonymous: Doorman.Strangers?
@@ -150,10 +139,9 @@ struct Options {
     }
 
     init(_ flags: Flags) throws {
-        store = try (flags.store ?? "unix:/run/martlet/store.sock").split(separator: ",")
-            .map { try Options.address(String($0)) }
+        store = try flags.store.settings()
         isUsual = flags.listen.isEmpty
-        advertise = try flags.advertise.map { "\(try Options.address($0))" }
+        advertise = try flags.advertise.map { "\(try Address(flag: $0))" }
         if let word = flags.anonymous {
             guard let right = Doorman.Strangers(rawValue: word) else {
                 let rights = Doorman.Strangers.allCases.map(\.rawValue).joined(separator: ", ")
@@ -161,7 +149,7 @@ struct Options {
             }
             anonymous = right
         }
-        listen = isUsual ? Options.usual : try flags.listen.map { try Options.address($0) }
+        listen = isUsual ? Options.usual : try flags.listen.map { try Address(flag: $0) }
         names = try NamesOptions(flags.names)
         socket = flags.socket ?? Options.socket
         oldRecords =
@@ -180,13 +168,7 @@ struct Options {
         routes = try flags.route.map(Options.route)
         grantsRouteWishes = flags.routeWishes
         hasKernelRoutes = flags.kernelRoutes
-        registry = try flags.registry.map { try Options.address($0) }
-        guard let level = LogLevel(word: flags.logLevel ?? "info") else {
-            throw ValidationError(
-                "--log-level '\(flags.logLevel ?? "")': write error, warning, notice, info or debug"
-            )
-        }
-        logLevel = level
+        registry = try flags.registry.map { try Address(flag: $0) }
     }
 
     private static func route(_ text: String) throws -> Frontend {
@@ -196,15 +178,7 @@ struct Options {
         } catch {
             throw ValidationError("--route '\(text)': \(error)")
         }
-        _ = try address(route.address)
+        _ = try Address(flag: route.address)
         return route
-    }
-
-    static func address(_ text: String, port: UInt16? = nil) throws -> Address {
-        do throws(Address.Fault) {
-            return try Address(text, defaultPort: port)
-        } catch {
-            throw ValidationError("'\(text)': \(error)")
-        }
     }
 }

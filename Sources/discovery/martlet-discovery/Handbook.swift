@@ -53,12 +53,18 @@ enum Handbook {
         terms: [
             ("4001, 2379 (TCP, loopback)", "Keys over HTTP; see --listen."),
             ("53 (UDP and TCP, loopback)", "Names; see --dns-listen."),
+            ("4404 (TCP, loopback)", "Metrics and health; see --metrics-address."),
             ("others", "Those of --route, of the label Route, and of --registry."),
         ])
 
     private static let files = Chapter(
         "Files",
         terms: [
+            ("/etc/martlet/discovery.conf", "The configuration; with --templates, templates.conf."),
+            (
+                "/etc/martlet/cluster.conf",
+                "The store's endpoints and the certificate; see --store."
+            ),
             ("/run/martlet/store.sock", "The store, unless --store says another place."),
             ("/run/martlet/discovery.sock", "Where programs register services."),
             ("/run/martlet/attach.sock", "Where 'attach' brings the ports of containers."),
@@ -73,7 +79,7 @@ enum Handbook {
         "Signals",
         terms: [
             ("SIGTERM, SIGINT", "Stop in order; with the second one, at once."),
-            ("SIGHUP", "With --templates: read the templates anew. Else it ends the process."),
+            ("SIGHUP", "With --templates: reload the templates. Also reload the certificate."),
         ])
 
     private static let examples = Chapter(

@@ -1,10 +1,9 @@
 import ArgumentParser
-import Daemon
-import Glibc
+import DaemonMain
 import Roff
 
 @main
-struct MartletDiscovery: ParsableCommand {
+struct MartletDiscovery: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-discovery",
         abstract: "The cluster on the loopback of this machine.",
@@ -30,45 +29,15 @@ struct MartletDiscovery: ParsableCommand {
         version: Options.version, subcommands: [Attach.self, Leave.self])
 
     @OptionGroup var flags: Flags
+    @OptionGroup var daemon: DaemonFlags
 
-    @Option(
-        name: .customLong("generate-man-pages"),
-        help: ArgumentHelp("Write the manual into this folder.", visibility: .hidden))
-    var manPages: String?
+    var configName: String { flags.templates == nil ? "discovery" : "templates" }
+    var metricsPort: UInt16? { flags.templates == nil ? 4404 : nil }
+    static var manPage: Page { Handbook.page }
 
-    static func main() {
-        do {
-            var command = try parseAsRoot()
-            try command.run()
-        } catch {
-            // Asking for help is no misuse.
-            let code = exitCode(for: error)
-            let message = fullMessage(for: error)
-            if !message.isEmpty { print(message, to: code == .success ? 1 : 2) }
-            Glibc.exit(code == .success ? 0 : code == .failure ? 1 : 2)
-        }
-    }
-
-    func run() throws {
-        if let folder = manPages {
-            guard let reason = Handbook.page.write(into: folder) else { return }
-            Log(program: "martlet-discovery", level: .info).error(reason)
-            throw ExitCode(1)
-        }
+    func start(_ context: DaemonContext) throws -> any Service {
         let options = try Options(flags)
-        let code: Int32
-        if let folder = flags.templates {
-            let life = TemplatesLife(options, folder: folder)
-            code = withExtendedLifetime(life) { life.run() }
-        } else {
-            let life = Life(options)
-            code = withExtendedLifetime(life) { life.run() }
-        }
-        if code != 0 { throw ExitCode(code) }
-    }
-
-    private static func print(_ text: String, to descriptor: Int32) {
-        let bytes = Array((text + "\n").utf8)
-        unsafe bytes.withUnsafeBytes { unsafe _ = write(descriptor, $0.baseAddress, $0.count) }
+        guard let folder = flags.templates else { return try DiscoveryService(options, context) }
+        return try TemplatesService(options, folder: folder, context)
     }
 }

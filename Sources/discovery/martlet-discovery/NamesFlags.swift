@@ -1,5 +1,6 @@
 import ArgumentParser
 import DNS
+import DaemonMain
 import EventLoop
 
 struct NamesFlags: ParsableArguments {
@@ -51,7 +52,7 @@ struct NamesOptions {
         isUsual = flags.listen.isEmpty
         let given = isUsual ? NamesOptions.usual : flags.listen
         let places = given == ["none"] ? [] : given
-        listen = try places.map { try Options.address($0, port: NamesOptions.port) }
+        listen = try places.map { try Address(flag: $0, defaultPort: NamesOptions.port) }
         if let all = listen.first(where: \.isWildcard) {
             throw ValidationError(
                 "--dns-listen '\(all)': name the addresses one by one; answers must leave from them"
@@ -60,7 +61,7 @@ struct NamesOptions {
         domain = try NamesOptions.name(flags.domain ?? "martlet", "--dns-domain")
         skyDomain = try NamesOptions.name(flags.skyDomain ?? "skydns.local", "--skydns-domain")
         upstreams = try flags.upstreams.map { text in
-            let place = try Options.address(text, port: NamesOptions.port)
+            let place = try Address(flag: text, defaultPort: NamesOptions.port)
             guard case .host(let host, let port) = place,
                 let address = SocketAddress(literal: host, port: port)
             else { throw ValidationError("--dns-upstream '\(text)': write an IP address") }

@@ -58,9 +58,8 @@ package struct ConfigFile: Equatable, Sendable {
         }
         var faults: [Fault] = []
         var number = 0
-        for line in text.array.split(
-            separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        {
+        let bytes = text.array.trimmingPrefix([0xEF, 0xBB, 0xBF])
+        for line in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
             number += 1
             do throws(Fault) {
                 guard let entry = try read(line, number) else { continue }

@@ -42,6 +42,8 @@ package struct PaperFiles: Equatable {
         case clients(wantsCertificate: Bool)
         /// Among members, as the member of this name.
         case members(name: String)
+        /// Only for outgoing connections.
+        case client
     }
 
     /// What is wrong with a file of the set.
@@ -148,6 +150,10 @@ package struct PaperFiles: Equatable {
         let own = papers.certificate
         func refuse(_ why: String) -> Fault {
             Fault(what: "certificate", path: certificate, why: why)
+        }
+        if use == .client {
+            guard own.callsServers else { throw refuse("it is not made for a client") }
+            return
         }
         guard own.servesClients else { throw refuse("it is not made for a server") }
         guard case .members(let name) = use else { return }

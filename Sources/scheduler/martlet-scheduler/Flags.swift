@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import DaemonMain
 import EventLoop
 import Placement
 import SystemdBus
@@ -8,11 +9,7 @@ import Units
 import Wire
 
 struct Flags: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "Where the store is: 'host:port' or 'unix:/path', several with commas between. Default: "
-                + "unix:/run/martlet/store.sock.", valueName: "addresses"))
-    var store: String?
+    @OptionGroup var store: StoreFlags
 
     @Option(
         help: ArgumentHelp(
@@ -59,22 +56,6 @@ struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Certificate for that port, and for a store that is reached by TCP ('martlet cert member'). A new one "
-                + "is used without a restart.",
-            valueName: "file"))
-    var certFile: String?
-
-    @Option(help: ArgumentHelp("Its key, mode 0600.", valueName: "file"))
-    var keyFile: String?
-
-    @Option(
-        help: ArgumentHelp(
-            "Authorities (PEM) that vouch for callers, for other machines and for the store.",
-            valueName: "file"))
-    var caFile: String?
-
-    @Option(
-        help: ArgumentHelp(
             "Serve fleet's HTTP API on this unix socket, for tools that speak it. Whoever may open it "
                 + "commands every unit.", valueName: "path"))
     var fleetSocket: String?
@@ -96,19 +77,13 @@ struct Flags: ParsableArguments {
             "Now and then move a few units from the fullest machines to much emptier ones. What the scheduler that "
                 + "decides was told counts, so tell all."))
     var rebalance = false
-
-    @Option(
-        help: ArgumentHelp(
-            "What is logged: error, warning, notice, info or debug. Default: info.",
-            valueName: "level"))
-    var logLevel: String?
 }
 
 /// What the flags come to.
 struct Options {
-    static let version = "0.2.0"
+    static let version = DaemonMain.version
 
-    var store: [Address]
+    var store: StoreSettings
     var machine: String
     var record: MachineRecord
     var data: String
@@ -116,17 +91,14 @@ struct Options {
     var owner: SystemdBus.Owner
     var runsUnits: Bool
     var isBalancing: Bool
-    var logLevel: LogLevel
     var listen: Address
     /// Somebody has said it: no other port will do.
     var isListenTold: Bool
-    var papers: PaperFiles?
     var fleetSocket: String?
     var fleetGroup: String?
 
     init(_ flags: Flags) throws {
-        store = try (flags.store ?? "unix:/run/martlet/store.sock").split(separator: ",")
-            .map { try Options.address(String($0)) }
+        store = try flags.store.settings()
         machine = flags.machine ?? ThisMachine.name
         guard !machine.isEmpty, machine.utf8.count <= 64, !machine.contains("/") else {
             throw ValidationError(
@@ -154,23 +126,11 @@ struct Options {
             data = flags.data ?? "/var/lib/martlet/scheduler"
             units = flags.units ?? "/run/systemd/system"
         }
-        guard let level = LogLevel(word: flags.logLevel ?? "info") else {
-            throw ValidationError(
-                "--log-level '\(flags.logLevel ?? "")': write error, warning, notice, info or debug"
-            )
-        }
-        logLevel = level
-        do throws(PaperFiles.Missing) {
-            papers = try PaperFiles(
-                certificate: flags.certFile, key: flags.keyFile, authority: flags.caFile,
-                revoked: nil, prefix: "")
-        } catch {
-            throw ValidationError(error.description)
-        }
         isListenTold = flags.listen != nil
         listen =
-            try flags.listen.map(Options.address)
-            ?? (papers == nil ? .host("127.0.0.1", port: 0) : .host("0.0.0.0", port: 2385))
+            try flags.listen.map { try Address(flag: $0) }
+            ?? (store.certificates == nil
+                ? .host("127.0.0.1", port: 0) : .host("0.0.0.0", port: 2385))
     }
 
     private static func record(_ flags: Flags) throws -> MachineRecord {
@@ -191,14 +151,6 @@ struct Options {
                 cpu: UInt32(clamping: cpu), memory: UInt64(clamping: memory), version: version)
         } catch {
             throw ValidationError(error.message)
-        }
-    }
-
-    static func address(_ text: String) throws -> Address {
-        do throws(Address.Fault) {
-            return try Address(text)
-        } catch {
-            throw ValidationError("'\(text)': \(error)")
         }
     }
 }

@@ -10,7 +10,7 @@ import Wire
 
 /// This machine's units: what was assigned to it, on the one side, and its systemd on the other.
 final class MachineDesk {
-    struct Failure: Error {
+    struct Failure: Error, CustomStringConvertible {
         var description: String
     }
 

@@ -1,10 +1,10 @@
 import ArgumentParser
-import Daemon
+import DaemonMain
 import Glibc
 import Roff
 
 @main
-struct MartletScheduler: ParsableCommand {
+struct MartletScheduler: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-scheduler",
         abstract: "Runs the cluster's units on this machine, and says where they run.",
@@ -28,39 +28,18 @@ struct MartletScheduler: ParsableCommand {
         version: Options.version)
 
     @OptionGroup var flags: Flags
+    @OptionGroup var daemon: DaemonFlags
 
-    @Option(
-        name: .customLong("generate-man-pages"),
-        help: ArgumentHelp("Write the manual into this folder.", visibility: .hidden))
-    var manPages: String?
+    var configName: String { "scheduler" }
+    var metricsPort: UInt16? { 4405 }
+    static var manPage: Page { Handbook.page }
 
     static func main() {
         if let code = Attendant.leave(CommandLine.arguments) { Glibc.exit(code) }
-        do {
-            var command = try parseAsRoot()
-            try command.run()
-        } catch {
-            // Asking for help is no misuse.
-            let code = exitCode(for: error)
-            let message = fullMessage(for: error)
-            if !message.isEmpty { print(message, to: code == .success ? 1 : 2) }
-            Glibc.exit(code == .success ? 0 : code == .failure ? 1 : 2)
-        }
+        runMain()
     }
 
-    func run() throws {
-        if let folder = manPages {
-            guard let reason = Handbook.page.write(into: folder) else { return }
-            Log(program: "martlet-scheduler", level: .info).error(reason)
-            throw ExitCode(1)
-        }
-        let life = Life(try Options(flags))
-        let code = withExtendedLifetime(life) { life.run() }
-        if code != 0 { throw ExitCode(code) }
-    }
-
-    private static func print(_ text: String, to descriptor: Int32) {
-        let bytes = Array((text + "\n").utf8)
-        unsafe bytes.withUnsafeBytes { unsafe _ = write(descriptor, $0.baseAddress, $0.count) }
+    func start(_ context: DaemonContext) throws -> any Service {
+        try SchedulerService(try Options(flags), context)
     }
 }

@@ -1,4 +1,5 @@
 internal import MVCC
+internal import Prometheus
 internal import Raft
 package import Units
 internal import Wire

@@ -1,4 +1,5 @@
 internal import MVCC
+internal import Prometheus
 package import Raft
 package import Units
 internal import Wire

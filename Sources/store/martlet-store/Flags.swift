@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import DaemonMain
 import EventLoop
 import Glibc
 import RPC
@@ -256,24 +257,6 @@ struct Flags: ParsableArguments {
     var acceptClock = false
 }
 
-/// Where metrics are told.
-enum MetricsAddress: Equatable {
-    /// Nobody said: there, unless another program is.
-    case usual
-    case given(Address)
-    case none
-
-    static let usualAddress = Address.host("127.0.0.1", port: 4403)
-
-    init(_ text: String?) throws {
-        switch text {
-        case nil: self = .usual
-        case "none": self = .none
-        case let text?: self = .given(try Options.address(text))
-        }
-    }
-}
-
 /// What was said of a flag: on the command line, or else in the config file.
 private struct Said {
     let file: ConfigFile?
@@ -320,7 +303,7 @@ struct Options {
     var acceptClock: Bool
     var repair: RepairPolicy
 
-    static let version = "0.2.0"
+    static let version = DaemonMain.version
     static let software = "martlet-store/\(version)"
 
     private static let keys =
@@ -383,7 +366,7 @@ struct Options {
         cluster = try Options.cluster(said(flags.cluster, "cluster"))
         settings.scrub = try Options.scrubbing(
             said(flags.scrubRate, "scrub-rate") ?? "daily")
-        logLevel = try Options.level(said(flags.logLevel, "log-level") ?? "info")
+        logLevel = try LogLevel(flag: said(flags.logLevel, "log-level") ?? "info")
         acceptClock = flags.acceptClock
         repair = try Options.repair(said(flags.repair, "repair") ?? "auto")
         guard initialCluster == nil || join == nil else {
@@ -601,14 +584,6 @@ struct Options {
             throw ValidationError("'\(word)' is no way to repair; use auto or never")
         }
         return policy
-    }
-
-    private static func level(_ word: String) throws -> LogLevel {
-        guard let level = LogLevel(word: word) else {
-            throw ValidationError(
-                "'\(word)' is no log level; use error, warning, notice, info or debug")
-        }
-        return level
     }
 
     /// The group of services/sysusers.d, where it was made and this user may give something to it.

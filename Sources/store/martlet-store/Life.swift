@@ -1,4 +1,5 @@
 import Daemon
+import DaemonMain
 import Disk
 import EventLoop
 import Journal
@@ -184,19 +185,12 @@ final class Life {
 
     /// On a machine with several members only one has the usual address; that is no reason to stop.
     private func openPage(_ shell: Shell) throws(StartRefusal) {
-        let address: Address
-        switch options.metrics {
-        case .none: return
-        case .usual: address = MetricsAddress.usualAddress
-        case .given(let given): address = given
-        }
         do throws(LoopFailure) {
-            page = try MetricsPage(on: loop, address) { [weak shell] in shell?.serve($0, $1) }
+            page = try options.metrics.open(on: loop, defaultPort: 4403, log) { [weak shell] in
+                shell?.serve($0, $1)
+            }
         } catch {
-            guard options.metrics == .usual else { throw .other(error.description) }
-            log.notice(
-                "no metrics are told by HTTP: \(error.description). Give --metrics-address, or "
-                    + "'none'")
+            throw .other(error.description)
         }
     }
 

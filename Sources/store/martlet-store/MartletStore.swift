@@ -1,7 +1,6 @@
 import ArgumentParser
-import Daemon
+import DaemonMain
 import Glibc
-import Roff
 
 @main
 struct MartletStore: ParsableCommand {
@@ -39,15 +38,9 @@ struct MartletStore: ParsableCommand {
     var manPages: String?
 
     static func main() {
-        do {
+        DaemonMain.exit(as: Self.self) {
             var command = try parseAsRoot()
             try command.run()
-        } catch {
-            // Asking for help is no misuse.
-            let code = exitCode(for: error)
-            let message = fullMessage(for: error)
-            if !message.isEmpty { print(message, to: code == .success ? 1 : 2) }
-            Glibc.exit(code == .validationFailure ? 2 : code.rawValue)
         }
     }
 
@@ -55,18 +48,11 @@ struct MartletStore: ParsableCommand {
         // A file that may grow no further is a full disk, and no reason to die.
         signal(SIGXFSZ, SIG_IGN)
         if let folder = manPages {
-            guard let reason = Handbook.page.write(into: folder) else { return }
-            Log(program: "martlet-store", level: .info).error(reason)
-            throw ExitCode(1)
+            return try DaemonMain.write(Handbook.page, into: folder, program: "martlet-store")
         }
         let options = try Options(flags)
         let life = Life(options)
         let code = withExtendedLifetime(life) { life.run() }
         if code != 0 { throw ExitCode(code) }
-    }
-
-    private static func print(_ text: String, to descriptor: Int32) {
-        let bytes = Array((text + "\n").utf8)
-        unsafe bytes.withUnsafeBytes { unsafe _ = write(descriptor, $0.baseAddress, $0.count) }
     }
 }

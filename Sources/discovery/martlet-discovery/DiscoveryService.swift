@@ -1,20 +1,18 @@
 import Client
 import Daemon
+import DaemonMain
 import EventLoop
 import HTTP
 import Offers
 import SystemdBus
 import Units
 
-/// The daemon's life as a process.
-final class Life {
+/// Starts and stops the parts of martlet-discovery.
+final class DiscoveryService: Service {
     private let options: Options
     private let log: Log
-    private let notify = Notify()
-    private let loop = Loop()
+    private let loop: Loop
     private var server: Server?
-    private var client: Client?
-    private var book: AddressBook?
     private var doorman: Doorman?
     private var feed: CatalogFeed?
     private var names: NamesDesk?
@@ -22,35 +20,18 @@ final class Life {
     private var routes: RoutesDesk?
     private var shortcuts: ShortcutsDesk?
     private var tenants: TenantsDesk?
-    private var watchdog: Watchdog?
-    private var thrift: Thrift?
-    private var stopOrder: StopOrder?
 
-    init(_ options: Options) {
+    init(_ options: Options, _ context: DaemonContext) throws {
         self.options = options
-        log = Log(program: "martlet-discovery", level: options.logLevel)
-    }
-
-    func run() -> Int32 {
-        do throws(LoopFailure) {
-            try start()
-        } catch {
-            log.error(error.description)
-            return 1
-        }
-        loop.run()
-        return 0
-    }
-
-    private func start() throws(LoopFailure) {
-        let client = Client(
-            on: loop, options.store, software: "martlet-discovery/\(Options.version)")
-        book = client.keepAddressBook { [log] in log.warning($0) }
+        log = context.log
+        loop = context.loop
+        let keyring = try context.keyring(options.store)
+        let client = context.connect(options.store, keyring: keyring)
         let feed = CatalogFeed(client, machine: options.host.machine)
         self.feed = feed
         let doorman = Doorman(client, strangers: options.anonymous) { [loop] who in
             Client(
-                on: loop, client.addresses, software: "martlet-discovery/\(Options.version)",
+                on: loop, client.addresses, software: context.software, keyring: keyring,
                 credentials: .init(user: who.user, password: who.password))
         }
         self.doorman = doorman
@@ -62,9 +43,7 @@ final class Life {
         self.tenants = tenants
         let desk = FrontDesk(client, doorman, tenants, advertised: options.advertise)
         let server = Server(on: loop) { desk.serve($0) }
-        self.client = client
         self.server = server
-        stopOrder = try StopOrder(on: loop) { [weak self] in self?.stop() }
         let served = try open(server, given.keys).joined(separator: ", ")
         shortcuts = options.hasKernelRoutes ? ShortcutsDesk(on: loop, log) : nil
         services?.onKnown = { [weak self] in self?.shortcuts?.begin() }
@@ -76,14 +55,12 @@ final class Life {
             let at = try server.open(address, number: FrontDesk.registryDoor)
             log.info("clusters are founded at \(at)")
         }
-        watchdog = Watchdog(on: loop, notify)
-        thrift = Thrift(on: loop)
         if served.isEmpty {
             log.warning("the keys API is not served: no usual port is free; name one with --listen")
         } else {
             log.info("the keys API is served on \(served)")
         }
-        notify.ready(served.isEmpty ? "serves no keys API" : "serves \(served)")
+        context.ready(served.isEmpty ? "serves no keys API" : "serves \(served)")
     }
 
     /// Another program may have one of the usual ports; the rest goes on.
@@ -101,17 +78,15 @@ final class Life {
         return served
     }
 
-    private func stop() {
-        notify.stopping("stopping")
-        log.info("stopping")
+    var healthFailure: String? { feed?.staleness.map { "the service catalog is stale: \($0)" } }
+
+    func stop(then done: @escaping () -> Void) {
         tenants?.close()
         doorman?.close()
         names?.close()
         services?.close()
         shortcuts?.close(comesBack: SystemdBus.isRestart)
-        book?.close()
-        client?.close()
-        loop.stop()
+        done()
     }
 }
 

@@ -1,3 +1,6 @@
+/// Writes metrics in the text format of Prometheus, without floating point numbers.
+///
+/// Imports: `Units`. Never: IO, what a metric means.
 package import Units
 
 /// Metrics as text, in the Prometheus format 0.0.4: for each family a line of help, one of its type,

@@ -1,0 +1,128 @@
+internal import ArgumentParser
+package import Client
+package import Daemon
+package import EventLoop
+internal import Glibc
+package import TLS
+internal import Units
+
+/// What the scaffold gives a daemon: its event loop, its log, systemd's notifications and the store.
+package final class DaemonContext {
+    package let loop = Loop()
+    package let log: Log
+    /// As servers log it: "martlet-scheduler/0.2.0".
+    package let software: String
+    /// Called on SIGHUP.
+    package var onReload: (() -> Void)?
+    /// Called when a changed certificate has been loaded.
+    package var onCertificateChange: () -> Void {
+        get { certificates.onRenewed }
+        set { certificates.onRenewed = newValue }
+    }
+
+    private let notify = Notify()
+    private let certificates: PaperWatch
+    private var watchesCertificates = false
+    private var service: (any Service)?
+    private var client: Client?
+    private var addressBook: AddressBook?
+    private var monitor: StoreMonitor?
+    private var status = "starting"
+    private var exitCode = ExitCode.success
+
+    init(program: String, level: LogLevel) {
+        log = Log(program: program, level: level)
+        software = "\(program)/\(DaemonMain.version)"
+        certificates = PaperWatch(log)
+    }
+
+    // MARK: The store
+
+    /// Loads the machine's certificate, and loads it again whenever its files change. Nil without TLS.
+    package func keyring(
+        _ settings: StoreSettings, for use: PaperFiles.Use = .client
+    ) throws -> Keyring? {
+        guard let files = settings.certificates else { return nil }
+        let keyring = try certificates.add(files, use)
+        if !watchesCertificates { try certificates.watch(on: loop) }
+        watchesCertificates = true
+        return keyring
+    }
+
+    /// The daemon's store client, which follows the members when they move. From now on the daemon is
+    /// healthy only while the store answers. The client is closed after `Service.stop`.
+    package func connect(_ settings: StoreSettings, keyring: Keyring?) -> Client {
+        precondition(client == nil, "a daemon connects once")
+        let client = Client(on: loop, settings.endpoints, software: software, keyring: keyring)
+        self.client = client
+        addressBook = client.keepAddressBook { [log] in log.warning($0) }
+        monitor = StoreMonitor(client) { [weak self] in self?.storeChanged($0, wasReported: $1) }
+        return client
+    }
+
+    private func storeChanged(_ failure: String?, wasReported: Bool) {
+        if let failure {
+            log.warning("\(failure); retrying")
+        } else if wasReported {
+            log.notice("the store is available")
+        }
+        notify.status(failure ?? status)
+    }
+
+    // MARK: Lifecycle
+
+    /// Reports that start-up or a reload is complete.
+    package func ready(_ status: String) {
+        self.status = status
+        notify.ready(status)
+    }
+
+    /// Sets the line that `systemctl status` shows.
+    package func report(_ status: String) {
+        self.status = status
+        notify.status(status)
+    }
+
+    /// Logs why the daemon cannot continue, and exits with 1.
+    package func fail(_ message: String) {
+        log.error(message)
+        notify.status(message)
+        exitCode = .failure
+        loop.stop()
+    }
+
+    /// Starts the service, and runs the loop until it has stopped. Signals are handled and the metrics
+    /// port is open before the service can report readiness.
+    func run(
+        metrics: MetricsAddress, defaultPort: UInt16?, start: () throws -> any Service
+    ) throws {
+        let signals = try StopOrder(on: loop) { [weak self] in self?.stop() }
+        let reload = try Signals(on: loop, SIGHUP) { [weak self] in self?.reload() }
+        let page = try metrics.open(on: loop, defaultPort: defaultPort, log) { [weak self] in
+            guard let self, let service else { return }
+            HealthEndpoint(service: service, monitor: monitor).serve($0, $1)
+        }
+        service = try start()
+        let resident = (page, signals, reload, Watchdog(on: loop, notify), Thrift(on: loop))
+        withExtendedLifetime(resident) { if exitCode == .success { loop.run() } }
+        if exitCode != .success { throw exitCode }
+    }
+
+    private func reload() {
+        guard let onReload else { return }
+        notify.reloading(at: loop.now)
+        onReload()
+        notify.ready(status)
+    }
+
+    private func stop() {
+        notify.stopping("stopping")
+        log.info("stopping")
+        monitor?.close()
+        addressBook?.close()
+        service?.stop { [self] in
+            client?.close()
+            loop.stop()
+        }
+    }
+}

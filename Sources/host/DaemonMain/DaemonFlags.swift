@@ -1,0 +1,92 @@
+package import ArgumentParser
+package import Daemon
+package import EventLoop
+
+/// The flags that every daemon has.
+package struct DaemonFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Config file: lines 'key = value' with the names of these flags, 'yes' or 'no' for a "
+                + "switch. Flags override it. Default: /etc/martlet/NAME.conf for martlet-NAME, if "
+                + "it exists.", valueName: "file"))
+    package var config: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Where to serve GET /metrics and /health, or 'none'. Default: the daemon's own port on "
+                + "127.0.0.1, if it is free.", valueName: "host:port"))
+    var metricsAddress: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "What is logged: error, warning, notice, info or debug. Default: info.",
+            valueName: "level"))
+    var logLevel: String?
+
+    @Option(
+        name: .customLong("generate-man-pages"),
+        help: ArgumentHelp("Write the man page into this folder.", visibility: .hidden))
+    var manPages: String?
+
+    package init() {}
+
+    func level() throws -> LogLevel { try LogLevel(flag: logLevel ?? "info") }
+}
+
+extension LogLevel {
+    /// From the value of `--log-level`.
+    package init(flag word: String) throws {
+        guard let level = LogLevel(word: word) else {
+            throw ValidationError(
+                "--log-level '\(word)': write error, warning, notice, info or debug")
+        }
+        self = level
+    }
+}
+
+extension Address {
+    /// From the value of a flag; a wrong one is a usage error.
+    package init(flag text: String, defaultPort: UInt16? = nil) throws {
+        do throws(Address.Fault) {
+            self = try Address(text, defaultPort: defaultPort)
+        } catch {
+            throw ValidationError("'\(text)': \(error)")
+        }
+    }
+}
+
+/// The value of `--metrics-address`.
+package enum MetricsAddress: Equatable {
+    /// The daemon's own port on the loopback, unless another program has it.
+    case usual
+    case given(Address)
+    case none
+
+    package init(_ text: String?) throws {
+        switch text {
+        case nil: self = .usual
+        case "none": self = .none
+        case let text?: self = .given(try Address(flag: text))
+        }
+    }
+
+    /// Starts to listen. Only an address that was given must be free.
+    package func open(
+        on loop: Loop, defaultPort: UInt16?, _ log: Log,
+        serve: @escaping (PageRequest, @escaping MetricsPage.Answer) -> Void
+    ) throws(LoopFailure) -> MetricsPage? {
+        switch (self, defaultPort) {
+        case (.none, _), (.usual, nil): return nil
+        case (.given(let address), _): return try MetricsPage(on: loop, address, serve: serve)
+        case (.usual, let port?):
+            do throws(LoopFailure) {
+                return try MetricsPage(on: loop, .host("127.0.0.1", port: port), serve: serve)
+            } catch {
+                log.notice(
+                    "metrics are not served: \(error.description). Give --metrics-address, or 'none'"
+                )
+                return nil
+            }
+        }
+    }
+}

@@ -1,0 +1,11 @@
+internal import Client
+internal import Units
+
+enum Limits {
+    static let endpoints = Client.maximumEndpoints
+    /// Time between checks of a store that answers, and of one that does not.
+    static let healthyInterval = Instant.Span.seconds(10)
+    static let unhealthyInterval = Instant.Span.seconds(1)
+    /// How long one check may take.
+    static let storeCheck = Instant.Span.seconds(3)
+}

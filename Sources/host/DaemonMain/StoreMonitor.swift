@@ -1,0 +1,55 @@
+internal import Client
+internal import EventLoop
+internal import Units
+internal import Wire
+
+/// Checks that the store answers this daemon and has a leader.
+final class StoreMonitor {
+    /// Nil while the store is usable.
+    private(set) var failure: String? = "the store has not answered yet"
+    private let client: Client
+    private let onChange: (_ failure: String?, _ wasReported: Bool) -> Void
+    private var timer: Timer?
+    private var call: Errand?
+    private var waiting: [() -> Void] = []
+    private var wasReported = false
+
+    /// `onChange` is called when the store becomes usable, and when it stops being usable.
+    init(_ client: Client, onChange: @escaping (_ failure: String?, _ wasReported: Bool) -> Void) {
+        self.client = client
+        self.onChange = onChange
+        timer = Timer(on: client.loop) { [weak self] _ in self?.check() }
+        // Daemons start together with the store, so the first check leaves it time.
+        timer?.start(after: Limits.unhealthyInterval)
+    }
+
+    /// Checks now; `done` is called when `failure` is current.
+    func check(then done: @escaping () -> Void = {}) {
+        waiting.append(done)
+        guard call == nil else { return }
+        let patience = Patience(timeout: Limits.storeCheck, rounds: nil)
+        call = client.status(patience) { [weak self] in self?.receive($0) }
+    }
+
+    func close() {
+        timer?.close()
+        timer = nil
+        call?.cancel()
+    }
+
+    private func receive(_ result: Result<StatusResponse, ClientFailure>) {
+        guard let timer else { return }
+        call = nil
+        let wasUsable = failure == nil
+        switch result {
+        case .success(let status): failure = status.leaderID == 0 ? "the store has no leader" : nil
+        case .failure(let error): failure = "cannot reach the store: \(error.message)"
+        }
+        if failure == nil ? !wasUsable : !wasReported { onChange(failure, wasReported) }
+        wasReported = failure != nil
+        timer.start(after: failure == nil ? Limits.healthyInterval : Limits.unhealthyInterval)
+        let done = waiting
+        waiting = []
+        for body in done { body() }
+    }
+}

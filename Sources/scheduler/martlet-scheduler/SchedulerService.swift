@@ -1,0 +1,66 @@
+import Client
+import Daemon
+import DaemonMain
+import EventLoop
+import SystemdBus
+import TLS
+import Wire
+
+/// Starts and stops the parts of martlet-scheduler.
+final class SchedulerService: Service {
+    private let calls: CallDesk
+    private let machine: MachineDesk?
+    private let fleet: FleetDesk?
+    private let dispatcher: Dispatcher
+
+    init(_ options: Options, _ context: DaemonContext) throws {
+        var options = options
+        let log = context.log
+        let keyring = try context.keyring(options.store, for: .clients(wantsCertificate: true))
+        let client = context.connect(options.store, keyring: keyring)
+        let calls = try SchedulerService.listen(client, keyring, options, log)
+        self.calls = calls
+        context.onCertificateChange = { if let keyring { calls.dismiss(without: keyring) } }
+        options.record.listen = calls.address
+        let runsUnits = options.runsUnits && (options.owner == .user || SystemdBus.isHere)
+        if options.runsUnits, !runsUnits {
+            log.warning("systemd does not run here: this machine runs no units, and only decides")
+        }
+        machine = runsUnits ? try MachineDesk(client, options, log) : nil
+        do throws(LoopFailure) {
+            fleet = try options.fleetSocket.map { path throws(LoopFailure) in
+                try FleetDesk(client, path, group: options.fleetGroup)
+            }
+        } catch {
+            throw StartFailure("cannot serve fleet's API: \(error.description)")
+        }
+        dispatcher = Dispatcher(
+            client, machine: options.machine, isBalancing: options.isBalancing, log)
+        context.ready(machine == nil ? "decides" : "runs units as '\(options.machine)'")
+    }
+
+    private static func listen(
+        _ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log
+    ) throws -> CallDesk {
+        if keyring == nil, !options.listen.isLoopback {
+            log.warning(
+                "\(options.listen): tickets and what is typed can be read by everybody on the network; give "
+                    + "certificates ('martlet cert', --cert-file)")
+        }
+        do throws(LoopFailure) {
+            let calls = try CallDesk(client, keyring, options, log)
+            log.info("calls are taken at \(calls.address)")
+            return calls
+        } catch {
+            throw StartFailure("\(error). Choose another address with --listen")
+        }
+    }
+
+    /// Units keep running.
+    func stop(then done: @escaping () -> Void) {
+        calls.close()
+        fleet?.close()
+        machine?.close()
+        dispatcher.close(then: done)
+    }
+}
