@@ -1,0 +1,93 @@
+# shellcheck shell=bash
+# The verbs that make nodes: up and add.
+
+# Sets $image, $tree, $config and $programs.
+parse_options() {
+    image="" tree="" config="" programs=()
+    while (($#)); do
+        case $1 in
+        --image | --root | --config)
+            [[ -n ${2:-} ]] || misuse "'$1' needs a value. Type 'compose/rig --help'."
+            case $1 in
+            --image) image=$2 ;;
+            --root) tree=$2 ;;
+            --config) config=$2 ;;
+            esac
+            shift
+            ;;
+        -*) misuse "there is no option '$1'. Type 'compose/rig --help'." ;;
+        *) programs+=("$1") ;;
+        esac
+        shift
+    done
+    [[ -z $config || (-r $config && ! -d $config) ]] || fail "cannot read the cloud-config '$config'."
+}
+
+require_tree() {
+    [[ -x $1/lib/systemd/systemd ]] || fail "cannot boot '$1': it has no lib/systemd/systemd."
+    [[ $(realpath "$1") != *[:,]* ]] || fail "cannot boot '$1': an overlay's path cannot contain ':' or ','."
+}
+
+up() {
+    local count=3 mode=host begun i
+    [[ $# == 0 || $1 == --* ]] || { count=$1 && shift; }
+    [[ $count =~ ^[1-9][0-9]?$ ]] && ((count <= most_nodes)) ||
+        misuse "'$count' is no number of nodes; 1 to $most_nodes are possible."
+    parse_options "$@"
+    [[ -z $image || -z $tree ]] || misuse "give either --image or --root."
+    [[ -z $config || -n $image ]] || misuse "--config needs --image."
+    [[ -z $image$tree || ${#programs[@]} == 0 ]] ||
+        misuse "'${programs[0]}' is not understood: programs cannot be given with --image or --root."
+    [[ -z $tree ]] || mode=root
+    [[ -z $image ]] || mode=image
+    require_host "$mode"
+    [[ -z $tree ]] || require_tree "$tree"
+    [[ -z $image ]] || { require_image_support && require_image "$image"; }
+    ! is_up || fail "a rig is up already in '$rig'. Type 'compose/rig down' first."
+
+    begun=$(uptime_now)
+    trap 'say "rig: removing the unfinished rig"; down' EXIT
+    down
+    mkdir -p "$rig"
+    echo "$mode" >"$rig/mode"
+    start_holder
+    make_bridge
+    case $mode in
+    host) make_payload "${programs[@]}" ;;
+    root) realpath "$tree" >"$rig/tree" ;;
+    image) unpack_image "$image" ;;
+    esac
+    local names=()
+    for ((i = 1; i <= count; i++)); do
+        make_node "n$i" "$i"
+        names+=("n$i")
+    done
+    boot "${names[@]}"
+    trap - EXIT
+    say "$count nodes are running after $(seconds_since "$begun")"
+}
+
+add() {
+    local name=${1:-} count
+    # The link on the bridge is named after the node, in at most 15 characters.
+    [[ $name =~ ^[a-z][a-z0-9-]{0,13}$ ]] ||
+        misuse "'$name' is no name for a node: up to 14 lower-case letters, digits and dashes."
+    shift
+    parse_options "$@"
+    [[ -z $image$tree && ${#programs[@]} == 0 ]] || misuse "'add' takes only a name and --config."
+    [[ -z $config || $(mode) == image ]] || misuse "--config needs a rig that was started with --image."
+    [[ ! -e $rig/$name ]] || fail "the name '$name' is taken. Type 'compose/rig list'."
+    count=$(nodes | wc -l)
+    ((count < most_nodes)) || fail "cannot add '$name': a rig has at most $most_nodes nodes."
+    make_node "$name" $((count + 1))
+    boot "$name"
+    say "node '$name' is running at $network.$((count + 1))"
+}
+
+# make_node NAME NUMBER
+make_node() {
+    mkdir -p "$rig/$1/state"
+    echo "$2" >"$rig/$1/number"
+    [[ $(mode) != image ]] || make_disk "$1" "$config"
+    connect_node "$1"
+}

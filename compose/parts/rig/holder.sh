@@ -1,0 +1,81 @@
+# shellcheck shell=bash
+# The holder process, which owns the namespaces of the whole rig, and what it needs of the host.
+
+require_host() {
+    local program
+    for program in unshare nsenter setpriv ip mount pivot_root; do
+        have "$program" || skip "'$program' is missing. Type 'apt-get install iproute2 util-linux'."
+    done
+    [[ -n $(rig_cgroup) ]] || skip "there is no writable cgroup2 hierarchy under /sys/fs/cgroup."
+    unshare --mount --net --uts --ipc --cgroup --pid --fork --propagation private \
+        mount -t tmpfs none /mnt 2>/dev/null ||
+        skip "this kernel or container does not let root make namespaces and mount in them."
+    [[ ${1:-host} == host ]] || return 0
+    for program in dbus-daemon /lib/systemd/systemd; do
+        have "$program" || skip "'$program' is missing. Type 'apt-get install systemd dbus'."
+    done
+    ! mountpoint -q /usr || skip "'/usr' is a mount of its own here; the nodes overlay '/' only."
+}
+
+is_up() { is_alive "$rig/holder"; }
+
+require_up() { is_up || fail "no rig is up in '$rig'. Type 'compose/rig up 3'."; }
+
+# Runs a command with the rig's mounts and on its bridge, in the present directory.
+on_bridge() {
+    local pid
+    read -r pid _ <"$rig/holder"
+    nsenter -t "$pid" --mount --net --wdns="$PWD" -- "$@"
+}
+
+# The same, as a process that dies with the holder.
+in_holder() {
+    local pid
+    read -r pid _ <"$rig/holder"
+    nsenter -t "$pid" --mount --net --pid -- "$@"
+}
+
+# The holder is PID 1 of the rig, and only reaps orphans.
+start_holder() {
+    setsid unshare --mount --net --pid --fork --kill-child --propagation private \
+        bash -c 'cd /
+            read -r pid _ </proc/self/stat
+            echo "$pid" >"$1/holder.new"
+            while :; do
+                sleep 3600 &
+                wait $!
+            done' holder "$rig" </dev/null >"$rig/holder.log" 2>&1 &
+    wait_until 5 test -s "$rig/holder.new" || fail "the holder did not start: see '$rig/holder.log'."
+    local pid
+    pid=$(cat "$rig/holder.new")
+    printf '%s %s\n' "$pid" "$(began "$pid")" >"$rig/holder"
+    rm "$rig/holder.new"
+    mkdir -p "$stage"
+    on_bridge mount -t tmpfs -o mode=755 stage "$stage"
+    make_cgroup
+}
+
+# Resource limits work only where the controllers are in cgroup2; elsewhere they have no effect.
+make_cgroup() {
+    local group controller
+    group=$(rig_cgroup)
+    mkdir -p "$group"
+    for controller in $(<"$group/cgroup.controllers"); do
+        echo "+$controller" 2>/dev/null >"$group/cgroup.subtree_control" || true
+    done
+}
+
+down() {
+    local pid group
+    if pid=$(live_pid "$rig/holder"); then
+        kill -KILL "$pid"
+        wait_until "$stop_limit" has_ended "$rig/holder" || fail "the holder (process $pid) does not die."
+    fi
+    group=$(rig_cgroup)
+    if [[ -n $group && -d $group ]]; then
+        wait_until "$stop_limit" remove_cgroup "$group" || say "rig: '$group' is still in use"
+    fi
+    [[ -d $rig ]] || return 0
+    detach_slots
+    rm -rf --one-file-system "$rig"
+}
