@@ -6,7 +6,7 @@ readonly boot_limit=600 progress_interval=15
 
 # machine_ssh NAME OPTION... [-- COMMAND]. Paths are relative because a socket's must be short.
 machine_ssh() (
-    cd "$vms/$1"
+    cd "$vms/$1" || exit
     exec nsenter --net="$(network_namespace)" ssh -F /dev/null -l root -i ../.ssh-key -S control \
         -o HostName="$network.$(<number)" -o IdentitiesOnly=yes -o BatchMode=yes -o LogLevel=ERROR \
         -o UserKnownHostsFile=known-hosts -o StrictHostKeyChecking=accept-new -o KexAlgorithms=curve25519-sha256 \
@@ -31,8 +31,8 @@ try_to_connect() (
 # connect NAME [progress]: waits until the shared connection is up.
 connect() {
     local start=$SECONDS shown=$SECONDS
-    is_connected "$1" && return
-    until try_to_connect "$1"; do
+    is_running "$vms/$1/pid" && is_connected "$1" && return
+    until is_running "$vms/$1/pid" && try_to_connect "$1"; do
         is_running "$vms/$1/pid" ||
             fail "machine '$1' is off. Try 'compose/vm start $1'. $(tail -n 1 "$vms/$1/qemu.log")"
         ((SECONDS - start < boot_limit)) ||
@@ -51,7 +51,8 @@ run_in() {
     local command
     connect "$1"
     printf -v command '%q ' "${@:2}"
-    machine_ssh "$1" -T -- "$command"
+    # If the shared connection turns out to be from before a reboot, ssh makes one of its own.
+    machine_ssh "$1" -T -o ConnectionAttempts=100 -- "$command"
 }
 
 open_shell() {
