@@ -46,8 +46,8 @@ up() {
     ! is_up || fail "a rig is up already in '$rig'. Type 'compose/rig down' first."
 
     begun=$(uptime_now)
-    trap 'say "rig: removing the unfinished rig"; down' EXIT
     down
+    trap 'say "rig: removing the unfinished rig"; down' EXIT
     mkdir -p "$rig"
     echo "$mode" >"$rig/mode"
     start_holder

@@ -67,6 +67,8 @@ make_cgroup() {
 
 down() {
     local pid group
+    [[ -e $rig/holder.log || -e $rig/mode || -z $(ls -A "$rig" 2>/dev/null) ]] ||
+        fail "'$rig' holds files that are not a rig's. Set MARTLET_RIG to a new folder."
     if pid=$(live_pid "$rig/holder"); then
         kill -KILL "$pid"
         wait_until "$stop_limit" has_ended "$rig/holder" || fail "the holder (process $pid) does not die."
