@@ -6,6 +6,7 @@ usage: test_routes.py FOLDER   FOLDER holds the release build's programs
 
 import json
 import os
+import random
 import shutil
 import socket
 import subprocess
@@ -164,7 +165,7 @@ def callers_reach_who_is_there(house):
         gone, other = (one, two) if mine == "one" else (two, one)
         house.withdraw(gone)
         until("newcomers go to the other", lambda: house.reached() == other.name)
-        much = os.urandom(3_000_000)
+        much = random.Random(1).randbytes(3_000_000)
         threading.Thread(target=call.sendall, args=[much]).start()
         back = b""
         while len(back) < len(much):

@@ -9,6 +9,7 @@ import calendar
 import glob
 import json
 import os
+import random
 import re
 import shutil
 import signal
@@ -323,7 +324,7 @@ def a_damaged_backup_is_named(folder):
     for place in (0, 40, len(content) // 2, len(content) - 5):
         damaged.append(content[:place] + bytes([content[place] ^ 1]) + content[place + 1:])
     damaged.append(content + b"more")
-    damaged.append(os.urandom(5_000))
+    damaged.append(random.Random(1).randbytes(5_000))
     for number, text in enumerate(damaged):
         with open(bad, "wb") as file:
             file.write(text)

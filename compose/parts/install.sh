@@ -48,7 +48,7 @@ install_packages() {
             "apt-get install ${missing[*]}"
     say "installing ${missing[*]}"
     # Package.swift looks at what is installed, and swift remembers what it said.
-    rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/org.swift.swiftpm/manifests"
+    [[ " $* " != *" build "* ]] || rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/org.swift.swiftpm/manifests"
     local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300)
     local log=$state/apt.log
     as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >"$log" 2>&1 && return
@@ -106,12 +106,35 @@ find_binaries() {
     done
 }
 
-# A Python of our own with the libraries that tests need; sets $python.
+# Builds the programs and the Swift tests for debugging; once during a run of compose/check.
+build_debug() {
+    local marker=${MARTLET_RUN:+$MARTLET_RUN/debug-build}
+    [[ ! -e $marker ]] || return 0
+    (cd "$root" && swift build --build-tests) || fail "the debug build failed."
+    [[ -z $marker ]] || touch "$marker"
+}
+
+# install_python_packages VENV PACKAGE …: makes the virtual environment $state/VENV if it is missing, and
+# installs the versions of compose/python/constraints.txt. Logs to $state/VENV.log.
+install_python_packages() {
+    local folder=$state/$1 constraints=$root/compose/python/constraints.txt name pin missing=()
+    shift
+    for name in "$@"; do
+        pin=$(grep "^$name==" "$constraints") || fail "'$name' has no version in '$constraints'."
+        compgen -G "$folder/lib/*/site-packages/${name//-/_}-${pin#*==}.dist-info" >/dev/null || missing+=("$pin")
+    done
+    ((${#missing[@]} > 0)) || return 0
+    say "installing ${missing[*]} into '$folder'"
+    {
+        { "$folder/bin/python" -m pip --version || python3 -m venv --clear "$folder"; } &&
+            "$folder/bin/python" -m pip install --quiet --constraint "$constraints" "${missing[@]}"
+    } >"$folder.log" 2>&1
+}
+
+# Sets $python to a Python that has protobuf.
 find_python() {
-    local folder=$state/python log=$state/python.log
-    python=$folder/bin/python
-    "$python" -c 'import google.protobuf' 2>/dev/null && return
-    say "installing the Python library 'protobuf' into '$folder'"
-    { python3 -m venv --clear "$folder" && "$python" -m pip install --quiet protobuf; } >"$log" 2>&1 ||
+    local log=$state/python.log
+    python=$state/python/bin/python
+    install_python_packages python protobuf ||
         fail "cannot install 'protobuf' from PyPI: $(tail -n 1 "$log"). The whole text: '$log'."
 }
