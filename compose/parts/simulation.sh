@@ -60,6 +60,6 @@ simulate_stores() {
 
 # simulate_clusters SEED COUNT: clusters with a scheduler, on a network that works and on one that fails.
 simulate_clusters() {
-    local clusters=("$simulate" --scheduler --seed "$1" --seeds "$2" --machines 5 --ticks 40000)
-    "${clusters[@]}" --without freeze --without lag --without cut --without zoneCut --without loss && "${clusters[@]}"
+    local run=("$simulate" --scheduler --seed "$1" --seeds "$2" --machines 5 --ticks 40000)
+    "${run[@]}" --without freeze --without lag --without cut --without zoneCut --without loss && "${run[@]}"
 }
