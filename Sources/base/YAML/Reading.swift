@@ -1,8 +1,11 @@
 internal import CYAML
 
 extension YAML {
-    /// The documents of a file, without those that are empty.
-    package static func documents(_ bytes: [UInt8]) throws(Fault) -> [YAML] {
+    /// The documents of a file, without those that are empty. The tag `!!binary` is refused
+    /// unless `allowsBinary` is set; see `isBinary`.
+    package static func documents(
+        _ bytes: [UInt8], allowsBinary: Bool = false
+    ) throws(Fault) -> [YAML] {
         guard bytes.count <= Limits.file else {
             throw Fault(line: 1, message: "the file is longer than \(Limits.file >> 20) MiB")
         }
@@ -11,7 +14,7 @@ extension YAML {
                 return .failure(Fault(line: 1, message: "there is no memory for it"))
             }
             defer { unsafe cyaml_close(reader) }
-            var tree = Growing()
+            var tree = Growing(allowsBinary: allowsBinary)
             do throws(Fault) {
                 while let event = try unsafe next(reader) { try tree.take(event) }
                 return .success(tree.documents)
@@ -72,6 +75,9 @@ private struct Growing {
     private var branches: [Branch] = []
     private var anchors: [String: (value: YAML, weight: Int)] = [:]
     private var nodes = 0
+    private let allowsBinary: Bool
+
+    init(allowsBinary: Bool) { self.allowsBinary = allowsBinary }
 
     mutating func take(_ event: Event) throws(YAML.Fault) {
         switch event.kind {
@@ -88,9 +94,11 @@ private struct Growing {
             let content: YAML.Content = branch.isMap ? .map(branch.entries) : .list(branch.items)
             try add(YAML(content, line: branch.line), branch.weight, branch.anchor)
         case CYAML_SCALAR:
-            try checkTag(event)
+            let isBinary = allowsBinary && event.tag == "tag:yaml.org,2002:binary"
+            if !isBinary { try checkTag(event) }
             let isPlain = event.isPlain && event.tag == nil
-            let value = YAML(.scalar(event.text, isPlain: isPlain), line: event.line)
+            var value = YAML(.scalar(event.text, isPlain: isPlain), line: event.line)
+            value.isBinary = isBinary
             try add(value, 1, event.anchor)
         case CYAML_ALIAS:
             guard let known = event.anchor.flatMap({ anchors[$0] }) else {

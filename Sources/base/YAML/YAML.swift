@@ -44,6 +44,8 @@ package struct YAML: Equatable, Sendable {
     package var content: Content
     /// From 1 on; 0 for what was not read.
     package var line: Int
+    /// The scalar has the tag `!!binary`: its text is base64.
+    package var isBinary = false
 
     package init(_ content: Content, line: Int = 0) {
         self.content = content
