@@ -87,6 +87,7 @@ let package = Package(
             linkerSettings: [.linkedLibrary("protobuf-c")]),
         .target(name: "CDNS", path: "Sources/c/CDNS", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "CYAML", path: "Sources/c/CYAML", linkerSettings: [.linkedLibrary("yaml")]),
+        .target(name: "CZlib", path: "Sources/c/CZlib", linkerSettings: [.linkedLibrary("z")]),
         // base
         library("base/Units", ["CChecksum"]),
         library("base/YAML", ["CYAML"]),
@@ -163,6 +164,9 @@ let package = Package(
             ]),
         // update
         library("update/ReleaseBundle", ["CTLS", "CZstd", "Units"]),
+        // provision
+        library("provision/CloudConfig", ["CZlib", "YAML", "Units"]),
+        library("provision/Provisioner", ["CloudConfig", "Daemon", "EventLoop", "TLS", "Units"]),
         // cli
         library(
             "cli/Command",
@@ -171,6 +175,7 @@ let package = Package(
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
                 "ReleaseBundle",
+                "CloudConfig", "Provisioner",
                 argumentParser,
             ]),
         program("cli/martlet", ["Command"]),

@@ -12,7 +12,8 @@ enum Layers {
         "Units", "Wire", "DNS", "YAML", "Raft", "MVCC", "Journal", "Archive", "Catalog", "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
-        "Simulation", "ClusterSimulation", "Prometheus",
+        "Simulation", "ClusterSimulation",
+        "CloudConfig", "Prometheus",
     ]
 
     /// The system modules that all other targets may import.

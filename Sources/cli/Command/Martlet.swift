@@ -22,6 +22,7 @@ package struct Martlet: ParsableCommand {
                 ServiceNoun.self,
                 UnitNoun.self, MachineNoun.self, SecretNoun.self, TemplateNoun.self, TokenNoun.self,
                 CertNoun.self,
+                ProvisionNoun.self,
                 DNSNoun.self, ReleaseNoun.self, ClusterTopVerb.self,
             ])
     }
@@ -41,7 +42,7 @@ package struct Martlet: ParsableCommand {
         guard let folder = manPages else {
             throw .misused(
                 "say what to do: status, trace, store, keys, service, unit, machine, secret, template, token, "
-                    + "cert, dns, release or top. "
+                    + "cert, provision, dns, release or top. "
                     + "Try 'martlet --help'")
         }
         for page in try Manual.pages() {

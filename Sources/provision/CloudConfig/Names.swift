@@ -1,0 +1,80 @@
+/// The syntax of host names, unit names, paths and addresses.
+package enum Names {
+    static let networkTypes = ["network", "netdev", "link"]
+    static let unitTypes = [
+        "service", "socket", "timer", "path", "mount", "automount", "swap", "target", "slice",
+        "device", "scope",
+    ]
+
+    /// A name by RFC 1123. The kernel, systemd, the store and discovery all accept such a name.
+    package static func isHostName(_ text: String) -> Bool {
+        text.utf8.count <= Limits.hostName
+            && text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy {
+                (1...Limits.label).contains($0.utf8.count) && $0.first != "-" && $0.last != "-"
+                    && consists($0, ofAlphanumericsAnd: "-")
+            }
+    }
+
+    /// The first label, which is systemd's `%l` and the name of the machine's store.
+    package static func short(_ hostName: String) -> String {
+        String(hostName.prefix { $0 != "." })
+    }
+
+    static func type(ofUnit name: String) -> String {
+        name.lastIndex(of: ".").map { String(name[$0...].dropFirst()) } ?? ""
+    }
+
+    /// By systemd.unit(5). Two characters are kept for the `.d` of the drop-in directory.
+    static func isUnitName(_ text: String) -> Bool {
+        text.utf8.count <= Limits.fileName - 2 && text.first != "." && text.first != "@"
+            && consists(text, ofAlphanumericsAnd: ":-_.\\@")
+            && (unitTypes + networkTypes).contains(type(ofUnit: text))
+    }
+
+    static func isFileName(_ text: some StringProtocol) -> Bool {
+        (1...Limits.fileName).contains(text.utf8.count) && text != "." && text != ".."
+            && !text.utf8.contains(UInt8(ascii: "/"))
+            && !text.unicodeScalars.contains(where: Diagnostic.isControl)
+    }
+
+    /// Splits at bytes, as the kernel does: a combining character does not hide a slash.
+    package static func components(ofPath path: String) -> [String] {
+        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    static func consists(_ text: some StringProtocol, ofAlphanumericsAnd others: String) -> Bool {
+        text.utf8.allSatisfy { isAlphanumeric($0) || others.utf8.contains($0) }
+    }
+
+    static func isAlphanumeric(_ byte: UInt8) -> Bool {
+        (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+    }
+
+    static func octets(ofIPv4 text: String) -> [UInt8]? {
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let octets = parts.compactMap { part in UInt8(part).flatMap { "\($0)" == part ? $0 : nil } }
+        return parts.count == 4 && octets.count == 4 ? octets : nil
+    }
+
+    /// The eight groups, so that two spellings of an address compare equal.
+    static func groups(ofIPv6 text: String) -> [UInt16]? {
+        guard consists(text, ofAlphanumericsAnd: ":") else { return nil }
+        let halves = text.split(separator: "::", omittingEmptySubsequences: false).map { half in
+            half.isEmpty ? [] : half.split(separator: ":", omittingEmptySubsequences: false)
+        }
+        let groups = halves.map { $0.compactMap { $0.count <= 4 ? UInt16($0, radix: 16) : nil } }
+        guard groups.map(\.count) == halves.map(\.count) else { return nil }
+        let missing = 8 - groups.joined().count
+        if groups.count == 1, missing == 0 { return groups[0] }
+        guard groups.count == 2, missing > 0 else { return nil }
+        return groups[0] + Array(repeating: 0, count: missing) + groups[1]
+    }
+
+    static func isAddress(_ text: String) -> Bool {
+        octets(ofIPv4: text) != nil || groups(ofIPv6: text) != nil
+    }
+
+    static func isSameAddress(_ left: String, _ right: String) -> Bool {
+        left == right || groups(ofIPv6: left).map { $0 == groups(ofIPv6: right) } == true
+    }
+}

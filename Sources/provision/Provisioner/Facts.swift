@@ -1,0 +1,83 @@
+internal import CloudConfig
+internal import Daemon
+internal import Glibc
+
+/// Reads the `MachineFacts`.
+extension Provisioner {
+    func facts() throws(Diagnostic) -> MachineFacts {
+        var facts = MachineFacts()
+        facts.hostName = isLive ? Provisioner.kernelHostName : try firstWord(Paths.hostName)
+        facts.machineID = try firstWord("/etc/machine-id")
+        facts.addresses = addresses
+        facts.leasedHostName = isLive ? leasedHostName : nil
+        facts.accounts = Accounts(
+            passwd: try tree.text("/etc/passwd"), group: try tree.text("/etc/group"))
+        facts.stores = try stores()
+        if let settings = try tree.read(Paths.joinSettings) {
+            let role = Provisioner.value(of: "role", in: String(decoding: settings, as: UTF8.self))
+            facts.clusterRole = role.flatMap(CloudConfig.Cluster.Role.init)
+            facts.caCertificate = try tree.read(Paths.caCertificate)
+            facts.hasJoined = tree.exists(Paths.clusterSettings)
+        }
+        return facts
+    }
+
+    /// Adds what only a cloud-config with SSH keys needs.
+    func facts(for config: CloudConfig) throws(Diagnostic) -> MachineFacts {
+        var facts = try facts()
+        if config.sshKeys != nil, let directory = facts.accounts.sshDirectory {
+            facts.authorizedKeys =
+                try tree.read(directory + "/authorized_keys", followsLink: false) ?? []
+        }
+        return facts
+    }
+
+    /// A tree has no addresses: those of the machine that writes it would be wrong.
+    var addresses: [String] { isLive ? ThisMachine.addresses : [] }
+
+    var variables: Variables {
+        let names = Variables.Name.allCases.map(\.environment)
+        let environment = Environment.own(names)
+        var overrides: [String: String] = [:]
+        for name in names { overrides[name] = environment[name] }
+        return Variables(addresses: addresses, environment: overrides)
+    }
+
+    /// A store writes its file `identity` when it founds or joins a cluster.
+    func stores() throws(Diagnostic) -> [String] {
+        try tree.names(in: Paths.storeData).filter {
+            tree.exists("\(Paths.storeData)/\($0)/identity")
+        }
+    }
+
+    /// systemd-networkd passes this name on only later, and only through systemd-hostnamed.
+    private var leasedHostName: String? {
+        let directory = "/run/systemd/netif/leases"
+        return ((try? tree.names(in: directory)) ?? []).compactMap { name in
+            (try? tree.text("\(directory)/\(name)")).flatMap {
+                Provisioner.value(of: "HOSTNAME", in: $0)
+            }
+        }.first
+    }
+
+    private static var kernelHostName: String {
+        let size = Int(HOST_NAME_MAX) + 1
+        var name = [CChar](repeating: 0, count: size)
+        unsafe gethostname(&name, size)
+        return String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
+    }
+
+    private func firstWord(_ path: String) throws(Diagnostic) -> String {
+        try tree.text(path).split(whereSeparator: \.isWhitespace).first.map(String.init) ?? ""
+    }
+
+    /// The value of the first line `KEY=VALUE` or `key = value`.
+    static func value(of key: String, in text: String) -> String? {
+        for line in text.split(whereSeparator: \.isNewline) {
+            let parts = line.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2, parts[0].filter({ $0 != " " }) == key else { continue }
+            return String(parts[1].drop { $0 == " " })
+        }
+        return nil
+    }
+}

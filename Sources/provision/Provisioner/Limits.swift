@@ -1,0 +1,27 @@
+package import Units
+
+/// The limits of provisioning.
+package enum Limits {
+    /// How long `martlet provision apply` waits for unit jobs by default.
+    package static let jobs = Instant.Span.seconds(120)
+    /// How long the boot waits for them. It delays nothing by waiting.
+    static let bootJobs = Instant.Span.seconds(24 * 3600)
+    /// How long any other command may take.
+    static let command = Instant.Span.seconds(120)
+    /// How long the boot waits for an address that the cloud-config needs.
+    static let address = Instant.Span.seconds(300)
+    /// How long it waits for a member's address on a machine that already has another one.
+    static let memberAddress = Instant.Span.seconds(10)
+    /// How long it waits for a DHCP lease that may carry a host name.
+    static let lease = Instant.Span.seconds(30)
+    /// How often a wait checks for an address or for the join.
+    static let poll = Instant.Span.milliseconds(50)
+    /// A wait of this length is announced on the console.
+    static let quietWait = Instant.Span.seconds(5)
+    /// Seconds for udev to find the disks.
+    static let deviceSeconds = 60
+    /// Bytes of a file that is read as a fact, and of a command's output.
+    static let file = 16 << 20
+    /// Symbolic links in one path, as in Linux.
+    static let links = 40
+}

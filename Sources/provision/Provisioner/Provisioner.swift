@@ -1,0 +1,138 @@
+/// Applies a cloud-config to this machine or to a directory tree.
+///
+/// `apply` serves `martlet provision apply` and `boot` serves `martlet-provision boot`. Both read
+/// facts, let `CloudConfig` plan, compare the plan with the disk (`FileTree`), write what differs,
+/// and then ask systemd for unit jobs (`Systemctl`).
+///
+/// Invariants:
+/// - Nothing is written unless the text is valid, the plan has no error and every path is usable.
+///   The one exception is at boot: SSH keys and network files precede the wait for an address.
+/// - A file is replaced by a rename, with its final owner and mode. No path leaves the tree.
+/// - A run that is killed is completed by the next one.
+/// - No unit job is awaited while the lock is held or before the boot unit reports readiness, so a
+///   unit may depend on the daemons, on the cluster or on the boot unit.
+///
+/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `TLS`, `Units`, the C library. Never: the store,
+/// the network.
+package import CloudConfig
+package import EventLoop
+internal import Glibc
+package import Units
+
+package final class Provisioner {
+    /// The result of a run.
+    package struct Outcome: Sendable {
+        package var diagnostics: [Diagnostic] = []
+        /// What was done, such as `wrote /etc/motd`.
+        package var changes: [String] = []
+        /// The text itself has an error.
+        package var isInvalid = false
+
+        package var hasFailed: Bool { diagnostics.contains { $0.kind == .error } }
+    }
+
+    let tree: FileTree
+    /// False for a directory tree, where nothing is started.
+    let isLive: Bool
+    let loop: Loop
+    let systemctl: Systemctl
+    let records: Records
+    var outcome = Outcome()
+    /// The state as this run has changed it, and as it is on disk.
+    var state = ProvisionState(source: "none", time: "", result: .applying)
+    private var savedState: ProvisionState?
+    /// The previous run may have left systemd without its last changes.
+    private(set) var isRecovering = true
+
+    /// With `root`, works on that directory instead of the machine.
+    package init(root: String?, on loop: Loop) throws(Diagnostic) {
+        tree = try FileTree(root ?? "/")
+        isLive = root == nil
+        self.loop = loop
+        systemctl = Systemctl(root: isLive ? nil : tree.path, loop: loop)
+        records = Records(tree: tree)
+    }
+
+    /// Applies `text` and waits up to `timeout` for its unit jobs.
+    package func apply(_ text: [UInt8], source: String, timeout: Instant.Span) -> Outcome {
+        do throws(Diagnostic) {
+            guard let reading = validate(text) else { return outcome }
+            if isLive { try checkPrivileges() }
+            let lock = try lock()
+            try loadState()
+            let requests = try converge(text, reading, source: source, mode: .manual)
+            lock.release()
+            if let requests { try finish(requests, timeout: timeout) }
+        } catch {
+            outcome.diagnostics.append(error)
+            if savedState?.result == .applying { try? saveState(.failed) }
+        }
+        return outcome
+    }
+
+    /// Nil when the text has an error.
+    func validate(_ text: [UInt8]) -> Reading? {
+        let reading = Validation.read(text)
+        guard reading.config == nil else { return reading }
+        outcome.diagnostics += reading.diagnostics
+        outcome.isInvalid = true
+        return nil
+    }
+
+    func checkPrivileges() throws(Diagnostic) {
+        guard geteuid() == 0 else {
+            throw Diagnostic(.error, "changing this machine needs root; use sudo, or --root DIR")
+        }
+        guard tree.exists("/run/systemd/system") else {
+            throw Diagnostic(.error, "systemd is not running on this machine; use --root DIR")
+        }
+    }
+
+    func lock() throws(Diagnostic) -> FileTree.Lock {
+        guard isLive else { return try tree.lock(directory: "/") }
+        try tree.write(Plan.Entry(path: Records.runtimeDirectory, content: .directory(mode: 0o700)))
+        return try tree.lock(directory: Records.runtimeDirectory)
+    }
+
+    // MARK: State
+
+    func loadState() throws(Diagnostic) {
+        savedState = try records.state(ifDamaged: { outcome.diagnostics.append($0) })
+        guard let savedState else { return }
+        state = savedState
+        isRecovering = ![.applied, .starting].contains(state.result)
+    }
+
+    /// Writes the state unless only its time would change.
+    func saveState(_ result: ProvisionState.Result) throws(Diagnostic) {
+        state.result = result
+        state.diagnostics = outcome.diagnostics
+        guard state != savedState else { return }
+        state.time = UTC.text(seconds: Loop.wallClock.nanoseconds / 1_000_000_000)
+        try records.save(state)
+        savedState = state
+    }
+
+    // MARK: Unit jobs
+
+    /// Runs the unit jobs and records the result. The lock must not be held.
+    func finish(_ requests: UnitRequests, timeout: Instant.Span) throws(Diagnostic) {
+        let report = UnitJobs(systemctl: systemctl, timeout: timeout) {
+            !self.tree.exists(Paths.joinSettings)
+                || self.tree.exists(Paths.clusterSettings)
+                    && (try? self.joinState())?.state != "joining"
+        }.run(requests)
+        outcome.changes += report.changes
+        outcome.diagnostics += report.diagnostics
+        let lock = try lock()
+        defer { lock.release() }
+        // Another run may have replaced the cloud-config in the meantime; its result counts.
+        guard try records.state(ifDamaged: { _ in }) == savedState else { return }
+        if !requests.units.isEmpty {
+            var log = try records.commandLog()
+            for unit in requests.units where !report.failed.contains(unit.name) { log.record(unit) }
+            try records.save(log)
+        }
+        try saveState(outcome.hasFailed ? .failed : isLive ? .applied : .written)
+    }
+}
