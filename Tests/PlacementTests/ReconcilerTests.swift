@@ -33,14 +33,12 @@ private struct Bench {
 
     mutating func carryOut(_ deed: Reconciler.Deed) {
         switch deed {
-        case .install(let name, _, .file): deeds.append("install \(name)")
-        case .install(let name, _, .transient): deeds.append("keep \(name)")
+        case .install(let name, _): deeds.append("install \(name)")
         case .remove(let name): deeds.append("remove \(name)")
         case .reload:
             deeds.append("reload")
             reconciler.reloaded()
         case .start(let name): become(name, "start", broken.contains(name) ? "failed" : "active")
-        case .launch(let name, _): become(name, "launch", "active")
         case .claim(let name): deeds.append("claim \(name)")
         case .unclaim(let name): deeds.append("unclaim \(name)")
         case .restart(let name): become(name, "restart", "active")
@@ -159,24 +157,6 @@ private struct Bench {
         #expect(deeds.contains(.taken("a.service")) && !deeds.contains(.restart("a.service")))
     }
 
-    /// systemd had the first order after all, and says of the second that there is such a unit.
-    @Test func whatBeganLateIsNotEndedForThat() {
-        var order = Reconciler.Order(text: Self.plain, target: .running, restarts: 0)
-        order.isStarted = true
-        var next = Bench(listed: false)
-        next.reconciler.remember(
-            "a.service", order, installed: Reconciler.written(Self.plain, as: .transient),
-            as: .transient, wasTaken: false)
-        next.reconciler.listed([:], at: next.now)
-        #expect(next.reconciler.plan(at: next.now).contains { $0.isLaunch })
-        next.reconciler.heard("a.service", .init(active: "activating", sub: "start"), at: next.now)
-        next.reconciler.answered("a.service", "Unit a.service was already loaded.", at: next.now)
-        next.reconciler.heard("a.service", .init(active: "active", sub: "running"), at: next.now)
-        next.settle()
-        #expect(next.take() == [])
-        #expect(next.taken == ["a.service"])
-    }
-
     @Test func aNewTextThatWasLostWithTheDaemonIsBegunAnew() {
         var bench = Bench()
         bench.order("a.service")
@@ -292,60 +272,125 @@ private struct Bench {
         #expect(bench.take() == [])
     }
 
-    private static let plain = "[Service]\nExecStart=/bin/true"
+    private static let active = Reconciler.Fact(active: "active", sub: "running")
 
-    @Test func whatSystemdTakesByWordNeedsNoReload() {
+    /// A machine on which systemd has started a unit that is only loaded.
+    private func benchWithDependency(text: String = "[Service]") -> Bench {
         var bench = Bench()
-        bench.order("a.service", text: Self.plain)
+        bench.order("db.service", .held, text: text)
         bench.settle()
-        #expect(bench.take() == ["keep a.service", "launch a.service"])
-        // It forgets the old words only when the unit has ended.
-        bench.order("a.service", text: Self.plain + " x")
+        _ = bench.take()
+        bench.reconciler.heard("db.service", Self.active, at: bench.now)
         bench.settle()
-        #expect(bench.take() == ["keep a.service", "stop a.service", "launch a.service"])
-        bench.order("a.service", text: Self.plain + " x\n[Service]\nNice=1")
-        bench.settle()
-        #expect(
-            bench.take() == ["install a.service", "reload", "stop a.service", "start a.service"])
-        bench.order("a.service", text: Self.plain)
-        bench.settle()
-        #expect(bench.take() == ["keep a.service", "reload", "stop a.service", "launch a.service"])
-        bench.order("a.service", nil)
-        bench.settle()
-        #expect(bench.take() == ["stop a.service", "remove a.service", "finish a.service"])
+        return bench
     }
 
-    @Test func whatSystemdDoesNotTakeByWordBecomesAFile() {
+    @Test func aLoadedUnitThatSystemdStartsKeepsRunning() {
+        var bench = benchWithDependency()
+        #expect(bench.take() == [])
+        #expect(bench.reports["db.service"]?.fact == Self.active)
+        var next = bench.successor(beside: ["db.service": Self.active])
+        #expect(next.take() == ["reload"])
+        bench.order("db.service", .held, text: "[Service]\nNice=1")
+        bench.settle()
+        #expect(bench.take() == ["install db.service", "reload"])
+        // It still runs the old file.
+        bench.order("db.service", text: "[Service]\nNice=1")
+        bench.settle()
+        #expect(bench.take() == ["restart db.service"])
+    }
+
+    @Test func startingALoadedUnitThatRunsDoesNotRestartIt() {
+        var bench = benchWithDependency()
+        bench.order("db.service")
+        bench.settle()
+        #expect(bench.take() == [])
+        #expect(bench.notes["db.service"]?.isStarted == true && bench.taken == ["db.service"])
+    }
+
+    @Test func aLoadedUnitThatRunsIsStoppedByANewOrder() {
+        var bench = benchWithDependency()
+        bench.order("db.service", .held, restarts: 1)
+        bench.settle()
+        #expect(bench.take() == ["stop db.service"])
+        bench.reconciler.heard("db.service", Self.active, at: bench.now)
+        bench.settle()
+        #expect(bench.take() == [])
+    }
+
+    @Test func aLoadedExclusiveUnitDoesNotRunWithoutItsClaim() {
+        var bench = benchWithDependency(text: Self.only)
+        #expect(bench.take() == ["stop db.service"])
+    }
+
+    @Test func aStopThatWasLostWithTheSchedulerIsRepeated() {
         var bench = Bench()
-        bench.order("a.service", text: Self.plain)
+        bench.order("a.service")
+        bench.settle()
+        bench.order("a.service", .held)
+        for case .note(let name, let order) in bench.reconciler.plan(at: bench.now) {
+            bench.notes[name] = order
+        }
+        var next = bench.successor(beside: bench.facts)
+        #expect(next.take() == ["reload", "stop a.service"])
+    }
+
+    @Test func aStopCancelsAStartThatStillWaits() {
+        var bench = Bench()
+        bench.order("a.service")
+        _ = bench.reconciler.plan(at: bench.now)
+        bench.reconciler.reloaded()
+        #expect(bench.reconciler.plan(at: bench.now).contains(.start("a.service")))
+        bench.reconciler.answered("a.service", nil, at: bench.now)
+        bench.now = bench.now + .seconds(60)
+        bench.order("a.service", .held)
+        bench.settle()
+        #expect(bench.take() == ["stop a.service"])
+    }
+
+    @Test func nothingIsDueDuringAReload() {
+        var bench = Bench()
+        bench.order("a.service")
+        bench.settle()
+        bench.order("a.service", nil)
+        bench.order("b.service")
         let deeds = bench.reconciler.plan(at: bench.now)
-        #expect(deeds.contains { if case .launch = $0 { true } else { false } })
-        bench.reconciler.answered("a.service", "no such property", at: bench.now)
+        #expect(deeds.contains(.stop("a.service")) && deeds.last == .reload)
+        #expect(bench.reconciler.due == .never)
+        bench.reconciler.reloaded()
+        #expect(bench.reconciler.due != .never)
+    }
+
+    @Test func ordersThatArriveDuringAReloadShareTheNextOne() {
+        var bench = Bench()
+        var reloads = 0
+        for number in 0..<100 {
+            bench.order("a\(number).service")
+            reloads += bench.reconciler.plan(at: bench.now).count { $0 == .reload }
+        }
+        bench.reconciler.reloaded()
+        bench.settle()
+        #expect(reloads + bench.take().count { $0 == "reload" } == 2)
+    }
+
+    @Test func aTransientUnitOfAnEarlierReleaseKeepsRunningAndCanBeStartedAgain() {
+        var order = Reconciler.Order(text: "[Service]", target: .running, restarts: 0)
+        order.isStarted = true
+        var bench = Bench(listed: false)
+        bench.reconciler.remember(
+            "a.service", order, installed: order.text, wasTransient: true, wasTaken: true)
+        bench.reconciler.listed(["a.service": Self.active], at: bench.now)
+        bench.order("a.service")
+        bench.settle()
+        #expect(bench.take() == [])
+        bench.order("a.service", .held)
+        bench.settle()
+        #expect(bench.take() == ["stop a.service", "reload"])
+        bench.order("a.service")
+        #expect(bench.reconciler.plan(at: bench.now).contains(.start("a.service")))
+        bench.reconciler.answered("a.service", "Unit a.service not found.", at: bench.now)
         bench.settle()
         #expect(bench.take() == ["install a.service", "reload", "start a.service"])
-    }
-
-    @Test func aNewLifeFindsWhatHasNoFile() {
-        var bench = Bench()
-        bench.order("a.service", text: Self.plain)
-        bench.settle()
-        let note = bench.notes["a.service"]!
-        var next = Bench(listed: false)
-        next.reconciler.remember(
-            "a.service", note, installed: note.text, as: .transient, wasTaken: true)
-        next.reconciler.listed(["a.service": .init(active: "active", sub: "running")], at: next.now)
-        next.order("a.service", text: Self.plain)
-        next.settle()
-        #expect(next.take() == [])
-        next.order("a.service", text: Self.plain, restarts: 1)
-        next.settle()
-        #expect(next.take() == ["stop a.service", "launch a.service"])
-        // After a start of the machine nothing lies there.
-        var last = Bench(listed: false)
-        last.reconciler.remember("a.service", note, installed: nil, wasTaken: false)
-        last.reconciler.listed([:], at: last.now)
-        last.settle()
-        #expect(last.take() == ["keep a.service", "launch a.service"])
     }
 
     private static let sick = "[Service]\n[X-Martlet]\nHealth=80 tcp\nRetry=2"
@@ -576,21 +621,4 @@ private struct Bench {
         }
         #expect(next == 1)
     }
-
-    @Test func theMachinesStartDoesNotStartAUnit() {
-        let text = "[Service]\nNice=1\n[Install]\nWantedBy=a\\\n[b]\n\n[X-Fleet]\nGlobal=true"
-        #expect(
-            Reconciler.written(text, as: .file) == "[Service]\nNice=1\n[X-Fleet]\nGlobal=true")
-        var reconciler = Reconciler()
-        let order = Reconciler.Order(text: text, target: .running, restarts: 0)
-        reconciler.remember(
-            "a.service", order, installed: Reconciler.written(text, as: .file), wasTaken: true)
-        reconciler.listed(["a.service": .init(active: "active", sub: "")], at: .zero)
-        #expect(
-            !reconciler.plan(at: .zero).contains { if case .install = $0 { true } else { false } })
-    }
-}
-
-extension Reconciler.Deed {
-    fileprivate var isLaunch: Bool { if case .launch = self { true } else { false } }
 }

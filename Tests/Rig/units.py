@@ -148,18 +148,17 @@ def destroy(*units):
         until(f"'{one}' is gone", lambda: where(one) == [])
 
 
-def test_a_plain_service_needs_no_file_and_is_found_again():
+def test_a_plain_service_is_found_again():
     begin()
     write("n1", "/srv/units/plain.service", JOB)
     wishes("n1", "unit", "start", "plain.service")
     home, = where("plain.service")
-    assert show(home, "plain.service", "FragmentPath").startswith("/run/systemd/transient/")
+    assert show(home, "plain.service", "FragmentPath") == "/run/systemd/system/plain.service"
     before = show(home, "plain.service", "InvocationID")
     node(home, "systemctl", "kill", "--signal=KILL", "martlet-scheduler.service")
     until("its scheduler is back", lambda: home in wishes("n1", "machine", "list", check=False).stdout and node(
         home, "systemctl", "is-active", "martlet-scheduler.service", check=False).stdout == "active\n")
     assert show(home, "plain.service", "InvocationID") == before
-    # With what only a file can say it becomes one.
     write("n1", "/srv/units/plain.service", JOB + "Nice=1\n")
     wishes("n1", "unit", "start", "--replace", "plain.service")
     until("it is a file", lambda: where("plain.service") and show(
@@ -231,7 +230,7 @@ def test_odd_units_do_no_harm():
     write("n1", "/srv/units/stubborn.service", STUBBORN)
     wishes("n1", "unit", "start", "stubborn.service")
     home, = where("stubborn.service")
-    assert show(home, "stubborn.service", "UnitFileState") == "static", "the machine's start does not start it"
+    assert show(home, "stubborn.service", "UnitFileState") == "enabled-runtime", "the machine's start does not start it"
     destroy("stubborn.service")
     # The machine's own units are not the cluster's.
     write("n1", "/srv/units/dbus.service", JOB)

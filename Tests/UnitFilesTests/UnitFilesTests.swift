@@ -86,7 +86,7 @@ private func demand(
             ExecStart = /bin/b
             """)
         #expect(file.faults.isEmpty)
-        #expect(file.settings.map(\.value) == ["/bin/a  --flag", "/bin/b"])
+        #expect(file.settings.map(\.value) == ["/bin/a     --flag", "/bin/b"])
         #expect(file.settings.map(\.line) == [3, 6])
         #expect(file.value("Service", "ExecStart") == "/bin/b")
     }

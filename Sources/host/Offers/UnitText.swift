@@ -89,11 +89,8 @@ package struct UnitText {
         _ line: String, of index: Int, _ place: (file: String, line: Int)
     ) {
         var complaint: String? = "write 'Setting=value'"
-        if let equals = line.firstIndex(of: "=") {
-            let key = String(UnitLines.trim(line[..<equals]))
-            let value = UnitLines.trim(line[line.index(after: equals)...])
-            complaint = sections[index].offer.set(
-                key, UnitName.expand(String(value), of: unit))
+        if let (key, value) = UnitLines.assignment(line) {
+            complaint = sections[index].offer.set(key, UnitName.expand(value, of: unit))
             if key == "Check" { sections[index].hasCheck = true }
         }
         guard let complaint else { return }

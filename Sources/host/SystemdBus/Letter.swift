@@ -2,8 +2,8 @@ internal import CSystemd
 
 extension SystemdBus {
     /// One setting of a unit that has no file; org.freedesktop.systemd1(5).
-    package struct Property {
-        package enum Value {
+    struct Property {
+        enum Value {
             case text(String)
             case texts([String])
             case flag(Bool)
@@ -14,10 +14,10 @@ extension SystemdBus {
             case descriptor(Int32)
         }
 
-        package var name: String
-        package var value: Value
+        var name: String
+        var value: Value
 
-        package init(_ name: String, _ value: Value) {
+        init(_ name: String, _ value: Value) {
             self.name = name
             self.value = value
         }

@@ -45,6 +45,13 @@ internal import Glibc
     private var event: OpaquePointer?
     private var readiness: Readiness?
     private var isTurning = false
+    /// Calls that were sent and not answered yet.
+    private var pending = 0
+    /// Calls that wait for one of those to be answered, oldest first.
+    private var queued: ArraySlice<Call> = []
+
+    /// dbus-daemon refuses a connection's calls beyond 128 unanswered ones.
+    private static let maximumPending = 96
 
     /// Whose units: the machine's, or those of the user that this process runs as.
     package enum Owner: Equatable, Sendable {
@@ -92,6 +99,7 @@ internal import Glibc
         onUnit = nil
         onReload = nil
         onLost = nil
+        queued = []
         if let bus = unsafe bus {
             unsafe self.bus = nil
             unsafe _ = sd_bus_detach_event(bus)
@@ -144,22 +152,38 @@ internal import Glibc
     ) {
         guard let bus = unsafe bus else { return }
         var message: OpaquePointer?
-        var slot: OpaquePointer?
         var status = unsafe sd_bus_message_new_method_call(
             bus, &message, SystemdBus.manager, path, interface, method)
         for word in words where status >= 0 {
             status = unsafe sd_bus_message_append_basic(message, CChar(UInt8(ascii: "s")), word)
         }
         if status >= 0 { status = unsafe more(Letter(message)) }
-        let listener = unsafe Unmanaged.passRetained(Listener { then($0) }).toOpaque()
-        if status >= 0 {
-            status = unsafe sd_bus_call_async(bus, &slot, message, SystemdBus.heard, listener, 0)
+        let call = unsafe Call(message, then)
+        guard status >= 0 else { return loop.nextTurn { [weak self] in self?.lose() } }
+        queued.append(call)
+        sendQueued()
+    }
+
+    private func sendQueued() {
+        while pending < SystemdBus.maximumPending, let call = queued.popFirst() { send(call) }
+        if queued.isEmpty { queued = [] }
+    }
+
+    private func send(_ call: Call) {
+        guard let bus = unsafe bus else { return }
+        let onReply = Listener { [weak self, then = call.then] in
+            self?.pending -= 1
+            self?.sendQueued()
+            then($0)
         }
-        unsafe _ = sd_bus_message_unref(message)
-        guard status >= 0 else {
+        var slot: OpaquePointer?
+        let listener = unsafe Unmanaged.passRetained(onReply).toOpaque()
+        guard unsafe sd_bus_call_async(bus, &slot, call.message, SystemdBus.heard, listener, 0) >= 0
+        else {
             unsafe Unmanaged<Listener>.fromOpaque(listener).release()
             return loop.nextTurn { [weak self] in self?.lose() }
         }
+        pending += 1
         unsafe keep(slot)
     }
 
@@ -282,7 +306,7 @@ internal import Glibc
     }
 
     /// Starts a unit of which there is no file.
-    package func launch(
+    func launch(
         _ unit: String, _ properties: [Property], then: @escaping (String?) -> Void
     ) {
         forgive(unit)
@@ -314,6 +338,19 @@ internal import Glibc
         defer { unsafe name?.deallocateFromC() }
         return unsafe String(cString: name!)
     }
+}
+
+/// A method call that has not been sent yet. It owns its message.
+@safe private final class Call {
+    let message: OpaquePointer?
+    let then: (Reply) -> Void
+
+    init(_ message: OpaquePointer?, _ then: @escaping (Reply) -> Void) {
+        unsafe self.message = unsafe message
+        self.then = then
+    }
+
+    deinit { unsafe _ = sd_bus_message_unref(message) }
 }
 
 private final class Listener {

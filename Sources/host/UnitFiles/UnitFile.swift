@@ -27,7 +27,7 @@ package struct UnitFile: Equatable, Sendable {
         var section: String?
         let lines = UnitLines(text)
         for line in lines.all {
-            if line.text.hasPrefix("[") {
+            if line.text.utf8.first == UInt8(ascii: "[") {
                 section = open(line.text, line.number)
             } else {
                 add(line.text, to: section, line.number)
@@ -50,65 +50,18 @@ package struct UnitFile: Equatable, Sendable {
         guard let section else {
             return complain("a setting stands before the first section", number)
         }
-        guard let equals = line.firstIndex(of: "="), equals != line.startIndex else {
+        guard let (key, value) = UnitLines.assignment(line), !key.isEmpty else {
             return complain("write 'Setting=value'", number)
         }
-        settings.append(
-            Setting(
-                section: section, key: String(UnitLines.trim(line[..<equals])),
-                value: String(UnitLines.trim(line[line.index(after: equals)...])), line: number))
+        settings.append(Setting(section: section, key: key, value: value, line: number))
     }
 
     private mutating func complain(_ message: String, _ line: Int) {
         if faults.count < Limits.faults { faults.append(UnitFault(message, line: line)) }
     }
 
-    /// The text without its section `[Install]`: the cluster alone says when a unit starts, and nobody can have
-    /// systemd start it at boot.
-    package static func withoutInstall(_ text: String) -> String {
-        var isInstall = false
-        var isContinued = false
-        return text.split(separator: "\n", omittingEmptySubsequences: false).filter { line in
-            let words = UnitLines.trim(line)
-            if !isContinued, words.hasPrefix("[") { isInstall = words == "[Install]" }
-            isContinued = words.hasSuffix("\\") && !words.hasPrefix("#") && !words.hasPrefix(";")
-            return !isInstall
-        }.joined(separator: "\n")
-    }
-
     /// The last value of a setting, which is the one that counts.
     package func value(_ section: String, _ key: String) -> String? {
         settings.last { $0.section == section && $0.key == key }?.value
-    }
-}
-
-/// The lines of a unit's file that say something: without comments, continued ones joined; systemd.syntax(7).
-package struct UnitLines: Sendable {
-    package private(set) var all: [(number: Int, text: String)] = []
-    /// Where a line begins that goes on after the end; it is not among the others.
-    package private(set) var unfinished: Int?
-
-    package init(_ text: String) {
-        var begun: (number: Int, text: String)?
-        var number = 0
-        // systemd ends a line at each of these; nobody hides a setting from us behind one.
-        let ends: [Character] = ["\n", "\r\n", "\r"]
-        for piece in text.split(omittingEmptySubsequences: false, whereSeparator: ends.contains) {
-            number += 1
-            let raw = UnitLines.trim(piece)
-            // A comment between continued lines is skipped.
-            if raw.hasPrefix("#") || raw.hasPrefix(";") { continue }
-            let whole = (begun?.text ?? "") + raw
-            let first = begun?.number ?? number
-            begun = whole.hasSuffix("\\") ? (first, whole.dropLast() + " ") : nil
-            if begun == nil, !whole.isEmpty { all.append((first, whole)) }
-        }
-        unfinished = begun?.number
-    }
-
-    package static func trim(_ text: Substring) -> Substring {
-        var text = text.drop { $0 == " " || $0 == "\t" }
-        while let last = text.last, last.isWhitespace { text.removeLast() }
-        return text
     }
 }

@@ -6,6 +6,7 @@
 ///
 /// - `UnitName` is a name that systemd takes; templates and their instances are told apart by it.
 /// - `UnitFile` is a file's settings with their lines, by systemd.syntax(7).
+/// - `InstallLink` is a symbolic link that `[Install]` asks for.
 /// - `Demand` is what `[X-Fleet]` and `[X-Martlet]` say; `Requirement` is one wish for a machine.
 /// - `Calendar` says when a job is due.
 ///

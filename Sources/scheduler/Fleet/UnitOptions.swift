@@ -46,6 +46,7 @@ enum UnitOptions {
             omittingEmptySubsequences: false, whereSeparator: { $0.isNewline })
         return lines.dropLast().allSatisfy { $0.hasSuffix("\\") }
             && lines.last?.hasSuffix("\\") != true && !value.utf8.contains(0)
+            && UnitLines("Key=\(value)").all.count == 1
     }
 
     /// Whether both say the same, however it is written.

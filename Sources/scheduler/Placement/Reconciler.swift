@@ -1,4 +1,4 @@
-package import UnitFiles
+internal import UnitFiles
 package import Units
 
 /// What has to happen on one machine so that its units are as they were assigned.
@@ -9,6 +9,7 @@ package import Units
 /// Invariants:
 /// - A running unit is stopped only by an order that says so, to begin anew with another text, or because it
 ///   was found unwell.
+/// - A unit that is only loaded may be started by systemd (a dependency, a timer, a socket) and is left running.
 /// - An order that is missing in the store stops nothing: what runs goes on, and is reported.
 /// - What is not started yet waits until systemd has told of all its units.
 /// - A unit with `Exclusive=` starts only while this machine has the claim on it.
@@ -20,7 +21,7 @@ package struct Reconciler: Equatable, Sendable {
         /// Nil: it is to be gone.
         package var target: Target?
         package var restarts: UInt64
-        /// It was started once since it was installed.
+        /// It was started once since it was installed. With the target `held`: it has yet to be stopped.
         package var isStarted = false
 
         package init(text: String, target: Target?, restarts: UInt64) {
@@ -30,6 +31,11 @@ package struct Reconciler: Equatable, Sendable {
         }
 
         package var hash: UInt64 { Hash64.of(Array(text.utf8)) }
+
+        /// Whether this order, with the target `held`, asks for a stop. A new file alone does not.
+        fileprivate func stops(after old: Order) -> Bool {
+            old.target != .held || old.isStarted || old.restarts != restarts
+        }
 
         fileprivate func isSame(as other: Order) -> Bool {
             text == other.text && target == other.target && restarts == other.restarts
@@ -63,14 +69,6 @@ package struct Reconciler: Equatable, Sendable {
         var isUnwell: Bool { if case .unwell = self { true } else { false } }
     }
 
-    /// Where systemd has a unit from.
-    package enum Form: Equatable, Sendable {
-        /// One of the files that it reads.
-        case file
-        /// By word of mouth; the text is kept for us alone.
-        case transient
-    }
-
     package struct Report: Equatable, Sendable {
         package var fact: Fact
         package var health: Health
@@ -84,7 +82,7 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     package enum Deed: Equatable, Sendable {
-        case install(String, text: String, Form)
+        case install(String, text: String)
         case remove(String)
         /// All files are to be read anew; answered by `reloaded`.
         case reload
@@ -92,7 +90,6 @@ package struct Reconciler: Equatable, Sendable {
         case start(String)
         case stop(String)
         case restart(String)
-        case launch(String, TransientUnit)
         /// Nobody else may run it from then on: answered by `claimed`.
         case claim(String)
         case unclaim(String)
@@ -128,9 +125,8 @@ package struct Reconciler: Equatable, Sendable {
     private struct Entry: Equatable {
         var order: Order?
         var terms = Terms()
-        /// The text that lies on this machine, and where.
+        /// The hash of the unit file on this machine.
         var installed: UInt64?
-        var form = Form.file
         var fact = Fact.none
         var health = Health.unchecked
         /// When one that was not found well yet counts as unwell.
@@ -153,8 +149,15 @@ package struct Reconciler: Equatable, Sendable {
         var isReturning = false
         /// Whether systemd has taken the order to start it.
         var taking = Taking.known
-        /// What systemd was told by word of mouth it forgets only when the unit has ended.
-        var endsFirst = false
+        /// An earlier release started it as a transient unit. When systemd unloads such a unit, it finds
+        /// the unit file only after a reload.
+        var wasTransient = false
+        /// systemd started it from the installed file while it was only loaded.
+        var isStartedBySystemd = false
+        /// It was not seen running since we asked for its start: the job may wait for a dependency.
+        var mayHaveStartJob = false
+        /// The order to stop it is not in the state directory yet.
+        var isStopUnsaved = false
         /// That its fence has ended it is to be noted: the next scheduler may not hear of it any more.
         var isFenced = false
 
@@ -186,12 +189,6 @@ package struct Reconciler: Equatable, Sendable {
                 order?.isStarted = fact.active != "inactive"
                 taking = order?.isStarted == true ? .answered(isNoted: true) : .doubtful
             }
-        }
-
-        /// By word of mouth only what does not run is started.
-        var hasBegunByWord: Bool {
-            form == .transient && endsFirst && fact.isRunning && order?.target == .running
-                && order?.isStarted == true
         }
 
         /// Not by a text from before.
@@ -228,36 +225,30 @@ package struct Reconciler: Equatable, Sendable {
 
     /// What this machine had noted, and what lies in systemd's folder of it.
     package mutating func remember(
-        _ name: String, _ order: Order, installed: String?, as form: Form = .file, wasTaken: Bool
+        _ name: String, _ order: Order, installed: String?, wasTransient: Bool = false,
+        wasTaken: Bool
     ) {
         change(name) {
             $0.order = order
-            $0.taking = order.isStarted && !wasTaken ? .forgotten : .known
+            $0.taking = order.isStarted && order.target != .held && !wasTaken ? .forgotten : .known
             $0.terms = Terms(order.text, of: name)
             $0.claim = $0.terms.isExclusive ? .stale : .none
-            $0.installed = installed.map { text in
-                text == Reconciler.written(order.text, as: form) ? order.hash : 0
-            }
-            guard installed != nil else { return }
-            $0.form = form
-            $0.endsFirst = form == .transient
-            if form == .file { $0.terms.transient = nil }
+            $0.installed = installed.map { $0.utf8.elementsEqual(order.text.utf8) ? order.hash : 0 }
+            $0.wasTransient = wasTransient
+            $0.mayHaveStartJob = order.isStarted
         }
         // Whether systemd has read it, nobody knows any more.
-        if installed != nil, form == .file, !order.isStarted { mustReload = true }
+        if installed != nil, !order.isStarted || order.target == .held { mustReload = true }
     }
+
+    /// Unit files were changed outside of `plan`; systemd reloads before anything else happens.
+    package mutating func requireReload() { mustReload = true }
+
+    /// The units last seen neither inactive nor failed.
+    package var running: [String] { names.filter { entries[$0]!.fact.isRunning } }
 
     /// What a unit asks of this machine.
     package func terms(of name: String) -> Terms? { entries[name]?.terms }
-
-    /// As a text is put where systemd reads it.
-    package static func written(_ text: String, as form: Form) -> String {
-        guard form == .file else { return text }
-        let ends: [Character] = ["\r\n", "\r"]
-        let lines =
-            text.utf8.contains(13) ? String(text.map { ends.contains($0) ? "\n" : $0 }) : text
-        return UnitFile.withoutInstall(lines)
-    }
 
     package mutating func order(_ name: String, _ order: Order) {
         change(name) { entry in
@@ -270,6 +261,12 @@ package struct Reconciler: Equatable, Sendable {
                     $0.isStarted && $0.text == order.text && $0.restarts == order.restarts
                         && $0.target == .running
                 } ?? false
+            if order.target == .held {
+                order.isStarted = entry.order.map { order.stops(after: $0) } ?? false
+                entry.isStopUnsaved = order.isStarted
+                entry.taking = .known
+            }
+            if entry.order?.restarts != order.restarts { entry.isStartedBySystemd = false }
             entry.attempts = 0
             entry.due = .zero
             entry.trouble = ""
@@ -292,7 +289,19 @@ package struct Reconciler: Equatable, Sendable {
 
     package mutating func heard(_ name: String, _ fact: Fact, at now: Instant) {
         guard let old = entries[name], old.fact != fact else { return }
+        update(name, to: fact, at: now)
+        guard fact.isRunning, !old.fact.isRunning, let order = old.order else { return }
+        entries[name]!.isStartedBySystemd =
+            order.target == .held && !order.isStarted && old.installed == order.hash
+            && !mustReload && !isReloading
+    }
+
+    private mutating func update(_ name: String, to fact: Fact, at now: Instant) {
+        guard let old = entries[name], old.fact != fact else { return }
+        if old.wasTransient, old.fact.isRunning, !fact.isRunning { mustReload = true }
         change(name) { entry in
+            if !fact.isRunning || fact.active == "deactivating" { entry.isStartedBySystemd = false }
+            if fact.isRunning { entry.mayHaveStartJob = false }
             let wasUp = entry.fact.isUp
             entry.fact = fact
             if entry.taking == .doubtful, fact.isRunning {
@@ -362,7 +371,7 @@ package struct Reconciler: Equatable, Sendable {
             entries[name]!.isTurning = false
         }
         for name in names {
-            heard(name, facts[name] ?? .none, at: now)
+            update(name, to: facts[name] ?? .none, at: now)
             entries[name]!.resume()
         }
         dirty.formUnion(names)
@@ -385,20 +394,14 @@ package struct Reconciler: Equatable, Sendable {
                 }
                 return
             }
-            // An order from before, of which nobody had heard, was carried out after all.
-            guard !entry.hasBegunByWord else {
-                entry.taking = .answered(isNoted: true)
-                entry.trouble = ""
-                return
-            }
             entry.taking = .known
             entry.isTurning = false
             guard entry.order?.target == .running else { return }
             entry.installed = nil
             entry.order?.isStarted = false
-            if entry.terms.transient != nil {
-                // It may know the same from a file.
-                entry.terms.transient = nil
+            if entry.wasTransient {
+                // systemd may have unloaded it just now: install, reload and try again.
+                entry.wasTransient = false
                 entry.trouble = ""
                 return
             }
@@ -424,8 +427,10 @@ package struct Reconciler: Equatable, Sendable {
 
     /// When `plan` has something to do though nothing new is heard.
     package var due: Instant {
+        // Nothing is planned until systemd answers; a deadline that stays in the past would spin the loop.
+        guard isListed, !isReloading else { return .never }
         // What was due before waits for news, not for time.
-        names.reduce(dirty.isEmpty ? .never : planned + Limits.moving) { next, name in
+        return names.reduce(dirty.isEmpty ? .never : planned + Limits.moving) { next, name in
             let entry = entries[name]!
             return min(
                 next, entry.proof, entry.isTurning ? entry.moving : .never,
@@ -485,22 +490,33 @@ package struct Reconciler: Equatable, Sendable {
                 return end(name, entry, &deeds)
             }
         case .held:
-            install(name, &entry, &deeds)
-            if entry.order?.isStarted == true {
-                // The next scheduler may only hear that it is wanted again: it has not ended by itself.
-                entry.order?.isStarted = false
-                deeds.append(.note(name, entry.order))
-            }
-            if entry.fact.isRunning {
-                stop(name, &entry, &deeds)
-            } else {
-                unclaim(name, &entry, &deeds)
-            }
+            hold(name, &entry, &deeds)
         case .running:
             run(name, &entry, at: now, &deeds)
         }
         report(name, &entry, &deeds)
         entries[name] = entry
+    }
+
+    /// Stops a unit once for each order to do so. Afterwards systemd may start it, unless it is exclusive.
+    private mutating func hold(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
+        install(name, &entry, &deeds)
+        let mustStop = entry.order?.isStarted == true
+        // Saved first: the next scheduler must neither forget the stop nor take it for the unit's own end.
+        if entry.isStopUnsaved { deeds.append(.note(name, entry.order)) }
+        entry.isStopUnsaved = false
+        if entry.fact.isRunning {
+            if mustStop || entry.terms.isExclusive { stop(name, &entry, &deeds) }
+        } else if mustStop, entry.mayHaveStartJob {
+            // This cancels the job; the unit's state does not change.
+            entry.mayHaveStartJob = false
+            entry.isBusy = true
+            deeds.append(.stop(name))
+        } else {
+            entry.order?.isStarted = false
+            if mustStop { deeds.append(.note(name, entry.order)) }
+            unclaim(name, &entry, &deeds)
+        }
     }
 
     private func take(
@@ -517,9 +533,10 @@ package struct Reconciler: Equatable, Sendable {
     ) {
         guard entry.due <= now, !install(name, &entry, &deeds) else { return }
         guard mayRun(name, &entry, &deeds), entry.isToBeStarted, hasRoom(for: name) else { return }
-        if entry.endsFirst, entry.fact.isRunning {
-            entry.order?.isStarted = false
-            return stop(name, &entry, &deeds)
+        if entry.isStartedBySystemd, entry.order?.isStarted == false {
+            entry.isStartedBySystemd = false
+            entry.order?.isStarted = true
+            return take(name, &entry, false, &deeds)
         }
         if entry.order?.isStarted == false {
             entry.order?.isStarted = true
@@ -532,13 +549,9 @@ package struct Reconciler: Equatable, Sendable {
             entry.health = .unproven
             entry.proof = now + Limits.proof
         }
-        entry.endsFirst = entry.form == .transient
-        if entry.form == .transient, let unit = entry.terms.transient {
-            act(.launch(name, unit), &entry, &deeds)
-        } else {
-            entry.isReturning = entry.fact.isRunning
-            act(entry.isReturning ? .restart(name) : .start(name), &entry, &deeds)
-        }
+        entry.mayHaveStartJob = true
+        entry.isReturning = entry.fact.isRunning
+        act(entry.isReturning ? .restart(name) : .start(name), &entry, &deeds)
     }
 
     /// systemd is not given more at once than it can do; who is turned away is looked at again.
@@ -575,17 +588,14 @@ package struct Reconciler: Equatable, Sendable {
         _ name: String, _ entry: inout Entry, _ deeds: inout [Deed]
     ) -> Bool {
         guard let order = entry.order, entry.installed != order.hash else { return false }
-        let form = entry.terms.transient == nil ? Form.file : .transient
-        let isRead = form == .file || (entry.installed != nil && entry.form == .file)
-        entry.endsFirst = entry.form == .transient || form == .transient
         entry.installed = order.hash
-        entry.form = form
-        entry.order?.isStarted = false
+        if order.target != .held { entry.order?.isStarted = false }
+        entry.isStartedBySystemd = false
         entry.taking = .known
         deeds.append(.note(name, entry.order))
-        deeds.append(.install(name, text: order.text, form))
-        if isRead { mustReload = true }
-        return isRead
+        deeds.append(.install(name, text: order.text))
+        mustReload = true
+        return true
     }
 
     private mutating func stop(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
@@ -607,7 +617,7 @@ package struct Reconciler: Equatable, Sendable {
         if entry.claim != .none { deeds.append(.unclaim(name)) }
         if entry.installed != nil {
             deeds.append(.remove(name))
-            if entry.form == .file { mustReload = true }
+            mustReload = true
         }
         deeds.append(.note(name, nil))
         deeds.append(.report(name, nil))

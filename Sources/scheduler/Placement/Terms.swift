@@ -6,8 +6,6 @@ package struct Terms: Equatable, Sendable {
     package var health: HealthPolicy?
     package var isExclusive = false
     package var secrets: [String] = []
-    /// Nil: systemd has to read its file.
-    package var transient: TransientUnit?
 
     init() {}
 
@@ -20,7 +18,5 @@ package struct Terms: Equatable, Sendable {
         health = demand.health
         isExclusive = demand.isExclusive
         secrets = demand.secrets
-        // A credential comes by a file beside the unit's own.
-        if secrets.isEmpty { transient = TransientUnit(file, of: name) }
     }
 }

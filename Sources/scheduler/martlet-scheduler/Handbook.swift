@@ -241,11 +241,11 @@ enum Handbook {
         terms: [
             (
                 "/run/systemd/system",
-                "The units that are assigned to this machine. A plain service is told to systemd without a "
-                    + "file, which is faster."
+                "The files of the units that are assigned to this machine, exactly as submitted, and the "
+                    + "links of their [Install] sections."
             ),
-            ("/run/systemd/martlet", "Texts of those, and secrets."),
-            ("/var/lib/martlet/scheduler", "The same, to be found after the machine was started."),
+            ("/run/systemd/martlet", "Their secrets."),
+            ("/var/lib/martlet/scheduler", "The assigned units, kept across reboots."),
         ])
 
     private static let signals = Chapter(

@@ -103,10 +103,10 @@ final class MachineDesk {
                     log.warning("the note about '\(name)' cannot be read, and is passed over")
                     continue
                 }
-                let installed = papers.installed(name)
+                if try papers.upgrade(name, assignment.order) { reconciler.requireReload() }
                 reconciler.remember(
-                    name, assignment.order, installed: installed?.text,
-                    as: installed?.form ?? .file, wasTaken: papers.wasTaken(name))
+                    name, assignment.order, installed: papers.installed(name),
+                    wasTransient: papers.wasTransient(name), wasTaken: papers.wasTaken(name))
             }
         } catch {
             throw MachineDesk.unusable(options, error)
@@ -288,7 +288,8 @@ final class MachineDesk {
     private func audit() { bus?.list { [weak self] in self?.heard(all: $0) } }
 
     private func heard(all units: [SystemdBus.Unit]) {
-        let gone = up.subtracting(units.map(\.name)).sorted()
+        // systemd unloads a unit that has ended, also one that was never up, as a oneshot service.
+        let gone = up.union(reconciler.running).subtracting(units.map(\.name)).sorted()
         for name in gone { heard(.init(name: name, active: "inactive", sub: "dead")) }
         for unit in units { heard(unit) }
         planSoon()
@@ -341,7 +342,7 @@ final class MachineDesk {
 
     private func perform(_ deed: Reconciler.Deed) {
         switch deed {
-        case .install(let name, _, _), .remove(let name), .note(let name, _), .taken(let name):
+        case .install(let name, _), .remove(let name), .note(let name, _), .taken(let name):
             do throws(SmallFile.Fault) {
                 try write(deed)
             } catch {
@@ -357,9 +358,6 @@ final class MachineDesk {
             }
         case .start(let name): begin(name, "start") { $0.order(.start, name, then: $1) }
         case .restart(let name): begin(name, "restart") { $0.order(.restart, name, then: $1) }
-        case .launch(let name, let unit):
-            let properties = unit.properties.map { SystemdBus.Property($0) }
-            begin(name, "start") { $0.launch(name, properties, then: $1) }
         case .stop(let name): order(name, "stop") { $0.order(.stop, name, then: $1) }
         case .claim(let name): claim(name)
         case .unclaim(let name): fence?.release(name)
@@ -373,9 +371,11 @@ final class MachineDesk {
 
     private func write(_ deed: Reconciler.Deed) throws(SmallFile.Fault) {
         switch deed {
-        case .install(let name, let text, let form):
-            let secrets = reconciler.terms(of: name)?.secrets ?? []
-            try papers.install(name, text, form, secrets: secrets)
+        case .install(let name, let text):
+            for link in try papers.install(name, text) {
+                log.warning(
+                    "'\(name)': the link '\(link)' of [Install] is not made: the name is taken")
+            }
         case .remove(let name):
             try papers.remove(name)
             bus?.forgive(name)
@@ -492,18 +492,5 @@ final class MachineDesk {
         fence?.close()
         meter?.close()
         for timer in [timer, reconnect, lonely] { timer?.close() }
-    }
-}
-
-extension SystemdBus.Property {
-    fileprivate init(_ property: TransientUnit.Property) {
-        switch property.value {
-        case .text(let text): self.init(property.name, .text(text))
-        case .texts(let texts): self.init(property.name, .texts(texts))
-        case .flag(let flag): self.init(property.name, .flag(flag))
-        case .number(let number): self.init(property.name, .number(number))
-        case .command(let command):
-            self.init(property.name, .command(command.words, mayFail: command.mayFail))
-        }
     }
 }

@@ -7,12 +7,12 @@ import Wire
 
 /// The files of this machine's units: notes that outlive it, and what systemd reads.
 struct Papers {
-    typealias Form = Reconciler.Form
-
     private let notes: String
     private let units: String
-    /// Texts of units that systemd has without a file, and secrets; gone with the machine's next start.
+    /// Secrets and start markers; gone with the machine's next start.
     private let own: String
+    /// systemd's directory of transient units.
+    private let transient: String
     private let machines: [String]
 
     static let longest = 2 * UnitFiles.Limits.file
@@ -21,12 +21,14 @@ struct Papers {
         notes = options.data
         units = options.units
         let above = options.units.split(separator: "/").dropLast().joined(separator: "/")
-        own = (options.units.hasPrefix("/") ? "/" : "") + above + "/martlet"
+        let runtime = (options.units.hasPrefix("/") ? "/" : "") + above
+        own = runtime + "/martlet"
+        transient = runtime + "/transient"
         machines =
             options.owner == .user
             ? ["/etc/systemd/user", "/usr/lib/systemd/user"]
             : ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map { $0 + "/systemd/system" }
-        for folder in [notes, units, "\(own)/units", "\(own)/taken"] {
+        for folder in [notes, units, "\(own)/taken"] {
             try SmallFile.makeFolder(folder)
         }
         try SmallFile.makeFolder("\(own)/secrets", mode: 0o700)
@@ -57,19 +59,11 @@ struct Papers {
 
     // MARK: Units
 
-    private func path(_ name: String, _ form: Form) -> String {
-        form == .file ? "\(units)/\(name)" : "\(own)/units/\(name)"
-    }
+    /// The unit file that was installed since the machine was started.
+    func installed(_ name: String) -> String? { Papers.text(at: "\(units)/\(name)") }
 
-    /// What was put down of a unit since the machine was started.
-    func installed(_ name: String) -> (text: String, form: Form)? {
-        for form in [Form.file, .transient] {
-            guard let text = try? SmallFile.read(path(name, form), limit: Papers.longest) else {
-                continue
-            }
-            return (String(decoding: text, as: UTF8.self), form)
-        }
-        return nil
+    private static func text(at path: String) -> String? {
+        (try? SmallFile.read(path, limit: longest)).map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// A unit of the machine's own that has this name, or makes this instance.
@@ -83,12 +77,38 @@ struct Papers {
         return nil
     }
 
-    func install(
-        _ name: String, _ text: String, _ form: Form, secrets: [String]
+    /// Writes the unit file byte for byte, with its links and credentials. The file comes last, so that an
+    /// interrupted installation is repeated. Returns the links that were not made because their name is taken.
+    @discardableResult
+    func install(_ name: String, _ text: String) throws(SmallFile.Fault) -> [String] {
+        let terms = Terms(text, of: name)
+        // An exclusive unit starts only with its claim, never because another unit wants it.
+        let wanted = terms.isExclusive ? [] : InstallLink.all(in: text, of: name)
+        try removeLinks(of: name, except: Set(wanted))
+        var refused: [String] = []
+        for link in wanted {
+            let shadows = link.directory == nil && owner(of: link.name) != nil
+            if shadows { refused.append(link.path) }
+            if !shadows, try !link.create(in: units) { refused.append(link.path) }
+        }
+        try writeCredentials(of: name, terms.secrets)
+        if hasTransientFile(name) {
+            try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
+        }
+        try SmallFile.replace("\(units)/\(name)", Array(text.utf8))
+        return refused
+    }
+
+    private func removeLinks(
+        of name: String, except kept: Set<InstallLink> = []
     ) throws(SmallFile.Fault) {
-        let other = form == .file ? Form.transient : .file
-        try SmallFile.remove(path(name, other))
-        try SmallFile.replace(path(name, form), Array(Reconciler.written(text, as: form).utf8))
+        for link in InstallLink.all(in: installed(name) ?? "", of: name) where !kept.contains(link)
+        {
+            try link.remove(from: units)
+        }
+    }
+
+    private func writeCredentials(of name: String, _ secrets: [String]) throws(SmallFile.Fault) {
         guard !secrets.isEmpty else { return try SmallFile.remove(dropIn(name)) }
         let lines = secrets.map { "LoadCredential=\($0):\(own)/secrets/\(name)/\($0)" }
         try SmallFile.makeFolder("\(units)/\(name).d")
@@ -99,10 +119,39 @@ struct Papers {
     private func dropIn(_ name: String) -> String { "\(units)/\(name).d/martlet-secrets.conf" }
 
     func remove(_ name: String) throws(SmallFile.Fault) {
-        for form in [Form.file, .transient] { try SmallFile.remove(path(name, form)) }
-        try SmallFile.remove(dropIn(name))
+        try removeLinks(of: name)
+        if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
+        for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
+            try SmallFile.remove(path)
+        }
         let secrets = "\(own)/secrets/\(name)"
         if FileMark(of: secrets) != nil { try SmallFile.removeFolder(secrets) }
+    }
+
+    // MARK: Units of earlier releases
+
+    /// Earlier releases ran plain services as transient units, and kept the submitted text here.
+    private func transientRecord(_ name: String) -> String { "\(own)/units/\(name)" }
+
+    func wasTransient(_ name: String) -> Bool { FileMark(of: transientRecord(name)) != nil }
+
+    /// While systemd has the transient unit loaded, its file takes precedence over ours, so it gets the same
+    /// text. It must not be deleted instead: systemd would then delete ours when it unloads the unit.
+    private func hasTransientFile(_ name: String) -> Bool {
+        wasTransient(name) && FileMark(of: "\(transient)/\(name)") != nil
+    }
+
+    /// Installs the submitted file of a unit that an earlier release ran as a transient unit, or from a file
+    /// without `[Install]` and carriage returns. The unit keeps running. True if systemd has to reload.
+    func upgrade(_ name: String, _ order: Reconciler.Order) throws(SmallFile.Fault) -> Bool {
+        if let file = installed(name) {
+            // A unit is noted as started only after its file was written, so the file stems from this text.
+            guard order.isStarted, file != order.text else { return false }
+        } else {
+            guard Papers.text(at: transientRecord(name)) == order.text else { return false }
+        }
+        try install(name, order.text)
+        return true
     }
 
     // MARK: Secrets

@@ -33,7 +33,6 @@ final class Desk {
             if world.scenario.planted == .amnesia { order.isStarted = false }
             reconciler.remember(
                 name, order, installed: node.systemd.files[name],
-                as: node.systemd.spoken.contains(name) ? .transient : .file,
                 wasTaken: node.systemd.taken.contains(name))
         }
         fence.onChange = { [self] unit, isHeld in
@@ -152,7 +151,7 @@ final class Desk {
 
     private func perform(_ deed: Reconciler.Deed) {
         switch deed {
-        case .install(let name, let text, let form): node.systemd.put(name, text, form)
+        case .install(let name, let text): node.systemd.files[name] = text
         case .remove(let name): node.systemd.files[name] = nil
         case .note(let name, let order):
             node.notes[name] = order.map { Assignment($0) }
@@ -168,7 +167,6 @@ final class Desk {
         case .start(let name): order(name, "start") { $0.start(name) }
         case .stop(let name): order(name, "stop") { $0.stop(name) }
         case .restart(let name): order(name, "restart") { $0.restart(name) }
-        case .launch(let name, _): order(name, "start") { $0.launch(name) }
         case .claim(let name): fence.claim(name)
         case .unclaim(let name): fence.release(name)
         case .report(let name, let report):

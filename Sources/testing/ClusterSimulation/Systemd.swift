@@ -30,8 +30,6 @@ final class Systemd {
     private unowned let node: Node
     /// Its folder, which is empty after each boot.
     var files: [String: String] = [:]
-    /// Those of them that it does not read: it is told of such units by word of mouth.
-    private(set) var spoken: Set<String> = []
     /// Units that the daemon knows to have begun; kept beside them.
     var taken: Set<String> = []
     private(set) var units: [String: Unit] = [:]
@@ -56,7 +54,6 @@ final class Systemd {
         for name in units.keys.sorted() { set(name, "inactive", "dead") }
         units = [:]
         files = [:]
-        spoken = []
         taken = []
         blown = []
         burning = []
@@ -64,11 +61,6 @@ final class Systemd {
     }
 
     var facts: [String: Reconciler.Fact] { units.mapValues(\.fact) }
-
-    func put(_ name: String, _ text: String, _ form: Reconciler.Form) {
-        files[name] = text
-        if form == .transient { spoken.insert(name) } else { spoken.remove(name) }
-    }
 
     func reload() {
         for name in Set(units.keys).union(files.keys).sorted() {
@@ -97,13 +89,6 @@ final class Systemd {
             later(name, world.systemd.around(.milliseconds(2))) { [self] in begin(name) }
         }
         return nil
-    }
-
-    /// One that it is told of by word of mouth.
-    func launch(_ name: String) -> String? {
-        if units[name]?.isRunning == true { return "Unit \(name) was already loaded." }
-        units[name, default: Unit()].text = files[name]
-        return start(name)
     }
 
     private func begin(_ name: String) {

@@ -332,6 +332,13 @@ extension Session {
     }
 }
 
+extension UnitWish {
+    fileprivate var isJob: Bool {
+        let file = UnitFile(text)
+        return ["Job", "Schedule"].contains { file.value("X-Martlet", $0) != nil }
+    }
+}
+
 package struct UnitStopVerb: Verb {
     package static let examples = [
         Example("It stays on its machine, stopped", "martlet unit stop web.service")
@@ -344,7 +351,12 @@ package struct UnitStopVerb: Verb {
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.change(units, "is to be stopped") { $0.target = .loaded }
+        try session.change(units, "is to be stopped") {
+            // systemd may have started a loaded unit as a dependency; its machine needs a new order.
+            // A job would take that for a new run.
+            if $0.target == .loaded, !$0.isJob { $0.restarts += 1 }
+            $0.target = .loaded
+        }
     }
 }
 
