@@ -80,7 +80,12 @@ final class UnitsDesk {
             let isCompanion = { (unit: SystemdBus.Unit) in
                 unit.name.hasPrefix(UnitsDesk.companion)
             }
-            for unit in units where !isCompanion(unit) { note(unit, isAnew: true) }
+            // A unit is still active while it is drained, and must not be published as healthy in between.
+            let stopping = Set(units.filter { $0.active == "deactivating" }.map(\.name))
+            for unit in units where !isCompanion(unit) {
+                let isDraining = stopping.contains("\(UnitsDesk.companion)\(unit.name).service")
+                if !isDraining || !up.contains(unit.name) { note(unit, isAnew: true) }
+            }
             for unit in units where isCompanion(unit) { note(unit) }
             // The bus answers in order: when this is heard, so were all files.
             bus?.list { [weak self] _ in self?.onWhole() }
