@@ -1,0 +1,126 @@
+"""content.py RAW VERSION PRIVATE-KEY: what a disk image holds, and what it must not. Needs root."""
+
+import json
+import os
+import pathlib
+import re
+import socket
+import stat
+import sys
+import tempfile
+
+from harness import ROOT, run, run_tests
+
+
+class Image:
+    """The partitions of a disk, with the ESP and slot a unpacked."""
+
+    def __init__(self, disk, version, key, folder):
+        self.disk, self.version, self.key = disk, version, key
+        self.esp, self.slot, self.tree = folder / "esp", folder / "slot", folder / "tree"
+        table = json.loads(run("sfdisk", "--json", disk).stdout)["partitiontable"]["partitions"]
+        self.partitions = {entry["name"]: (entry["start"] * 512, entry["size"] * 512) for entry in table}
+        self.esp.mkdir()
+        run("mcopy", "-s", "-i", f"{disk}@@{self.partitions['martlet-esp'][0]}", "::*", self.esp)
+        start, size = self.partitions["martlet-root-a"]
+        run("dd", f"if={disk}", f"of={self.slot}", "bs=1M", f"skip={start >> 20}", f"count={size >> 20}", "conv=sparse")
+        run("fsck.erofs", f"--extract={self.tree}", self.slot)
+        self.paths = [pathlib.Path(top, name) for top, folders, files in os.walk(self.tree) for name in folders + files]
+        self.files = [path for path in self.paths if stat.S_ISREG(path.lstat().st_mode)]
+
+    def text(self, path):
+        return (self.tree / path).read_text()
+
+
+def test_has_two_slots_and_the_state_last(image):
+    assert list(image.partitions) == ["martlet-esp", "martlet-root-a", "martlet-root-b", "martlet-state"]
+    assert image.partitions["martlet-root-a"][1] == image.partitions["martlet-root-b"][1] == 512 << 20
+
+
+def test_boots_slot_a(image):
+    assert os.listdir(image.esp / "loader/entries") == ["martlet-a.conf"]
+    entry = (image.esp / "loader/entries/martlet-a.conf").read_text()
+    assert entry == f"title Martlet {image.version}\nsort-key martlet\nversion 1\nefi /EFI/martlet/a.efi\n"
+    assert f"IMAGE_ID=martlet\nIMAGE_VERSION={image.version}\n" in image.text("usr/lib/os-release")
+
+
+def test_the_kernel_command_line_has_the_slots_root_hash(image):
+    uki = (image.esp / "EFI/martlet/a.efi").read_bytes()
+    size, root_hash = re.search(rb"panic=-1 martlet\.verity=(\d+),(\w{64}),", uki).groups()
+    run("veritysetup", "verify", "--hash-offset", size.decode(), image.slot, image.slot, root_hash.decode())
+
+
+def test_trusts_only_the_release_key(image):
+    keys = [path.read_text() for path in (image.tree / "usr/lib/martlet/release-keys").iterdir()]
+    assert keys == [run("openssl", "pkey", "-pubout", "-in", image.key).stdout]
+
+
+def test_has_no_private_key(image):
+    # GnuTLS holds keys for its self-tests, so programs are searched only for the release key.
+    release_key = pathlib.Path(image.key).read_bytes().splitlines()[1]
+    for path in image.files:
+        content = path.read_bytes()
+        assert release_key not in content, path
+        assert content.startswith(b"\x7fELF") or b"PRIVATE KEY-----" not in content, path
+    assert [path for path in image.paths if path.name.startswith(("ssh_host_", "authorized_keys"))] == []
+
+
+def test_has_no_password_and_no_machine_id(image):
+    passwords = dict(line.split(":")[:2] for line in image.text("etc/shadow").splitlines())
+    assert {"root", "core"} <= set(passwords)
+    assert set(passwords.values()) <= {"*", "!", "!*"}
+    assert image.text("etc/machine-id") == ""
+    assert [name for name in ("var", "home", "root", "tmp", "run") if os.listdir(image.tree / name)] == []
+
+
+def test_has_no_package_manager(image):
+    programs = [path.name for path in image.paths if path.parent.name in ("bin", "sbin")]
+    assert {"bash", "curl", "podman", "crun", "sshd", "sudo", "martlet-update"} <= set(programs)
+    assert [name for name in programs if name.startswith(("apt", "dpkg", "debconf"))] == []
+
+
+def test_no_needed_library_was_trimmed(image):
+    binaries = [path for path in image.files if path.suffix != ".ko" and path.read_bytes().startswith(b"\x7fELF")]
+    needed = set(re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", *binaries).stdout))
+    assert "libc.so.6" in needed
+    assert needed - {path.name for path in image.paths} == set()
+
+
+def test_has_nothing_of_the_build_machine(image):
+    assert not os.path.lexists(image.tree / "etc/hostname")
+    assert not os.path.lexists(image.tree / "etc/apt")
+    assert os.readlink(image.tree / "etc/resolv.conf").startswith("../run/")
+    assert socket.gethostname() not in set(image.text("etc/hosts").split()) - {"localhost"}
+    settings = [path for path in image.files if path.is_relative_to(image.tree / "etc")]
+    assert [path for path in settings if bytes(ROOT) in path.read_bytes()] == []
+
+
+def test_ids_are_fixed_and_core_may_use_martlet(image):
+    assert run("chroot", image.tree, "id", "martlet").stdout.startswith("uid=900(martlet) gid=900(martlet)")
+    core = run("chroot", image.tree, "id", "core").stdout
+    assert core.startswith("uid=1000(core) gid=1000(core)") and "900(martlet)" in core
+
+
+def test_bad_arguments_are_refused(image):
+    for words, code, message in [
+        (["image", "--version", "1/2"], 2, "invalid version"),
+        (["image", "--version"], 2, "needs a value"),
+        (["image", "--overlay", image.disk], 2, "is not a folder"),
+        (["package", "--fast"], 2, "unknown argument"),
+        (["vm", "up", "0"], 2, "invalid number"),
+        (["vm", "up", "1"], 2, "which image"),
+        (["vm", "up", "1", "--image", image.slot], 1, "is not a disk image"),
+    ]:
+        done = run(ROOT / "compose" / words[0], *words[1:], check=False)
+        assert (done.returncode, len(done.stderr.splitlines())) == (code, 1) and message in done.stderr, done
+
+
+def test_vm_down_keeps_a_folder_that_is_not_its_own(image):
+    done = run("env", f"MARTLET_VM={image.esp}", ROOT / "compose/vm", "down", check=False)
+    assert done.returncode == 1 and "holds other files" in done.stderr
+    assert (image.esp / "loader").exists()
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        sys.exit(0 if run_tests(globals(), "image", Image(*sys.argv[1:4], pathlib.Path(scratch))) else 1)
