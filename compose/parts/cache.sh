@@ -40,3 +40,6 @@ base_system() {
     cached "base-$(hash_files compose/os/{bootstrap,packages,make-base,removed,modules,initrd})" \
         "$root/compose/os/make-base" "$debian"
 }
+
+# Prints the folder that Tests/Image/debian-12 fills.
+debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
