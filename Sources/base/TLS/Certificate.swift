@@ -12,6 +12,15 @@ internal import Glibc
     /// Where the name of a member stands.
     package static let memberPrefix = "urn:martlet:member:"
 
+    /// What the common name of a worker begins with.
+    package static let workerPrefix = "worker:"
+
+    /// The machine's name, if this is the certificate of a worker.
+    package var workerName: String? {
+        guard let name = commonName, name.hasPrefix(Certificate.workerPrefix) else { return nil }
+        return String(name.dropFirst(Certificate.workerPrefix.count))
+    }
+
     /// The user, if it names just one that can be printed.
     package var commonName: String? { unsafe Certificate.commonName(X509_get_subject_name(raw)) }
 

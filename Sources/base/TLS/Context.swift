@@ -32,6 +32,20 @@ internal import CTLS
         if let papers { try use(papers) }
     }
 
+    /// A client that accepts any server: only for fetching a CA certificate whose hash is known. Nothing
+    /// secret may be sent with it, and no answer trusted.
+    package static func unverified() -> Context { Context() }
+
+    private init() {
+        unsafe raw = SSL_CTX_new(TLS_client_method())!
+        papers = nil
+        authorities = []
+        revoked = []
+        wantsClientCertificate = true
+        offer = ALPN.name
+        setRules()
+    }
+
     /// Whether one who has shown this certificate earlier is no longer welcome.
     package func revokes(_ certificate: Certificate) -> Bool {
         revoked.contains { $0.revokes(certificate) }

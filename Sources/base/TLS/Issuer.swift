@@ -49,12 +49,19 @@ package struct Issuer {
                 commonName: "member:\(name)", memberName: name, addresses: addresses,
                 servesClients: true, callsServers: true)
         }
+
+        /// A machine without a store: a user of the store, and a server on its own ports.
+        package static func worker(_ name: String, addresses: [String]) -> Subject {
+            Subject(
+                commonName: Certificate.workerPrefix + name, addresses: addresses,
+                servesClients: true, callsServers: true)
+        }
     }
 
     /// A new authority.
     package static func found(named name: String, _ validity: Validity) -> Issuer {
         let key = PrivateKey.make()
-        let certificate = blank(name, key, validity)
+        let certificate = blank(name, key.publicKey, validity)
         add(
             [
                 (NID_basic_constraints, "critical,CA:TRUE,pathlen:0"),
@@ -72,10 +79,7 @@ package struct Issuer {
     /// A certificate with a new key.
     package func issue(_ subject: Subject, _ validity: Validity) -> Papers {
         let own = PrivateKey.make()
-        let made = Issuer.blank(subject.commonName, own, validity)
-        unsafe X509_set_issuer_name(made.raw, X509_get_subject_name(certificate.raw))
-        Issuer.add(Issuer.extensions(of: subject), to: made, by: certificate)
-        Issuer.sign(made, key)
+        let made = issue(subject, for: own.publicKey, validity)
         do throws(PaperFault) {
             return try Papers(chain: [made], key: own)
         } catch {
@@ -83,8 +87,19 @@ package struct Issuer {
         }
     }
 
+    /// A certificate for a key whose private half stays with its owner.
+    package func issue(
+        _ subject: Subject, for publicKey: PublicKey, _ validity: Validity
+    ) -> Certificate {
+        let made = Issuer.blank(subject.commonName, publicKey, validity)
+        unsafe X509_set_issuer_name(made.raw, X509_get_subject_name(certificate.raw))
+        Issuer.add(Issuer.extensions(of: subject), to: made, by: certificate)
+        Issuer.sign(made, key)
+        return made
+    }
+
     private static func blank(
-        _ name: String, _ key: PrivateKey, _ validity: Validity
+        _ name: String, _ key: PublicKey, _ validity: Validity
     ) -> Certificate {
         let made = unsafe Certificate(owning: X509_new()!)
         unsafe X509_set_version(made.raw, 2)

@@ -29,7 +29,9 @@ package import Units
     package init(calling expectation: Expectation, _ context: Context, _ out: inout [UInt8]) {
         self.init(context, expectation)
         unsafe SSL_set_connect_state(raw)
-        unsafe SSL_set_verify(raw, SSL_VERIFY_PEER, Verifier.callback)
+        if !context.authorities.isEmpty {
+            unsafe SSL_set_verify(raw, SSL_VERIFY_PEER, Verifier.callback)
+        }
         if case .host(let host) = expectation, !IPAddress.isOne(host) {
             unsafe ctls_set_server_name(raw, host)
         }
@@ -139,7 +141,7 @@ package import Units
             return
         }
         state = .open
-        isProven = true
+        isProven = !context.authorities.isEmpty
     }
 
     /// A record at a time, until nothing whole is left. There is room for the longest, so the library keeps none back.

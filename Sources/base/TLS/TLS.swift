@@ -19,7 +19,7 @@
 ///   one another ask for that name and not for the address, which may change. There is no cluster in
 ///   it: a cluster is whoever holds a certificate of its members' authority.
 /// - A **client** is the user that its common name says. The common name of a member's certificate
-///   is `member:NAME`, which no user can be called.
+///   is `member:NAME`, that of a worker's `worker:NAME`.
 ///
 /// Invariants:
 /// - TLS 1.3 and ALPN `martlet/1`, nothing older and nothing else. There is no renegotiation.

@@ -1,0 +1,18 @@
+internal import CTLS
+
+/// Shared secrets, such as join tokens.
+package enum Secret {
+    /// `count` bytes from OpenSSL's generator for private values.
+    package static func random(count: Int) -> [UInt8] {
+        var bytes = [UInt8](repeating: 0, count: count)
+        let status = unsafe RAND_priv_bytes(&bytes, Int32(count))
+        precondition(status == 1, "OpenSSL has no random bytes")
+        return bytes
+    }
+
+    /// Takes the same time wherever the first difference is.
+    package static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+        guard left.count == right.count else { return false }
+        return unsafe CRYPTO_memcmp(left, right, left.count) == 0
+    }
+}
