@@ -37,6 +37,11 @@ package enum Limits {
     package static let recordLife: Int64 = 10
     /// Before the store is told again what it could not be told.
     static let recordRest = Instant.Span.milliseconds(500)
+    /// How long a worker waits for a permission before it reports the refusal, and how often it tries.
+    static let grantWait = Instant.Span.seconds(10)
+    static let grantPoll = Instant.Span.milliseconds(50)
+    /// Seconds for which a worker's request for a single call stays in the store.
+    static let requestLife: Int64 = 20
     /// Bytes of what is typed that are under way to a command on a machine.
     static let typed = 128 * 1024
 }

@@ -18,6 +18,8 @@ package final class OwnRecords {
     private var isSilent = true
     private var pause: Timer?
     private var isTroubled = false
+    /// Since when a worker has been waiting for a permission.
+    private var deniedSince: Instant?
 
     /// Nothing is told before `begin`. `leaseID` names each lease that is asked for; 0 leaves it to the
     /// store.
@@ -74,7 +76,21 @@ package final class OwnRecords {
         guard !isSilent, !isBusy, !ledger.isSettled else { return }
         guard let lease else { return grant() }
         isBusy = true
-        let lines = ledger.next()
+        // A worker writes two keys for each record.
+        let lines = Array(ledger.next().prefix(Limits.records / (client.workerName == nil ? 1 : 2)))
+        write(lines + requests(for: lines), lease) { [weak self] outcome in
+            guard let self else { return }
+            if case .failure(let failure) = outcome, failure.code == .notPermitted,
+                client.workerName != nil
+            {
+                return requestAccess(to: lines, lease, after: failure)
+            }
+            deniedSince = nil
+            heard(outcome) { ledger.taken(lines) }
+        }
+    }
+
+    private func write(_ lines: [Ledger.Line], _ lease: Int64, then: @escaping Client.Then<Void>) {
         let operations = lines.map { line in
             Operation(
                 operation: line.value.map {
@@ -83,8 +99,30 @@ package final class OwnRecords {
         }
         // Only this machine writes these keys: twice is as good as once.
         client.transact(TxnRequest(success: operations), Patience(mayRepeat: true)) {
-            [weak self] outcome in
-            self?.heard(outcome.map { _ in }) { self?.ledger.taken(lines) }
+            then($0.map { _ in })
+        }
+    }
+
+    /// A worker keeps a request beside each record, so that its permission lasts as long as the record.
+    private func requests(for lines: [Ledger.Line]) -> [Ledger.Line] {
+        guard let worker = client.workerName else { return [] }
+        return lines.map { (SystemKeys.request(by: worker, for: $0.key), $0.value.map { _ in [] }) }
+    }
+
+    /// Writes the requests alone, and tries the records again.
+    private func requestAccess(
+        to lines: [Ledger.Line], _ lease: Int64, after denial: ClientFailure
+    ) {
+        let since = deniedSince ?? client.loop.now
+        deniedSince = since
+        write(requests(for: lines.map { ($0.key, []) }), lease) { [weak self] outcome in
+            guard let self else { return }
+            if case .failure = outcome { return heard(outcome) {} }
+            guard client.loop.now.since(since) < Limits.grantWait else {
+                return heard(.failure(denial)) {}
+            }
+            isBusy = false
+            pause?.start(after: Limits.grantPoll)
         }
     }
 

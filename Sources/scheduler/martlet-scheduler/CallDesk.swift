@@ -157,7 +157,7 @@ final class CallDesk {
         let visit = Visit(connection, number, ticket.words, on: client.loop)
         visits.append(visit)
         visit.onOver = { [weak self, unowned visit] in self?.visits.removeAll { $0 === visit } }
-        client.range(RangeRequest(key: request.key)) { [weak self] outcome in
+        client.rangeOnRequest(RangeRequest(key: request.key)) { [weak self] outcome in
             guard let self, !visit.isOver else { return }
             switch outcome {
             case .failure(let failure): doubt(visit, failure)

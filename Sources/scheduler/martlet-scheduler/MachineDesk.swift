@@ -417,7 +417,9 @@ final class MachineDesk {
         guard let secret = secrets.first else { return then(nil) }
         // Units of a namespace have secrets of their own.
         let owner = (try? UnitName(unit))?.namespace.map { $0 + ":" } ?? ""
-        client.range(RangeRequest(key: SystemKeys.secrets + Array((owner + secret).utf8))) {
+        client.rangeOncePermitted(
+            RangeRequest(key: SystemKeys.secrets + Array((owner + secret).utf8))
+        ) {
             [weak self] outcome in
             guard let self else { return }
             do throws(SmallFile.Fault) {
@@ -465,9 +467,14 @@ final class MachineDesk {
     private func forget(_ name: String) {
         let key = prefix + Array(name.utf8)
         let gone = Assignment(target: .gone).encoded
-        let request = TxnRequest(
+        var request = TxnRequest(
             compare: [Compare(target: .value, key: key, value: gone)],
             success: [Operation(operation: .deleteRange(DeleteRangeRequest(key: key)))])
+        if let worker = client.workerName {
+            // A worker cannot write its assignments; a member deletes the key for it.
+            let put = PutRequest(key: SystemKeys.request(by: worker, for: key))
+            request.success = [Operation(operation: .put(put))]
+        }
         client.transact(request, Patience(mayRepeat: true)) { [weak self] outcome in
             if case .failure(let failure) = outcome { self?.unheard(name, failure) }
         }

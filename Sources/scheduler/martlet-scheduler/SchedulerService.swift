@@ -11,7 +11,7 @@ final class SchedulerService: Service {
     private let calls: CallDesk
     private let machine: MachineDesk?
     private let fleet: FleetDesk?
-    private let dispatcher: Dispatcher
+    private let dispatcher: Dispatcher?
 
     init(_ options: Options, _ context: DaemonContext) throws {
         var options = options
@@ -34,8 +34,11 @@ final class SchedulerService: Service {
         } catch {
             throw StartFailure("cannot serve fleet's API: \(error.description)")
         }
-        dispatcher = Dispatcher(
-            client, machine: options.machine, isBalancing: options.isBalancing, log)
+        // A worker has no permission to decide where units run.
+        dispatcher =
+            client.workerName != nil
+            ? nil
+            : Dispatcher(client, machine: options.machine, isBalancing: options.isBalancing, log)
         context.ready(machine == nil ? "decides" : "runs units as '\(options.machine)'")
     }
 
@@ -61,6 +64,7 @@ final class SchedulerService: Service {
         calls.close()
         fleet?.close()
         machine?.close()
+        guard let dispatcher else { return done() }
         dispatcher.close(then: done)
     }
 }
