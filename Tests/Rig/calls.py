@@ -45,7 +45,7 @@ def begin():
     for name in NODES:
         write(name, "/etc/systemd/system/martlet-scheduler.service.d/listen.conf", LISTEN.format(number=name[1:]))
         node(name, "systemctl", "daemon-reload")
-        node(name, "systemctl", "start", "martlet-scheduler.service")
+        node(name, "systemctl", "restart", "martlet-scheduler.service")
     until("all machines are there", lambda: all(
         name in martlet("n1", "machine", "list", check=False).stdout for name in NODES))
     write("n1", "/srv/talker.service", TALKER)

@@ -451,6 +451,12 @@ struct Options {
         guard let path = flags.config ?? (unsafe access(usual, R_OK) == 0 ? usual : nil) else {
             return nil
         }
+        // The member that is named after the host works without a config file.
+        if path == usual, flags.name == ThisMachine.name, unsafe access(path, F_OK) != 0,
+            errno == ENOENT
+        {
+            return nil
+        }
         do throws(ConfigFile.Faults) {
             return try ConfigFile.load(path, keys: keys)
         } catch {
