@@ -167,10 +167,20 @@ let package = Package(
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Units"]),
         library("provision/Provisioner", ["CloudConfig", "Daemon", "EventLoop", "TLS", "Units"]),
+        library(
+            "provision/Join",
+            ["Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Units"]),
+        program(
+            "provision/martlet-provision",
+            [
+                "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain", "EventLoop",
+                "Prometheus", "Roff", "Units", argumentParser,
+            ]),
         // cli
         library(
             "cli/Command",
             [
+                "Join",
                 "Client", "EventLoop", "TLS", "Wire", "Units", "Archive", "Disk", "Salvage", "DNS",
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
@@ -241,6 +251,7 @@ let package = Package(
             "SimulationTests", ["Simulation", "Store", "Raft", "MVCC", "Journal", "Wire", "Units"],
             resources: ["Mutants"]),
         tests("ClusterSimulationTests", ["ClusterSimulation"]),
+        tests("JoinTests", ["Join", "Client", "Daemon", "TLS", "Wire", "Units"]),
         tests("HouseTests", []),
     ],
     swiftLanguageModes: [.v6]

@@ -191,7 +191,8 @@ internal import Glibc
         var found: [String: String] = [:]
         for name in [
             "MARTLET_HOST", "MARTLET_CA", "MARTLET_CERT", "MARTLET_KEY", "MARTLET_USER",
-            "MARTLET_PASSWORD_FILE", "MARTLET_NAMESPACE", "NO_COLOR", "TERM",
+            "MARTLET_PASSWORD_FILE", "MARTLET_NAMESPACE", "MARTLET_CONFIG", "HOME", "NO_COLOR",
+            "TERM",
         ] {
             if let value = environment(name) { found[name] = value }
         }

@@ -70,7 +70,8 @@ package enum Manual {
         lines += [
             ".SH EXIT STATUS", ".TP", "0", "It is done, or all is well.", ".TP", "1",
             "It failed; standard error says why.", ".TP", "2", "It was asked wrongly.",
-            ".SH ENVIRONMENT", ".TP", "\\fBMARTLET_HOST\\fR",
+            ".SH ENVIRONMENT", ".TP", "\\fBMARTLET_CONFIG\\fR",
+            "The config file, as with \\fB\\-\\-config\\fR.", ".TP", "\\fBMARTLET_HOST\\fR",
             "Where the cluster is, as with \\fB\\-\\-host\\fR.", ".TP",
             "\\fBMARTLET_CA\\fR, \\fBMARTLET_CERT\\fR, \\fBMARTLET_KEY\\fR",
             "Files for TLS, as with \\fB\\-\\-ca\\fR, \\fB\\-\\-cert\\fR and "

@@ -35,16 +35,25 @@ package final class Session {
         let hosts = try hosts()
         let client = Client(
             on: loop, hosts, software: "martlet/\(Command.version)",
-            keyring: try Secrecy(reach, environment)?.keyring(), credentials: try credentials())
+            keyring: try keyring(), credentials: try credentials())
         made = client
         return client
     }
 
-    /// Where the cluster is: `--host`, else `MARTLET_HOST`, else this machine's own socket.
+    var userConfigPath: String? { ClientConfig.userPath(environment) }
+
+    private func keyring() throws(Complaint) -> Keyring? {
+        try Secrecy(reach, environment, ClientConfig.find(reach, environment))?.keyring()
+    }
+
+    /// Where the cluster is: `--host`, else `MARTLET_HOST`, else the config file, else this machine's own socket.
     package func hosts() throws(Complaint) -> [Address] {
         if let host = reach.host { return try Session.hosts(host, from: "--host") }
         if let host = environment["MARTLET_HOST"], !host.isEmpty {
             return try Session.hosts(host, from: "MARTLET_HOST")
+        }
+        if let config = try ClientConfig.find(reach, environment), let store = config.store {
+            return try Session.hosts(store, from: "'store' in '\(config.path)'")
         }
         return [.unix(Command.socket)]
     }
@@ -71,7 +80,7 @@ package final class Session {
         let hosts = try Session.hosts(list, from: flag)
         return Client(
             on: loop, hosts, software: "martlet/\(Command.version)",
-            keyring: try Secrecy(reach, environment)?.keyring())
+            keyring: try keyring())
     }
 
     package func end() { made?.close() }
@@ -121,7 +130,11 @@ package final class Session {
 
     package func complaint(_ what: String, _ failure: ClientFailure) -> Complaint {
         var message = "cannot \(what): \(failure.message)"
-        if let advice = Session.advice(failure, usesDefault: reach.host == nil) {
+        if case .unreachable = failure, reach.host == nil, variable("MARTLET_HOST") == nil,
+            let config = try? ClientConfig.find(reach, environment), config.store != nil
+        {
+            message += ". The addresses are from '\(config.path)'"
+        } else if let advice = Session.advice(failure, usesDefault: reach.host == nil) {
             message += ". \(advice)"
         }
         return .failed(message)

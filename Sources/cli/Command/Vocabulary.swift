@@ -62,7 +62,7 @@ enum Vocabulary {
     private static func takesValue(_ word: String) -> Bool {
         [
             "--host", "--timeout", "--user", "--password-file", "--ca", "--cert", "--key",
-            "--namespace",
+            "--namespace", "--config",
             "--generate-man-pages",
             "--generate-completion-script",
         ]

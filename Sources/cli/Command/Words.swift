@@ -7,9 +7,17 @@ package struct Reach: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Where the cluster is: 'host:port', '[v6]:port' or 'unix:/path', several with commas "
-                + "between. Else MARTLET_HOST, else unix:/run/martlet/store.sock.",
+                + "between. Else MARTLET_HOST, else the config file, else "
+                + "unix:/run/martlet/store.sock.",
             valueName: "addresses"))
     package var host: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A file with 'store', 'ca-file', 'cert-file' and 'key-file'. Else MARTLET_CONFIG; else, "
+                + "unless a host is given, ~/.config/martlet/config or /etc/martlet/cluster.conf.",
+            valueName: "file"))
+    package var config: String?
 
     @Option(
         help: ArgumentHelp(

@@ -86,7 +86,9 @@ package struct UserAddVerb: Verb {
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let (name, given) = NewPassword.split(name)
+        // The names of machines have a colon of their own.
+        let isMachine = name.hasPrefix("member:") || name.hasPrefix("worker:")
+        let (name, given) = isMachine ? (name, nil) : NewPassword.split(name)
         let password = try secret.ask(session, name, given)
         let request = UserAddRequest(
             name: name, password: password ?? "", noPassword: password == nil)

@@ -1,0 +1,45 @@
+/// How machines found a cluster, join it and stay in it: the decisions of martlet-provision's daemon.
+///
+/// - `Joiner` decides what a machine does next: found, join, wait or renew its certificate.
+/// - `Admission` decides whether a member accepts a machine, and what its certificate says.
+/// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
+/// - `JoinToken`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the formats.
+///
+/// Invariants:
+/// - Only the first listed member founds, and only if a majority of the list answers and none has joined.
+/// - The store has no client port before access control is on.
+/// - Every attempt starts from the files on disk, and every step can be repeated.
+/// - Nothing that a worker can write gives it a secret that none of its assignments names.
+///
+/// Imports: `Client` and `Offers` for key names, `EventLoop` for addresses, `TLS`, `UnitFiles`, `Wire`,
+/// `Units`. Never: files, sockets, clocks.
+package enum Join {
+    package static let storePeerPort: UInt16 = 2380
+    package static let storeClientPort: UInt16 = 2390
+    package static let port: UInt16 = 2386
+    package static let defaultCertificateLifetime = Limits.certificateLifetime
+    package static let clockSkew = Limits.clockSkew
+    /// The store user of the operator, and the role that permits everything.
+    package static let root = "root"
+
+    /// Why `name` cannot be the name of a machine; nil if it can.
+    package static func fault(inName name: String) -> String? {
+        let isPlain = name.utf8.allSatisfy {
+            switch $0 {
+            case 0x30...0x39, 0x41...0x5A, 0x61...0x7A, 0x2D, 0x5F: true
+            default: false
+            }
+        }
+        guard isPlain, (1...Limits.name).contains(name.utf8.count), name.first != "-" else {
+            return "a machine's name has 1 to \(Limits.name) letters, digits, '-' and '_'"
+        }
+        return nil
+    }
+}
+
+package enum MachineRole: String, Equatable, Sendable {
+    case member, worker
+
+    /// The common name of the machine's certificate, which is its store user.
+    package func user(_ machine: String) -> String { "\(rawValue):\(machine)" }
+}

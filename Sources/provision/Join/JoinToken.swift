@@ -1,0 +1,43 @@
+internal import TLS
+internal import Units
+
+/// `martlet1.HASH.SECRET`: the SHA-256 of the CA certificate, and a secret, both hexadecimal.
+package struct JoinToken: Equatable, Sendable {
+    package let caHash: String
+    private let secret: String
+
+    private static let version = "martlet1"
+    private static let secretBytes = 16
+
+    /// With a new secret.
+    package init(caHash: String) {
+        self.caHash = caHash
+        let digits = Secret.random(count: JoinToken.secretBytes).flatMap {
+            [Hex.digit($0 >> 4), Hex.digit($0 & 15)]
+        }
+        secret = String(decoding: digits, as: UTF8.self)
+    }
+
+    package init?(_ text: String) {
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        guard parts.count == 3, parts[0] == JoinToken.version, parts[1].utf8.count == 64,
+            parts[1].utf8.allSatisfy({ Hex.value($0) != nil }), !parts[2].isEmpty
+        else { return nil }
+        caHash = parts[1].lowercased()
+        secret = String(parts[2])
+    }
+
+    package var text: String { withoutSecret + secret }
+
+    /// What may be sent to a server that has not been verified.
+    package var withoutSecret: String { "\(JoinToken.version).\(caHash)." }
+
+    /// What is wrong with the token that a machine sent; nil if it is this one.
+    package func mismatch(_ other: String) -> String? {
+        guard other.lowercased().hasPrefix(withoutSecret) else {
+            return "the token belongs to another cluster"
+        }
+        let shown = Array(other.utf8.dropFirst(withoutSecret.utf8.count))
+        return Secret.areEqual(shown, Array(secret.utf8)) ? nil : "the token's secret is wrong"
+    }
+}

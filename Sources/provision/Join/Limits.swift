@@ -1,0 +1,30 @@
+package import Units
+
+package enum Limits {
+    /// Members in the list of a cloud-config.
+    package static let members = 9
+    /// Bytes of a machine's name: 'member:NAME' must fit a certificate's common name.
+    package static let name = 57
+    /// Addresses that a machine may ask to have in its certificate.
+    package static let addresses = 16
+    /// Bytes of a status message; the rest is cut off.
+    package static let message = 600
+
+    /// Seconds for which a machine certificate is valid. It is renewed after half of them.
+    package static let certificateLifetime: Int64 = 90 * 86_400
+    /// Certificates are valid from this many seconds before they are issued.
+    package static let clockSkew: Int64 = 86_400
+
+    /// The delay after a failed attempt doubles from the first to the longest.
+    package static let firstRetry = Instant.Span.milliseconds(100)
+    package static let longestRetry = Instant.Span.seconds(2)
+    /// After a refusal, or a failed renewal.
+    package static let slowRetry = Instant.Span.seconds(15)
+    /// Between checks of the certificate and the machine's address.
+    package static let renewalCheck = Instant.Span.seconds(5)
+
+    /// Permissions of one worker: the store's limit for a role. Further requests are not granted.
+    package static let permissions = 4_096
+    /// Bytes of a key that a worker asks for.
+    package static let requestedKey = 1_024
+}

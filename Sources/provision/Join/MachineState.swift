@@ -1,0 +1,62 @@
+package import TLS
+
+/// What a machine finds on its disk and its interfaces at the start of an attempt.
+package struct MachineState: Equatable, Sendable {
+    package var name: String
+    /// The first is the one that its daemons advertise.
+    package var addresses: [String]
+    /// Seconds since 1970.
+    package var now: Int64
+    /// The CA certificate on disk is the one that the token names.
+    package var hasPinnedCA = false
+    package var certificate: CertificateState?
+    package var store: StoreConfig?
+    /// The store has a config file that somebody else wrote.
+    package var hasForeignStoreConfig = false
+    /// The hosts in cluster.conf; nil until the machine has joined.
+    package var cluster: [String]?
+    /// The other daemons were started after the join.
+    package var hasStartedDaemons = false
+
+    package init(name: String, addresses: [String], now: Int64) {
+        self.name = name
+        self.addresses = addresses
+        self.now = now
+    }
+}
+
+/// What matters about a machine certificate.
+package struct CertificateState: Equatable, Sendable {
+    package var commonName: String
+    package var addresses: [String]
+    package var validity: Issuer.Validity
+
+    package init(commonName: String, addresses: [String], validity: Issuer.Validity) {
+        self.commonName = commonName
+        self.addresses = addresses
+        self.validity = validity
+    }
+
+    package func isValid(at now: Int64) -> Bool { validity.from <= now && now < validity.to }
+
+    /// Half of its lifetime is over, or it is from a time when the clock was ahead.
+    package func isDue(at now: Int64) -> Bool {
+        let issued = validity.from + Limits.clockSkew
+        return !isValid(at: now) || now >= issued + (validity.to - issued) / 2
+    }
+}
+
+extension Issuer.Validity {
+    /// Of a certificate that is issued now. It ends with the CA's at the latest.
+    package init(lifetime: Int64, at now: Int64, within ca: Issuer.Validity) throws(JoinFailure) {
+        guard now >= ca.from else {
+            throw .transient(
+                "this machine's clock (\(Day.text(now))) is behind the start of the CA's validity "
+                    + "(\(Day.text(ca.from))); waiting for it to be set")
+        }
+        guard now < ca.to else {
+            throw .refused("the CA expired on \(Day.text(ca.to)), or this machine's clock is wrong")
+        }
+        self.init(from: now - Limits.clockSkew, to: min(now + lifetime, ca.to))
+    }
+}

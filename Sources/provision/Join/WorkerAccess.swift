@@ -1,0 +1,125 @@
+internal import Client
+internal import Offers
+internal import UnitFiles
+internal import Units
+package import Wire
+
+/// What one worker may do, given its assignments and requests; see proto/join.proto.
+package struct WorkerAccess: Equatable, Sendable {
+    /// The role that all workers have.
+    package static let sharedRole = "worker"
+
+    /// What discovery reads, and the member list for following the members.
+    package static let sharedPermissions = [
+        Permission(space: .cluster, right: .inspect),
+        prefix(SystemKeys.services, .read), prefix(SystemKeys.nodes, .read),
+        Permission(space: .treePaths, mode: .read, key: Array("/skydns".utf8)),
+        Permission(
+            space: .treePaths, mode: .read, key: Array("/skydns/".utf8),
+            rangeEnd: Array("/skydns0".utf8)),
+    ]
+
+    package private(set) var grants: [Permission] = []
+    package private(set) var revocations: [Permission] = []
+    /// Transactions that delete the assignments which the worker has finished with.
+    package private(set) var releases: [TxnRequest] = []
+    /// Some permissions were left out because of `Limits.permissions`.
+    package private(set) var isOverLimit = false
+
+    private let machine: String
+    private var wanted: [Permission] = []
+    private var wantedKeys: Set<[UInt8]> = []
+
+    package static func workPrefix(of machine: String) -> [UInt8] {
+        SystemKeys.work + Array("\(machine)/".utf8)
+    }
+
+    /// `held` is what the worker's own role permits now.
+    package init(of machine: String, work: [KeyValue], requests: [KeyValue], held: [Permission]) {
+        self.machine = machine
+        let heldByKey = Dictionary(held.map { ($0.key, $0) }) { first, _ in first }
+        addOwnKeys()
+        for pair in work { add(assignment: pair, heldByKey) }
+        for pair in requests { add(request: pair) }
+        let wantedByKey = Dictionary(uniqueKeysWithValues: wanted.map { ($0.key, $0) })
+        revocations = held.filter { wantedByKey[$0.key] != $0 }
+        grants = wanted.filter { heldByKey[$0.key] != $0 }
+    }
+
+    private mutating func addOwnKeys() {
+        for folder in [SystemKeys.machines, SystemKeys.nodes, SystemKeys.key("reboots/")] {
+            add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
+        }
+        for folder in [SystemKeys.wishes, SystemKeys.requests, SystemKeys.key("calls/shell/")] {
+            add(WorkerAccess.prefix(folder + Array("\(machine)/".utf8), .readWrite))
+        }
+        // Never writable: a forged assignment could name any secret.
+        add(WorkerAccess.prefix(WorkerAccess.workPrefix(of: machine), .read))
+    }
+
+    private mutating func add(assignment pair: KeyValue, _ held: [[UInt8]: Permission]) {
+        let name = pair.key.dropFirst(WorkerAccess.workPrefix(of: machine).count)
+        guard let unit = try? UnitName(String(decoding: name, as: UTF8.self)),
+            let assignment = try? Assignment(decoding: pair.value.span)
+        else { return }
+        add(WorkerAccess.single(SystemKeys.report(of: unit.description, by: machine), .readWrite))
+        var faults: [UnitFault] = []
+        let demand = Demand(UnitFile(assignment.text), of: unit, &faults)
+        // A claim is given back after the assignment has stopped asking for it.
+        let claim = WorkerAccess.prefix(SystemKeys.claims + Array("\(unit)/".utf8), .readWrite)
+        if demand.isExclusive || held[claim.key] != nil { add(claim) }
+        guard assignment.target != .gone else { return }
+        let owner = unit.namespace.map { $0 + ":" } ?? ""
+        for secret in demand.secrets {
+            add(WorkerAccess.single(SystemKeys.secrets + Array((owner + secret).utf8), .read))
+        }
+    }
+
+    private mutating func add(request pair: KeyValue) {
+        let key = Array(pair.key.dropFirst(SystemKeys.request(by: machine, for: []).count))
+        guard key.count <= Limits.requestedKey, SystemKeys.owns(key) else { return }
+        let parts = key.dropFirst().split(separator: 0x2F, omittingEmptySubsequences: false)
+            .map { String(decoding: $0, as: UTF8.self) }
+        switch (parts[0], parts.count) {
+        case ("reports", 3) where parts[2] == machine, ("services", 5) where parts[2] == machine,
+            ("calls", 5) where ["journal", "exec"].contains(parts[1]) && parts[3] == machine:
+            add(WorkerAccess.single(key, .readWrite))
+        case ("work", 3) where parts[1] == machine:
+            releases.append(WorkerAccess.release(key, by: pair))
+        default: break
+        }
+    }
+
+    /// Deletes the request and, if it said GONE when the request was written, the assignment.
+    private static func release(_ key: [UInt8], by request: KeyValue) -> TxnRequest {
+        let assignment = TxnRequest(
+            compare: [
+                Compare(target: .value, key: key, value: Assignment(target: .gone).encoded),
+                Compare(result: .less, target: .mod, key: key, number: request.modRevision),
+            ], success: [Operation(operation: .deleteRange(DeleteRangeRequest(key: key)))])
+        return TxnRequest(
+            compare: [Compare(target: .mod, key: request.key, number: request.modRevision)],
+            success: [
+                Operation(operation: .txn(assignment)),
+                Operation(operation: .deleteRange(DeleteRangeRequest(key: request.key))),
+            ])
+    }
+
+    private mutating func add(_ permission: Permission) {
+        guard !wantedKeys.contains(permission.key) else { return }
+        guard wanted.count < Limits.permissions else {
+            isOverLimit = true
+            return
+        }
+        wantedKeys.insert(permission.key)
+        wanted.append(permission)
+    }
+
+    private static func single(_ key: [UInt8], _ mode: PermissionMode) -> Permission {
+        Permission(space: .keys, mode: mode, key: key)
+    }
+
+    private static func prefix(_ key: [UInt8], _ mode: PermissionMode) -> Permission {
+        Permission(space: .keys, mode: mode, key: key, rangeEnd: SystemKeys.end(of: key))
+    }
+}

@@ -1,0 +1,233 @@
+import Client
+import Daemon
+import DaemonMain
+import EventLoop
+import Join
+import Prometheus
+import TLS
+import Units
+import Wire
+
+/// Performs the effects of a `Joiner`, and runs a member's join port.
+final class JoinService: Service {
+    private let context: DaemonContext
+    private let settings: JoinSettings
+    private let certificateLifetime: Int64
+    private let reporter: StatusReporter
+    private let members: JoinClient
+    private var joiner: Joiner
+    private var machine: MachineState?
+    private var timer: Timer?
+    /// A member's certificate, for its join port and its store client.
+    private var keyring: Keyring?
+    private var server: JoinServer?
+    /// The store's endpoints, as the admitting member told them.
+    private var endpoints: [String] = []
+    private var hasReloadedUnits = false
+
+    private var name: String { machine?.name ?? ThisMachine.name }
+    private var units: MachineUnits { MachineUnits(loop: context.loop, machine: name) }
+
+    init(
+        _ context: DaemonContext, _ settings: JoinSettings, certificateLifetime: Int64,
+        _ reporter: StatusReporter
+    ) {
+        self.context = context
+        self.settings = settings
+        self.certificateLifetime = certificateLifetime
+        self.reporter = reporter
+        members = JoinClient(context, settings)
+        joiner = Joiner(settings)
+        timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
+        observe()
+    }
+
+    var healthFailure: String? {
+        guard let status = reporter.status else { return "starting" }
+        guard status.state == .joined else { return status.message }
+        let isValid = machine?.certificate?.isValid(at: MachineFiles.now) == true
+        return isValid ? nil : "this machine's certificate is not valid now"
+    }
+
+    func collectMetrics(into page: inout Exposition) {
+        page.gauge(
+            "martlet_provision_joined", .init(reporter.status?.state == .joined),
+            "1 if this machine has joined its cluster.")
+        page.gauge(
+            "martlet_provision_certificate_expiry_seconds",
+            .init(Int(machine?.certificate?.validity.to ?? 0)),
+            "When this machine's certificate expires, in seconds since 1970.")
+        page.counter(
+            "martlet_provision_admissions_total", .init(server?.admitted ?? 0),
+            "Joins and renewals that this member accepted.")
+        page.counter(
+            "martlet_provision_refusals_total", .init(server?.refused ?? 0),
+            "Joins and renewals that this member refused.")
+    }
+
+    func stop(then done: @escaping () -> Void) {
+        timer?.close()
+        timer = nil
+        server?.close()
+        done()
+    }
+
+    // MARK: Events and effects
+
+    private func observe() {
+        do throws(JoinFailure) {
+            machine = try MachineFiles.observe(token: settings.token)
+            try serve()
+        } catch {
+            reporter.report(JoinStatus(.joining, error.description))
+            timer?.start(after: Limits.observeRetry)
+            return
+        }
+        if let machine { send(.observed(machine)) }
+    }
+
+    private func send(_ event: Joiner.Event) {
+        guard timer != nil else { return }
+        for effect in joiner.step(event) {
+            switch effect {
+            case .report(let status): reporter.report(status)
+            case .retry(let pause): timer?.start(after: pause)
+            case .probe(let member, let round):
+                members.probe(member) { [weak self] in self?.send(.probed(member, $0, round: round))
+                }
+            case .perform(let step):
+                perform(step) { [weak self] failure in
+                    self?.context.loop.nextTurn { self?.finished(failure) }
+                }
+            }
+        }
+    }
+
+    private func finished(_ failure: JoinFailure?) {
+        guard timer != nil else { return }
+        do throws(JoinFailure) {
+            if let failure { throw failure }
+            machine = try MachineFiles.observe(token: settings.token)
+            try serve()
+        } catch {
+            return send(.failed(error))
+        }
+        send(.succeeded)
+    }
+
+    /// Opens a member's join port once it has a certificate, and admits others once it has joined.
+    private func serve() throws(JoinFailure) {
+        guard settings.role == .member, let machine, machine.hasPinnedCA,
+            machine.certificate?.commonName == settings.role.user(machine.name)
+        else { return }
+        if keyring == nil { keyring = Keyring(try MachineFiles.context()) }
+        if server == nil, let keyring { server = try JoinServer(context, settings, keyring) }
+        guard let server, server.registrar == nil, let store = try MachineFiles.storeEndpoints()
+        else { return }
+        let client = Client(on: context.loop, store, software: context.software, keyring: keyring)
+        server.registrar = Registrar(
+            client, listed: settings.members, certificateLifetime: certificateLifetime, context.log)
+    }
+
+    // MARK: Steps
+
+    private func perform(_ step: Joiner.Step, _ done: @escaping Completion) {
+        switch step {
+        case .signCertificate(let addresses):
+            complete(done) { () throws(JoinFailure) in try sign(addresses) }
+        case .requestAdmission(let member, let addresses, let withToken):
+            members.join(member, addresses: addresses, withToken: withToken) { [self] outcome in
+                complete(done) { () throws(JoinFailure) in try accept(outcome.get()) }
+            }
+        case .retireStandaloneStore: retireStandaloneStore(done)
+        case .markWorker:
+            complete(done) { () throws(JoinFailure) in
+                try MachineFiles.write([], to: MachineFiles.workerMarker)
+            }
+        case .writeStoreConfig(let config):
+            complete(done) { () throws(JoinFailure) in try write(config) }
+        case .restartStore:
+            units.restartStore(reloading: !hasReloadedUnits, done)
+            hasReloadedUnits = true
+        case .enableAccessControl: enableAccessControl(done)
+        case .writeClusterConfig:
+            complete(done) { () throws(JoinFailure) in try writeClusterConfig() }
+        case .startDaemons: units.startDaemons(done)
+        }
+    }
+
+    private func sign(_ addresses: [String]) throws(JoinFailure) {
+        try install(
+            MachineFiles.issuer().issue(
+                .member(name, addresses: addresses), for: MachineFiles.privateKey().publicKey,
+                lifetime: certificateLifetime))
+        try keyring?.context = MachineFiles.context()
+    }
+
+    private func accept(_ response: JoinResponse) throws(JoinFailure) {
+        endpoints = response.endpoints.filter {
+            Join.host(of: $0).flatMap(Join.unicastAddress) != nil
+        }
+        guard settings.role == .worker else { return }
+        let pem = response.certificate
+        let key = try MachineFiles.privateKey().publicKey.pem
+        guard let ca = members.ca, let certificate = try? Certificate.all(pem: pem.span).first,
+            certificate.workerName == name, certificate.publicKey?.pem == key
+        else { throw .transient("the member sent no certificate for this machine") }
+        if let objection = certificate.objection(trusting: [ca]) {
+            throw .transient("cannot use the member's answer: \(objection)")
+        }
+        if machine?.hasPinnedCA != true { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
+        try install(certificate)
+    }
+
+    private func install(_ certificate: Certificate) throws(JoinFailure) {
+        try MachineFiles.write(certificate.pem, to: MachineFiles.certificate)
+        context.log.info("new certificate, valid until \(Day.text(certificate.notAfter))")
+    }
+
+    private func retireStandaloneStore(_ done: @escaping Completion) {
+        guard MachineFiles.hasStoreData(name) else { return done(nil) }
+        let rename: Action = { [self] done in
+            complete(done) { () throws(JoinFailure) in
+                let path = try MachineFiles.renameStoreData(name)
+                context.log.warning("the data of this machine's former store is now in '\(path)'")
+            }
+        }
+        inOrder([units.stopStore, rename], done)
+    }
+
+    private func write(_ config: StoreConfig) throws(JoinFailure) {
+        let text = config.file(
+            pki: MachineFiles.pki, seed: "\(settings.token.caHash.prefix(16))-\(ThisMachine.id)",
+            options: settings.storeOptions)
+        try MachineFiles.write(
+            Array(text.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
+    }
+
+    private func enableAccessControl(_ done: @escaping Completion) {
+        guard let key = keyring?.context.papers?.key.publicKey,
+            let address = machine?.store?.address
+        else { return done(.transient("this machine has no certificate yet")) }
+        let identity = Identity(
+            role: .member, machineID: ThisMachine.id,
+            publicKey: String(decoding: key.pem, as: UTF8.self), addresses: [address])
+        let client = Client(
+            on: context.loop, [.unix("/run/martlet/store.sock")], software: context.software)
+        let enable = StoreUsers(client: client).enableAccessControl(founder: name, identity)
+        enable { [loop = context.loop] failure in
+            loop.nextTurn { client.close() }
+            done(failure)
+        }
+    }
+
+    /// A member's daemons prefer its own store, and use the others while that is down.
+    private func writeClusterConfig() throws(JoinFailure) {
+        let local = settings.role == .member ? ["127.0.0.1"] : []
+        let hosts = local + endpoints.compactMap(Join.host) + settings.members.map(\.address)
+        try MachineFiles.writeClusterConfig(
+            endpoints: hosts.withoutRepeats.prefix(Client.maximumEndpoints).map {
+                Join.endpoint($0, Join.storeClientPort)
+            })
+    }
+}

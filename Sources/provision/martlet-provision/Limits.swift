@@ -1,0 +1,25 @@
+import Units
+
+enum Limits {
+    /// For an answer to JOIN_STATUS, and to JOIN.
+    static let probe = Instant.Span.seconds(5)
+    static let admission = Instant.Span.seconds(20)
+    /// For one call to the store.
+    static let storeCall = Instant.Span.seconds(10)
+    /// Before the permissions of a worker are tried again after a failure.
+    static let accessRetry = Instant.Span.seconds(1)
+    /// Before the files are read again after a failure.
+    static let observeRetry = Instant.Span.seconds(2)
+    /// A certificate must outlive two checks of whether it is due.
+    static let shortestLifetime = Instant.Span.seconds(20)
+
+    /// Connections to the join port, and admissions under way. More are refused as overloaded.
+    static let connections = 256
+    static let admissions = 32
+    /// Refusals that are logged in one interval; the others are counted.
+    static let loggedRefusals = 10
+    static let refusalInterval = Instant.Span.seconds(10)
+
+    /// Bytes of a certificate, a key or a config file.
+    static let file = 256 * 1024
+}

@@ -1,0 +1,202 @@
+import Daemon
+import DaemonMain
+import EventLoop
+import Glibc
+import Join
+import TLS
+import Units
+
+/// The files in which a machine's membership is kept.
+enum MachineFiles {
+    static let pki = "/etc/martlet/pki"
+    static let ca = pki + "/ca.crt"
+    static let caKey = pki + "/ca.key"
+    static let certificate = pki + "/machine.crt"
+    static let key = pki + "/machine.key"
+    static let workerMarker = "/etc/martlet/worker"
+    static let status = "/var/lib/martlet/provision/join"
+    private static let storeConfigs = "/etc/martlet/store"
+
+    static func storeConfig(of machine: String) -> String { "\(storeConfigs)/\(machine).conf" }
+    static func storeData(of machine: String) -> String { "/var/lib/martlet/store/\(machine)" }
+
+    /// Seconds since 1970.
+    static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
+
+    // MARK: Reading
+
+    static func observe(token: JoinToken) throws(JoinFailure) -> MachineState {
+        var state = MachineState(name: ThisMachine.name, addresses: ThisMachine.addresses, now: now)
+        state.hasPinnedCA = try certificate(at: ca)?.fingerprint == token.caHash
+        state.certificate = try certificate(at: certificate).map(CertificateState.init)
+        state.store = try text(storeConfig(of: state.name)).flatMap(StoreConfig.init(file:))
+        let configs = ((try? SmallFile.names(in: storeConfigs)) ?? []).count {
+            $0.hasSuffix(".conf")
+        }
+        state.hasForeignStoreConfig = configs > (state.store == nil ? 0 : 1)
+        state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
+        state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
+        return state
+    }
+
+    /// Nil before the machine has joined.
+    static func storeEndpoints() throws(JoinFailure) -> [Address]? {
+        let path = StoreSettings.clusterFile
+        guard let bytes = try read(path) else { return nil }
+        let keys = ["store", "cert-file", "key-file", "ca-file"].map { ConfigFile.Key($0) }
+        let file: ConfigFile
+        do {
+            file = try ConfigFile(bytes.span, file: path, keys: keys)
+        } catch {
+            throw .refused(error.description)
+        }
+        let endpoints = (file["store"]?.value ?? "").split(separator: ",").compactMap {
+            try? Address(String($0.drop { $0 == " " }))
+        }
+        guard !endpoints.isEmpty else { throw .refused("'\(path)' names no store") }
+        return endpoints
+    }
+
+    /// Nil if the file is missing or holds no certificate.
+    static func certificate(at path: String) throws(JoinFailure) -> Certificate? {
+        guard let pem = try read(path) else { return nil }
+        return try? Certificate.all(pem: pem.span).first
+    }
+
+    static func issuer() throws(JoinFailure) -> Issuer {
+        guard let certificate = try certificate(at: ca), let pem = try read(caKey) else {
+            throw .refused("a member needs '\(ca)' and '\(caKey)'")
+        }
+        do {
+            return try Issuer(certificate: certificate, key: try PrivateKey(pem: pem.span))
+        } catch {
+            throw .refused("cannot use '\(caKey)': \(error)")
+        }
+    }
+
+    /// Made on first use. It is never replaced: the cluster knows the machine by it.
+    static func privateKey() throws(JoinFailure) -> PrivateKey {
+        guard let pem = try read(key) else {
+            let made = PrivateKey.make()
+            try write(made.pem, to: key, mode: 0o640)
+            return made
+        }
+        do {
+            return try PrivateKey(pem: pem.span)
+        } catch {
+            throw .refused("cannot use '\(key)': \(error)")
+        }
+    }
+
+    /// TLS with the machine's certificate. As a server it also accepts clients without one.
+    static func context() throws(JoinFailure) -> Context {
+        guard let authority = try certificate(at: ca), let own = try certificate(at: certificate)
+        else { throw .transient("this machine has no certificate yet") }
+        let key = try privateKey()
+        do {
+            return try Context(
+                papers: try Papers(chain: [own], key: key), authorities: [authority],
+                wantsClientCertificate: false)
+        } catch {
+            throw .refused("cannot use '\(certificate)': \(error)")
+        }
+    }
+
+    static func text(_ path: String) throws(JoinFailure) -> String? {
+        try read(path).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Nil only if there is no such file.
+    private static func read(_ path: String) throws(JoinFailure) -> [UInt8]? {
+        do {
+            return try SmallFile.read(path, limit: Limits.file)
+        } catch {
+            if case .system(ENOENT) = error { return nil }
+            throw .transient("cannot read '\(path)': \(error)")
+        }
+    }
+
+    // MARK: Writing
+
+    /// Replaces the file atomically and durably, unless it has this content.
+    @discardableResult
+    static func write(
+        _ bytes: [UInt8], to path: String, mode: UInt32 = 0o644
+    ) throws(JoinFailure) -> Bool {
+        guard try read(path) != bytes else { return false }
+        do {
+            try SmallFile.makeFolder(folder(of: path))
+            try SmallFile.replace(path, bytes, mode: mode)
+        } catch {
+            throw .transient("cannot write '\(path)': \(error)")
+        }
+        try sync(folder(of: path))
+        return true
+    }
+
+    static func writeClusterConfig(endpoints: [String]) throws(JoinFailure) {
+        let text = """
+            # Written by martlet-provision when this machine joined its cluster.
+            store = \(endpoints.joined(separator: ","))
+            cert-file = \(certificate)
+            key-file = \(key)
+            ca-file = \(ca)
+
+            """
+        try write(Array(text.utf8), to: StoreSettings.clusterFile)
+    }
+
+    static func hasStoreData(_ machine: String) -> Bool {
+        (try? SmallFile.names(in: storeData(of: machine)))?.isEmpty == false
+    }
+
+    /// Returns the new name of the data directory.
+    static func renameStoreData(_ machine: String) throws(JoinFailure) -> String {
+        let old = storeData(of: machine)
+        let new = "\(old).standalone-\(now)"
+        guard unsafe rename(old, new) == 0 else {
+            throw .transient("cannot rename '\(old)': \(SmallFile.Fault.system(errno))")
+        }
+        try sync(folder(of: old))
+        return new
+    }
+
+    private static func folder(of path: String) -> String {
+        String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+    }
+
+    private static func sync(_ folder: String) throws(JoinFailure) {
+        let descriptor = unsafe open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        defer { if descriptor >= 0 { close(descriptor) } }
+        guard descriptor >= 0, fsync(descriptor) == 0 else {
+            throw .transient("cannot sync '\(folder)': \(SmallFile.Fault.system(errno))")
+        }
+    }
+}
+
+extension CertificateState {
+    fileprivate init(_ certificate: Certificate) {
+        let addresses = certificate.otherNames.compactMap { name -> String? in
+            if case .ip(let address) = name { address } else { nil }
+        }
+        self.init(
+            commonName: certificate.commonName ?? "", addresses: addresses,
+            validity: certificate.validity)
+    }
+}
+
+extension Certificate {
+    var validity: Issuer.Validity { Issuer.Validity(from: notBefore, to: notAfter) }
+}
+
+extension Issuer {
+    /// A machine certificate that is valid from now on.
+    func issue(
+        _ subject: Subject, for key: PublicKey, lifetime: Int64
+    ) throws(JoinFailure) -> Certificate {
+        if let fault = subject.fault { throw .refused(fault) }
+        let validity = try Validity(
+            lifetime: lifetime, at: MachineFiles.now, within: certificate.validity)
+        return issue(subject, for: key, validity)
+    }
+}

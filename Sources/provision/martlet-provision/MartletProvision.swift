@@ -1,0 +1,89 @@
+import ArgumentParser
+import Daemon
+import DaemonMain
+import Join
+import Roff
+import Units
+
+@main
+struct MartletProvision: DaemonCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "martlet-provision",
+        abstract: "Makes this machine a part of its cluster, and renews its certificate.",
+        discussion: """
+            Its settings come from the cloud-config, by way of /etc/martlet/provision.conf. Without a role it is idle.
+
+            The first listed member founds the cluster, and all other machines join it. On a member it then admits \
+            other machines, and keeps each worker's permissions in step with the units that are assigned to it.
+
+            Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.
+            """,
+        version: DaemonMain.version)
+
+    @OptionGroup var daemon: DaemonFlags
+
+    @Option(help: ArgumentHelp("Whether this machine runs a store.", valueName: "member|worker"))
+    var role: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "One of the cluster's first members. May be repeated.", valueName: "[name=]address"))
+    var member: [String] = []
+
+    @Option(help: "The join token. Set it in the config file, where other users cannot see it.")
+    var token: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A setting of martlet-store(8) for this member. May be repeated.",
+            valueName: "key=value"))
+    var storeOption: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "How long the certificates that this member signs are valid. Default: 2160h (90 days).",
+            valueName: "duration"))
+    var certificateLifetime: String?
+
+    var configName: String { "provision" }
+    var metricsPort: UInt16? { 4407 }
+    static var manPage: Page { ManPage.page }
+
+    func start(_ context: DaemonContext) throws -> any Service {
+        let lifetime = try lifetime()
+        let reporter = StatusReporter(context)
+        guard let role else {
+            reporter.clear()
+            context.ready("idle: no cluster is configured")
+            return IdleService(healthFailure: nil)
+        }
+        do throws(JoinFailure) {
+            let settings = try JoinSettings(
+                role: role, members: member, token: token ?? "", storeOptions: storeOption)
+            context.ready("starting")
+            return JoinService(context, settings, certificateLifetime: lifetime, reporter)
+        } catch {
+            // Staying up keeps the reason in 'systemctl status' and /health.
+            context.ready("starting")
+            reporter.report(JoinStatus(.refused, error.description))
+            return IdleService(healthFailure: error.description)
+        }
+    }
+
+    /// In seconds.
+    private func lifetime() throws -> Int64 {
+        guard let certificateLifetime else { return Join.defaultCertificateLifetime }
+        guard let span = Quantity.span(certificateLifetime), span >= Limits.shortestLifetime else {
+            throw ValidationError(
+                "--certificate-lifetime '\(certificateLifetime)': write 20s or more, as in 720h")
+        }
+        return Int64(span.nanoseconds / 1_000_000_000)
+    }
+}
+
+/// A daemon with nothing that it can do.
+private final class IdleService: Service {
+    let healthFailure: String?
+
+    init(healthFailure: String?) { self.healthFailure = healthFailure }
+}

@@ -1,0 +1,92 @@
+import EventLoop
+import Foundation
+import Testing
+
+@testable import Command
+
+/// `martlet cluster init`, and the config file that it writes.
+@Suite struct ClusterTests {
+    private let stage = Stage()
+    private var folder: String { stage.folder + "/cluster" }
+
+    private func initialize(_ more: [String] = [], in name: String = "cluster") -> Int32 {
+        stage.run(
+            ["cluster", "init", "\(stage.folder)/\(name)", "--member", "m1=10.0.0.1"] + more,
+            atHost: false)
+    }
+
+    private func text(_ path: String) throws -> String {
+        try String(contentsOfFile: path, encoding: .utf8)
+    }
+
+    private func write(_ text: String, as name: String) throws -> String {
+        try Data(text.utf8).write(to: URL(fileURLWithPath: "\(stage.folder)/\(name)"))
+        return "\(stage.folder)/\(name)"
+    }
+
+    @Test func secretsArePrivateAndWorkersGetNoCAKey() throws {
+        #expect(initialize(["--store-option", "election-ms=2000"]) == 0)
+        for name in ["member.yaml", "worker.yaml", "pki/ca.key", "pki/client-root.key"] {
+            let attributes = try FileManager.default.attributesOfItem(atPath: "\(folder)/\(name)")
+            #expect(attributes[.posixPermissions] as? Int == 0o600, "\(name)")
+        }
+        let (member, worker) = (
+            try text(folder + "/member.yaml"), try text(folder + "/worker.yaml")
+        )
+        #expect(member.contains("PRIVATE KEY") && member.contains("election-ms: \"2000\""))
+        #expect(!worker.contains("PRIVATE KEY") && worker.contains("token: martlet1."))
+        #expect(stage.out.contains("martlet status --wait --config \(folder)/config"))
+    }
+
+    @Test func nothingIsOverwritten() throws {
+        #expect(initialize() == 0)
+        let before = try text(folder + "/member.yaml")
+        #expect(initialize() == 1 && stage.err.contains("nothing was written"))
+        #expect(try text(folder + "/member.yaml") == before)
+    }
+
+    @Test func credentialsAreInstalledOnlyWhereThereAreNone() throws {
+        stage.environment["HOME"] = stage.folder
+        let path = stage.folder + "/.config/martlet/config"
+        #expect(initialize(["--no-install"]) == 0 && !FileManager.default.fileExists(atPath: path))
+        #expect(initialize(in: "second") == 0 && stage.out.contains("Installed your credentials"))
+        let installed = try ClientConfig(path: path)
+        #expect(installed.store == "10.0.0.1:2390")
+        #expect(try text(#require(installed.ca)) == text(stage.folder + "/second/pki/ca.crt"))
+        #expect(initialize(in: "third") == 0 && stage.err.contains("was left as it is"))
+        #expect(try ClientConfig(path: path) == installed)
+    }
+
+    @Test func sshKeysAreReadWithBOMAndCRLFAndPrivateKeysAreRefused() throws {
+        let key = try write("\u{FEFF}# mine\r\nssh-ed25519 AAAAC3Nz a: \"b\"\r\n", as: "key.pub")
+        #expect(initialize(["--ssh-key", key]) == 0)
+        #expect(try text(folder + "/worker.yaml").contains(#"  - "ssh-ed25519 AAAAC3Nz a: \"b\"""#))
+        let secret = try write("-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n", as: "key")
+        #expect(initialize(["--ssh-key", secret], in: "other") == 2)
+    }
+
+    @Test func badArgumentsWriteNothing() {
+        for more in [["--member", "nowhere"], ["--store-option", "listen=x"]] {
+            #expect(initialize(more) == 2 && !FileManager.default.fileExists(atPath: folder))
+        }
+    }
+
+    @Test func theConfigNamesTheStoreAndFlagsWin() throws {
+        let good = try write("\u{FEFF}store = \(stage.store.address)\r\n", as: "good")
+        #expect(stage.run(["store", "put", "a", "b", "--config", good], atHost: false) == 0)
+        stage.environment["MARTLET_CONFIG"] = try write("store = unix:/nowhere\n", as: "bad")
+        #expect(stage.run(["store", "put", "a", "b"], atHost: false) == 1)
+        #expect(stage.err.contains("The addresses are from"))
+        #expect(stage.run(["store", "put", "a", "b"]) == 0)
+    }
+
+    @Test func aGivenHostIgnoresTheDefaultConfig() throws {
+        stage.environment["HOME"] = stage.folder
+        #expect(initialize() == 0)
+        _ = try write("nonsense\n", as: ".config/martlet/config")
+        #expect(stage.run(["store", "put", "a", "b"]) == 0)
+        #expect(stage.run(["store", "put", "a", "b"], atHost: false) == 2)
+        stage.environment["MARTLET_HOST"] = stage.store.address.description
+        #expect(stage.run(["store", "put", "a", "b"], atHost: false) == 0)
+    }
+}

@@ -1,0 +1,286 @@
+"""A cluster from `martlet cluster init`, on nodes with real systemd: n1 to n3 are members, n4 is a worker.
+
+The tests build on each other and run in order. Alone: `python3 Tests/Rig/cluster.py [--programs PATH …]`.
+"""
+
+import argparse
+import base64
+import json
+import re
+import sys
+
+import nodes
+from nodes import node, rig, until, write
+
+MEMBERS = ["n1", "n2", "n3"]
+WORKER = "n4"
+SPARE = "n5"
+# The operator works on this node, with the config that `cluster init` installs for this home directory.
+OPERATOR = ["env", "HOME=/var/lib/martlet/operator"]
+FOLDER = "/var/lib/martlet/operator/cluster"
+
+WEB = """\
+[Service]
+ExecStart=/bin/sh -c 'cat "$CREDENTIALS_DIRECTORY/password"; echo; exec python3 -m http.server 8080 -d /usr/share'
+[X-Service]
+Port=8080
+Check=http:/ 200
+CheckInterval=200ms
+Drain=0s
+Meta.Route=127.7.7.7:80
+[X-Martlet]
+Secret=password
+Exclusive=yes
+[X-Fleet]
+MachineID=n4
+"""
+
+LOCAL = """\
+[Service]
+ExecStart=/usr/bin/sleep infinity
+[X-Service]
+Port=9
+Check=none
+Drain=0s
+"""
+
+
+def martlet(name, *words, check=True, stdin=None):
+    """As root on a machine, which has /etc/martlet/cluster.conf."""
+    return node(name, "timeout", "30", "martlet", *words, check=check, stdin=stdin)
+
+
+def operator(*words, check=True, stdin=None):
+    return node("n3", *OPERATOR, "timeout", "30", "martlet", *words, check=check, stdin=stdin)
+
+
+def cloud_config(role, folder=FOLDER):
+    return node("n3", "cat", f"{folder}/{role}.yaml").stdout
+
+
+def provision(name, text):
+    write(name, "/run/cloud-config.yaml", text)
+    node(name, "martlet", "provision", "apply", "/run/cloud-config.yaml")
+
+
+def join_status(name):
+    return node(name, "cat", "/var/lib/martlet/provision/join", check=False).stdout
+
+
+def await_joined(name):
+    until(f"{name} has joined", lambda: join_status(name).startswith("state = joined"))
+
+
+def journal(name, unit="martlet-provision.service"):
+    return node(name, "journalctl", "--no-pager", "-o", "cat", "-u", unit).stdout
+
+
+def show(name, unit, key):
+    return node(name, "systemctl", "show", "-P", key, unit).stdout.strip()
+
+
+def is_healthy(name, port):
+    url = f"http://127.0.0.1:{port}/health"
+    return node(name, "curl", "--silent", "--fail", "--max-time", "5", url, check=False).returncode == 0
+
+
+def await_voters(count):
+    def question():
+        done = operator("store", "member", "list", "--json", check=False)
+        members = json.loads(done.stdout)["members"] if done.returncode == 0 else []
+        return len(members) == count and not any(member["learner"] for member in members)
+
+    until(f"{count} members vote", question)
+    until("the cluster is healthy", lambda: operator("status", check=False).returncode == 0)
+
+
+def encoded(key):
+    return base64.b64encode(b"\0" + key.encode()).decode()
+
+
+def is_denied(*words):
+    done = martlet(WORKER, *words, check=False)
+    return done.returncode == 1 and "user 'worker:n4' may not" in done.stderr
+
+
+def instances(service):
+    done = operator("service", "show", service, "--json", check=False)
+    return [one["condition"] for one in json.loads(done.stdout)["instances"]] if done.returncode == 0 else []
+
+
+def certificate(name):
+    text = martlet(name, "cert", "show", "/etc/martlet/pki/machine.crt", "--json").stdout
+    return json.loads(text)["certificates"][0]
+
+
+def await_refusal(name, words):
+    until(f"{name} is refused with {words!r}", lambda: re.match(f"state = refused\n.*{words}", join_status(name)))
+    until("its log says so", lambda: words in journal(name))
+    assert words in show(name, "martlet-provision.service", "StatusText")
+    assert not is_healthy(name, 4407)
+    assert node(name, "test", "-e", "/etc/martlet/cluster.conf", check=False).returncode != 0
+
+
+def await_members_log(words):
+    until(f"a member logs {words!r}", lambda: any(words in journal(name) for name in MEMBERS))
+
+
+# --- tests ----------------------------------------------------------------------------------------
+
+
+def test_a_machine_without_configuration_is_a_cluster_of_one():
+    node(SPARE, "systemctl", "start", "martlet.target")
+    martlet(SPARE, "status", "--wait")
+    for port in (4403, 4404, 4405, 4407):
+        until(f"port {port} reports health", lambda: is_healthy(SPARE, port))
+    until("it takes units", lambda: SPARE in martlet(SPARE, "machine", "list").stdout)
+    martlet(SPARE, "store", "put", "standalone", "yes")
+
+
+def test_three_members_form_a_cluster():
+    listed = [word for name in MEMBERS for word in ("--member", f"{name}=10.99.0.{name[1:]}")]
+    operator("cluster", "init", FOLDER, *listed)
+    provision("n1", cloud_config("member"))
+    until("n1 waits for a majority", lambda: "majority" in join_status("n1"))
+    for unit in ("martlet-store@n1", "martlet-discovery", "martlet-scheduler"):
+        assert show("n1", unit, "ActiveState") == "inactive", f"{unit} runs before the join"
+    for name in MEMBERS[1:]:
+        provision(name, cloud_config("member"))
+    await_voters(3)
+    for name in MEMBERS:
+        await_joined(name)
+        martlet(name, "status")
+    assert json.loads(operator("store", "auth", "status", "--json").stdout)["enabled"]
+    in_group = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=martlet"]
+    node("n2", *in_group, "martlet", "status")
+    assert node("n2", *in_group, "cat", "/etc/martlet/pki/ca.key", check=False).returncode != 0
+    without_certificate = ["--host", "10.99.0.1:2390", "--ca", "/etc/martlet/pki/ca.crt"]
+    assert martlet("n2", "store", "get", "x", *without_certificate, check=False).returncode == 1
+
+
+def test_a_worker_joins_and_runs_a_unit_with_a_secret():
+    provision(WORKER, cloud_config("worker"))
+    await_joined(WORKER)
+    assert certificate(WORKER)["name"] == "worker:n4"
+    assert show(WORKER, "martlet-store@n4", "ActiveState") == "inactive"
+    operator("secret", "put", "password", stdin="swordfish")
+    operator("secret", "put", "other", stdin="not for n4")
+    write("n3", "/run/web.service", WEB)
+    operator("unit", "start", "/run/web.service")
+    until("the service is registered", lambda: instances("web") == ["well"])
+    assert "swordfish" in operator("unit", "journal", "web.service").stdout
+    assert operator("unit", "exec", "web.service", "--", "hostname").stdout == "n4\n"
+    assert operator("machine", "shell", WORKER, "--", "hostname").stdout == "n4\n"
+    for name in (WORKER, "n1"):
+        write(name, "/etc/resolv.conf", "nameserver 127.0.0.1\n")
+        until("DNS has it", lambda: "10.99.0.4" in node(
+            name, "getent", "ahostsv4", "web.service.martlet", check=False).stdout)
+        until("the route leads to it", lambda: node(
+            name, "curl", "--silent", "--fail", "http://127.7.7.7/", check=False).returncode == 0)
+
+
+def test_a_worker_registers_a_service_of_its_own():
+    write(WORKER, "/etc/systemd/system/local.service", LOCAL)
+    node(WORKER, "systemctl", "daemon-reload")
+    node(WORKER, "systemctl", "start", "local.service")
+    until("it is registered", lambda: instances("local") == ["well"])
+    node(WORKER, "systemctl", "stop", "local.service")
+    until("it is gone", lambda: instances("local") == [])
+
+
+def test_a_worker_is_less_than_root():
+    assert martlet(WORKER, "store", "get", "--base64", encoded("secrets/password")).stdout
+    for key in ("secrets/other", "units/web.service", "work/n1/x.service", "identities/n1"):
+        assert is_denied("store", "get", "--base64", encoded(key)), key
+    for key in ("units/x.service", "work/n4/x.service", "machines/n1", "nodes/n1", "reports/web.service/n1",
+                "services/web/n1/web.service/1", "calls/shell/n1/1", "scheduler/1", "identities/n9"):
+        assert is_denied("store", "put", "--base64", encoded(key), "AA=="), key
+    assert is_denied("store", "put", "plain", "value")
+    assert is_denied("store", "member", "remove", "n1", "--yes")
+    assert is_denied("store", "user", "add", "eve", "--no-password")
+    assert is_denied("store", "backup", "/run/backup")
+
+
+def test_every_machine_returns_after_a_power_cut():
+    for name in ("n1", WORKER):
+        before = certificate(name)["serial"]
+        rig("crash", name)
+        rig("start", name)
+        await_voters(3)
+        until(f"{name} is healthy", lambda: is_healthy(name, 4407) and is_healthy(name, 4405))
+        assert certificate(name)["serial"] == before
+    until("the unit runs again", lambda: show(WORKER, "web.service", "ActiveState") == "active", patience=60)
+
+
+def test_a_worker_loses_a_secret_with_its_unit():
+    operator("unit", "destroy", "web.service", "--yes")
+    until("the secret is denied", lambda: is_denied("store", "get", "--base64", encoded("secrets/password")))
+    assigned = ["store", "range", "--base64", "--prefix", "--keys-only", encoded("work/n4/")]
+    until("the assignment is gone", lambda: "work/n4" not in operator(*assigned).stdout)
+    assert show(WORKER, "web.service", "ActiveState") == "inactive"
+
+
+def test_a_wrong_token_is_refused_on_both_sides():
+    worker = cloud_config("worker")
+    provision(SPARE, re.sub(r"(token: martlet1\.\w+\.)\w+", r"\g<1>0123", worker))
+    await_refusal(SPARE, "secret is wrong")
+    await_members_log("refused 'n5' at 10.99.0.5: the token's secret is wrong")
+    operator("cluster", "init", f"{FOLDER}-other", "--member", "10.99.0.1")
+    provision(SPARE, cloud_config("worker", f"{FOLDER}-other"))
+    await_refusal(SPARE, "belongs to another cluster")
+    await_members_log("refused 'n5' at 10.99.0.5: the token belongs to another cluster")
+
+
+def test_a_member_that_is_not_listed_joins_later():
+    provision(SPARE, cloud_config("member"))
+    await_joined(SPARE)
+    await_voters(4)
+    assert martlet(SPARE, "store", "get", "standalone", check=False).returncode == 1
+    assert "n5.standalone-" in node(SPARE, "ls", "/var/lib/martlet/store").stdout
+
+
+def test_a_name_is_taken_until_it_is_forgotten():
+    node(WORKER, "systemctl", "stop", "martlet.target")
+    node(WORKER, "sh", "-c", "rm /etc/martlet/pki/machine.* /etc/martlet/cluster.conf")
+    node(WORKER, "systemctl", "start", "martlet.target")
+    await_refusal(WORKER, "belongs to another machine")
+    operator("cluster", "forget", WORKER, "--yes")
+    until("its user is gone", lambda: "worker:n4" not in operator("store", "user", "list").stdout)
+    node(WORKER, "systemctl", "restart", "martlet-provision.service")
+    await_joined(WORKER)
+
+
+def test_certificates_are_renewed_without_a_restart():
+    for name in [*MEMBERS, SPARE]:
+        node(name, "sh", "-c", "echo 'certificate-lifetime = 20s' >>/etc/martlet/provision.conf")
+        node(name, "systemctl", "restart", "martlet-provision.service")
+    process = show(WORKER, "martlet-scheduler.service", "MainPID")
+    node(WORKER, "ip", "address", "add", "10.98.0.4/24", "dev", "eth0")
+    node(WORKER, "ip", "address", "del", "10.99.0.4/24", "dev", "eth0")
+    node(WORKER, "ip", "address", "add", "10.99.0.4/24", "dev", "eth0")
+    until("the new address is certified", lambda: "10.98.0.4" in certificate(WORKER)["names"])
+    first = certificate(WORKER)
+    until("the certificate is renewed", lambda: certificate(WORKER)["serial"] != first["serial"])
+    await_members_log("renewed the certificate of 'n4'")
+    until("the scheduler has loaded both", lambda: journal(WORKER, "martlet-scheduler").count("was read anew") >= 2)
+    assert show(WORKER, "martlet-scheduler.service", "MainPID") == process
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--programs", nargs="*", default=[], help="instead of the release build's")
+    parser.add_argument("--tally", help="where compose/check counts")
+    parser.add_argument("--keep", action="store_true", help="leave the rig up")
+    flags = parser.parse_args()
+    nodes.NODES[:] = [*MEMBERS, WORKER, SPARE]
+    tests = [test for name, test in globals().items() if name.startswith("test_")]
+    rig("down")
+    rig("up", str(len(nodes.NODES)), *flags.programs)
+    try:
+        sys.exit(0 if all(nodes.run(test, flags.tally) for test in tests) else 1)
+    finally:
+        if not flags.keep:
+            rig("down")
+
+
+main()
