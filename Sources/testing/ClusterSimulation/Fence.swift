@@ -68,8 +68,9 @@ final class Fence {
     }
 
     private func ask(_ unit: String) {
-        process.ask { [lease] in
-            $0.stand(for: Fence.key(unit), lease)
+        process.ask { [self] in
+            // `release` cancels the call, so that no retry of it arrives after the unlock.
+            locking.contains(unit) ? $0.stand(for: Fence.key(unit), lease) : nil
         } then: { [self] answer in
             guard locking.contains(unit), claims[unit] == .waiting else { return }
             guard let place = answer, let place else {
