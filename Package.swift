@@ -164,6 +164,13 @@ let package = Package(
             ]),
         // update
         library("update/ReleaseBundle", ["CTLS", "CZstd", "Units"]),
+        library("update/BootSlots", ["Units"]),
+        program(
+            "update/martlet-update",
+            [
+                "BootSlots", "ReleaseBundle", "DaemonMain", "Daemon", "Prometheus", "RPC", "TLS",
+                "Fetch", "EventLoop", "CLinux", "Wire", "Roff", "Units", argumentParser,
+            ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Units"]),
         library("provision/Provisioner", ["CloudConfig", "Daemon", "EventLoop", "TLS", "Units"]),

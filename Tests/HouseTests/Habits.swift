@@ -128,7 +128,7 @@ enum ServiceRule {
     /// Programs that people run, not systemd.
     static let tools: Set = ["martlet", "martlet-simulate", "martlet-load"]
     /// Units without a program of ours; examples start whatever they like.
-    static let companions: Set = ["martlet-drain"]
+    static let companions: Set = ["martlet-drain", "martlet-update-fallback"]
 
     static func complaints(units: [SourceFile], programs: [String]) -> [String] {
         let services = units.filter {

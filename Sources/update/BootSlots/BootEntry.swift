@@ -1,0 +1,74 @@
+/// One of our files in /loader/entries, in the format of the Boot Loader Specification.
+package struct BootEntry: Equatable, Sendable {
+    /// The `+LEFT-DONE` of a file name. The boot loader updates it before it starts the entry.
+    package struct Counter: Equatable, Sendable {
+        package var left: Int
+        package var done: Int
+    }
+
+    package var slot: BootSlot
+    package var release: String
+    /// The entry's `version`: the boot loader prefers the highest.
+    package var sequence: Int
+    /// Nil once a boot was confirmed.
+    package var counter: Counter?
+
+    package var isConfirmed: Bool { counter == nil }
+    package var isOutOfTries: Bool { counter?.left == 0 }
+
+    package var fileName: String {
+        let suffix = counter.map { "+\($0.left)" + ($0.done > 0 ? "-\($0.done)" : "") } ?? ""
+        return "martlet-\(slot.rawValue)\(suffix).conf"
+    }
+
+    package var text: String {
+        "title Martlet \(release)\nsort-key martlet\nversion \(sequence)\nefi \(slot.kernelPath)\n"
+    }
+}
+
+/// A file of the entries directory as it was read.
+package struct EntryFile: Equatable, Sendable {
+    package var name: String
+    package var text: String
+
+    package init(name: String, text: String) {
+        self.name = name
+        self.text = text
+    }
+
+    /// The slot that the name stands for, whatever the content.
+    package var slot: BootSlot? { parsedName?.slot }
+
+    /// Nil unless it is ours and starts its slot's kernel image.
+    package var entry: BootEntry? {
+        guard let (slot, counter) = parsedName, value(of: "efi") == slot.kernelPath else {
+            return nil
+        }
+        return BootEntry(
+            slot: slot, release: String((value(of: "title") ?? "").trimmingPrefix("Martlet ")),
+            sequence: value(of: "version").flatMap { Self.number($0[...]) } ?? 0, counter: counter)
+    }
+
+    private var parsedName: (slot: BootSlot, counter: BootEntry.Counter?)? {
+        guard name.hasPrefix("martlet-"), name.hasSuffix(".conf") else { return nil }
+        let stem = name.dropFirst("martlet-".count).dropLast(".conf".count)
+        guard let slot = BootSlot(rawValue: String(stem.prefix(1))) else { return nil }
+        if stem.count == 1 { return (slot, nil) }
+        let numbers = stem.dropFirst(2).split(separator: "-", omittingEmptySubsequences: false)
+            .map(Self.number)
+        guard stem.dropFirst().first == "+", numbers.count <= 2, let left = numbers[0],
+            let done = numbers.count == 2 ? numbers[1] : 0
+        else { return nil }
+        return (slot, BootEntry.Counter(left: left, done: done))
+    }
+
+    private func value(of key: String) -> String? {
+        let lines = text.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline)
+            .map { $0.split(whereSeparator: \.isWhitespace) }
+        return lines.last { $0.first == key[...] }?.dropFirst().joined(separator: " ")
+    }
+
+    private static func number(_ digits: Substring) -> Int? {
+        digits.first?.isNumber == true ? UInt32(digits).map(Int.init) : nil
+    }
+}

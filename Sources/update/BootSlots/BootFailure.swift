@@ -1,0 +1,46 @@
+internal import Units
+
+/// The last trial boot that failed. It is kept on the state partition, where both releases read it.
+package struct BootFailure: Equatable, Sendable {
+    private static let formatVersion: Int64 = 1
+
+    package var release: String
+    /// Of the boot entry: tells two installations of one release apart.
+    package var sequence: Int
+    package var reason: String
+
+    package init(of entry: BootEntry, reason: String) {
+        release = entry.release
+        sequence = entry.sequence
+        self.reason = reason
+    }
+
+    /// `recorded`, unless the other slot ran out of tries without leaving a reason.
+    package static func latest(recorded: BootFailure?, in table: SlotTable) -> BootFailure? {
+        guard let entry = table.entry(of: table.passive), entry.isOutOfTries,
+            recorded?.release != entry.release || recorded?.sequence != entry.sequence
+        else { return recorded }
+        return BootFailure(
+            of: entry,
+            reason: "no try was left after \(entry.counter?.done ?? 0) unconfirmed boots: the "
+                + "kernel, systemd or martlet-update did not keep running")
+    }
+
+    package var encoded: [UInt8] {
+        let json = JSON.object([
+            .init("format", .integer(Self.formatVersion)), .init("version", .string(release)),
+            .init("sequence", .integer(Int64(sequence))), .init("reason", .string(reason)),
+        ])
+        return Array((json.line + "\n").utf8)
+    }
+
+    package init?(decoding bytes: [UInt8]) {
+        guard let json = try? JSON(parsing: bytes), json["format"] == .integer(Self.formatVersion),
+            let release = json["version"]?.text, let reason = json["reason"]?.text,
+            case .integer(let sequence) = json["sequence"]
+        else { return nil }
+        self.release = release
+        self.sequence = Int(sequence)
+        self.reason = reason
+    }
+}

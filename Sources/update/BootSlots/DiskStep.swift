@@ -1,0 +1,24 @@
+/// One operation on the disk. A step that fails ends its plan.
+package enum DiskStep: Equatable, Sendable {
+    /// The two files of a release.
+    package enum Target: Equatable, Sendable {
+        case root(BootSlot)
+        case kernel(BootSlot)
+    }
+
+    /// Writes the release's content, as it arrives. Nothing is durable yet.
+    case write(Target)
+    case sync(Target)
+    /// Reads from the device, not from the page cache, and compares the hash with the manifest's.
+    case verify(Target)
+
+    case removeEntry(String)
+    /// Writes `temporaryEntry`, which the boot loader ignores.
+    case writeTemporaryEntry(text: String)
+    /// Replaces `to` if it exists.
+    case renameEntry(from: String, to: String)
+    /// Makes the entries directory and its files durable.
+    case syncEntries
+
+    package static let temporaryEntry = "martlet.tmp"
+}

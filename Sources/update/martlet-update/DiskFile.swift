@@ -1,0 +1,69 @@
+import CLinux
+import Glibc
+import ReleaseBundle
+
+/// An open file, directory or block device.
+final class DiskFile {
+    private let path: String
+    private let descriptor: Int32
+
+    init(_ path: String, _ flags: Int32) throws(UpdateError) {
+        let descriptor = unsafe open(path, flags | O_CLOEXEC, 0o644)
+        guard descriptor >= 0 else { throw .system("open", path) }
+        self.path = path
+        self.descriptor = descriptor
+    }
+
+    deinit { close(descriptor) }
+
+    /// Also of a block device.
+    func size() throws(UpdateError) -> Int {
+        let size = lseek(descriptor, 0, SEEK_END)
+        guard size >= 0 else { throw .system("measure", path) }
+        return size
+    }
+
+    /// Leaves nothing in the page cache, so that a release does not displace the applications' memory.
+    func write(_ bytes: [UInt8], at offset: Int) throws(UpdateError) {
+        var done = 0
+        while done < bytes.count {
+            let count = unsafe bytes[done...].withUnsafeBytes {
+                unsafe pwrite(descriptor, $0.baseAddress, $0.count, offset + done)
+            }
+            guard count > 0 || errno == EINTR else { throw .system("write", path) }
+            done += max(0, count)
+        }
+        // This call consumes the error of a failed write-back: a later fsync would not report it.
+        let status = martlet_write_out(descriptor, Int64(offset), Int64(bytes.count))
+        guard status >= 0 else {
+            errno = -status
+            throw .system("write", path)
+        }
+        posix_fadvise(descriptor, offset, bytes.count, POSIX_FADV_DONTNEED)
+    }
+
+    func sync() throws(UpdateError) {
+        guard fsync(descriptor) == 0 else { throw .system("sync", path) }
+    }
+
+    /// The hash of the first `size` bytes, read with O_DIRECT where the file system has it.
+    func uncachedSHA256(size: Int) throws(UpdateError) -> String {
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
+        martlet_pass_cache(descriptor, true)
+        let buffer = UnsafeMutableRawBufferPointer.allocate(
+            byteCount: Limits.readBackBlock, alignment: Limits.sectorAlignment)
+        defer { unsafe buffer.deallocate() }
+        let hash = SHA256()
+        var offset = 0
+        while offset < size {
+            let count = unsafe pread(descriptor, buffer.baseAddress, buffer.count, offset)
+            guard count >= 0 else { throw .system("read", path) }
+            guard count > 0 else {
+                throw .failed("'\(path)' ends after \(offset) of \(size) bytes")
+            }
+            hash.update(unsafe Array(buffer[..<min(count, size - offset)]))
+            offset += count
+        }
+        return hash.finish()
+    }
+}

@@ -1,0 +1,44 @@
+import ArgumentParser
+import Daemon
+import EventLoop
+import Fetch
+import Units
+
+/// A daemon whose `/health` must answer 200 before a boot is confirmed.
+struct HealthCheck: ExpressibleByArgument {
+    var name: String
+    var address: Address
+
+    /// The other daemons of this machine, at their default metrics ports.
+    static var defaults: [HealthCheck] {
+        let store = FileMark(of: Paths.workerMarker) == nil ? ["martlet-store=127.0.0.1:4403"] : []
+        let others = [
+            "martlet-discovery=127.0.0.1:4404", "martlet-scheduler=127.0.0.1:4405",
+            "martlet-provision=127.0.0.1:4407",
+        ]
+        return (store + others).map { HealthCheck(argument: $0)! }
+    }
+
+    init?(argument: String) {
+        let words = argument.split(separator: "=", maxSplits: 1).map(String.init)
+        guard words.count == 2, let address = try? Address(words[1]), case .host = address else {
+            return nil
+        }
+        name = words[0]
+        self.address = address
+    }
+
+    /// `done` gets the reason if the daemon is unhealthy.
+    func run(with fetcher: Fetcher, then done: @escaping (String?) -> Void) {
+        fetcher.get("http://\(address)/health", limit: Limits.healthTimeout) { result in
+            switch result {
+            case .success(let answer) where answer.status == 200: done(nil)
+            case .success(let answer):
+                let reason = (try? JSON(parsing: answer.body))?["reason"]?.text
+                let text = (reason ?? "status \(answer.status)").prefix(Limits.reasonLength)
+                done("\(name) is unhealthy (\(text))")
+            case .failure(let failure): done("\(name) does not answer (\(failure.message))")
+            }
+        }
+    }
+}

@@ -1,0 +1,45 @@
+import ArgumentParser
+import DaemonMain
+import Roff
+
+/// martlet-update(8). The options come from the flags.
+enum ManPage {
+    static var page: Page {
+        Page(
+            daemon: MartletUpdate._dumpHelp(), version: DaemonMain.version, [trial, access, files],
+            seeAlso: [
+                ("martlet", 1), ("martlet-update", 1), ("martlet-release", 1), ("systemd-boot", 7),
+            ]
+        )
+    }
+
+    private static let trial = Chapter(
+        "Trial boots",
+        [
+            "A new release has three tries. Its boot is confirmed when the Martlet daemons of this "
+                + "machine pass three rounds of health checks in a row. If one is unhealthy at the "
+                + "boot deadline, the release is marked bad and the machine reboots into the other "
+                + "slot, provided that slot is good.",
+            "If martlet-update fails or does not start in a trial boot, "
+                + "martlet-update-fallback.service reboots the machine, which uses up one try.",
+        ])
+
+    private static let access = Chapter(
+        "Access",
+        [
+            "On port \(Limits.port), any certificate of the cluster's CA may read the status. "
+                + "Installing, rebooting and rolling back need the common name 'root'."
+        ])
+
+    private static let files = Chapter(
+        "Files",
+        terms: [
+            ("/etc/martlet/update.conf", "Settings, with the names of the flags."),
+            (
+                Paths.releaseKeys + "/*.pub",
+                "The trusted release keys. Without one, nothing installs."
+            ),
+            (Paths.entries + "/martlet-*.conf", "The boot entries of the slots."),
+            (Paths.failure, "Why the last trial boot failed."),
+        ])
+}

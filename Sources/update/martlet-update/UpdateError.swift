@@ -1,0 +1,23 @@
+import Glibc
+import Wire
+
+/// Why a request failed, for the operator. It follows "cannot install …: " or the like.
+struct UpdateError: Error, CustomStringConvertible {
+    var code: ErrorCode
+    var description: String
+
+    static func refused(_ reason: some CustomStringConvertible) -> UpdateError {
+        UpdateError(code: .invalidArgument, description: reason.description)
+    }
+
+    static func failed(_ reason: String) -> UpdateError {
+        UpdateError(code: .internal, description: reason)
+    }
+
+    /// Of the system call that has just failed.
+    static func system(_ verb: String, _ path: String) -> UpdateError {
+        let reason = unsafe String(cString: strerror(errno))
+        return failed(
+            "cannot \(verb) '\(path)': \(reason.prefix(1).lowercased() + reason.dropFirst())")
+    }
+}
