@@ -23,7 +23,7 @@ package struct Martlet: ParsableCommand {
                 UnitNoun.self, MachineNoun.self, SecretNoun.self, TemplateNoun.self, TokenNoun.self,
                 CertNoun.self, ClusterNoun.self,
                 ProvisionNoun.self,
-                DNSNoun.self, ReleaseNoun.self, ClusterTopVerb.self,
+                DNSNoun.self, UpdateNoun.self, ReleaseNoun.self, ClusterTopVerb.self,
             ])
     }
 
@@ -42,7 +42,7 @@ package struct Martlet: ParsableCommand {
         guard let folder = manPages else {
             throw .misused(
                 "say what to do: status, trace, store, keys, service, unit, machine, secret, template, token, "
-                    + "cert, cluster, provision, dns, release or top. "
+                    + "cert, cluster, provision, dns, update, release or top. "
                     + "Try 'martlet --help'")
         }
         for page in try Manual.pages() {

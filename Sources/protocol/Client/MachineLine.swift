@@ -28,7 +28,7 @@ package final class MachineLine {
         ask(.machineReach, request, span, then)
     }
 
-    private func ask<Answer: WireMessage>(
+    func ask<Answer: WireMessage>(
         _ method: Wire.Method, _ request: some WireMessage, _ span: Instant.Span,
         _ then: @escaping Then<Answer>
     ) {

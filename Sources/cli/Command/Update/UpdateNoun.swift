@@ -1,0 +1,127 @@
+package import ArgumentParser
+internal import Client
+internal import EventLoop
+internal import Fleet
+internal import Units
+internal import Wire
+
+package struct UpdateNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "update", "Install releases of the operating system, and roll them back.",
+            [
+                UpdateStatusVerb.self, UpdateInstallVerb.self, UpdateRebootVerb.self,
+                UpdateRollbackVerb.self,
+            ])
+    }
+    @OptionGroup package var reach: Reach
+    package init() {}
+}
+
+package struct UpdateStatusVerb: Verb {
+    package static let examples = [
+        Example("This machine", "martlet update status"),
+        Example("The whole cluster", "martlet update status --all"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "status", "Show the releases in a machine's two slots.",
+            more: "With --all, the exit code is 1 if a machine does not answer.")
+    }
+
+    @Flag(help: "Show every machine of the cluster.") package var all = false
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var reach: Reach
+    package init() {}
+
+    package func perform(_ session: Session) throws(Complaint) {
+        if all { return try showAll(session) }
+        let target = try target.resolve(session)
+        let status = try session.callUpdate(target, "read the slots of \(target.name)") {
+            $0.updateStatus
+        }
+        session.print(status.json, or: status.text)
+    }
+
+    private func showAll(_ session: Session) throws(Complaint) {
+        guard target.machine == nil, target.address == nil else {
+            throw .misused("--all excludes --machine and --address")
+        }
+        let book = try session.unitBook(ofAll: true)
+        let results = try query(book.machines, session)
+        var table = Table(UpdateStatusResponse.columns)
+        var rows: [JSON] = []
+        var silent: [String] = []
+        for name in book.machineNames {
+            switch results[name] ?? .failure(.failed("it is not registered now")) {
+            case .success(let status):
+                table.add([name.printable] + status.row)
+                rows.append(status.json)
+            case .failure(let error):
+                table.add([name.printable, error.message])
+                rows.append(
+                    Rendering.object([
+                        ("machine", .string(name)), ("error", .string(error.message)),
+                    ]))
+                silent.append("'\(name.printable)'")
+            }
+        }
+        session.print(.array(rows), or: table.text)
+        guard silent.isEmpty else {
+            throw .failed("no status from \(silent.joined(separator: ", "))")
+        }
+    }
+
+    /// Asks all machines at once.
+    private func query(
+        _ machines: [String: MachineRecord], _ session: Session
+    ) throws(Complaint) -> [String: Result<UpdateStatusResponse, Complaint>] {
+        let timeout = reach.timeout?.span ?? UpdateLimits.request
+        var results: [String: Result<UpdateStatusResponse, Complaint>] = [:]
+        var lines: [MachineLine] = []
+        defer { for line in lines { line.close() } }
+        for (name, record) in machines {
+            let target = UpdateTarget(name, record)
+            lines.append(try target.connect(session))
+            lines.last?.updateStatus(within: timeout) { result in
+                results[name] = result.map { status in
+                    var named = status
+                    named.machine = name
+                    return named
+                }.mapError { .failed(target.reason($0)) }
+            }
+        }
+        // Each call ends by its own timeout.
+        _ = session.loop.run(for: Limits.maximumTimeout) { results.count == machines.count }
+        return results
+    }
+}
+
+package struct UpdateRollbackVerb: Verb {
+    package static let examples = [
+        Example("Return to the previous release", "martlet update rollback --machine m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "rollback", "Make the release in the other slot boot next.",
+            more: """
+                It takes effect with 'martlet update reboot'. If an installed release still waits \
+                for its reboot, that release is withdrawn instead.
+                """)
+    }
+
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var reach: Reach
+    package init() {}
+
+    package func perform(_ session: Session) throws(Complaint) {
+        let target = try target.resolve(session)
+        let status = try session.callUpdate(target, "roll back \(target.name)") { $0.rollback }
+        let next = status.nextSlot?.title ?? "the other slot"
+        session.print(
+            status.json,
+            or: status.nextSlot?.running == true
+                ? "withdrew the pending update; \(target.name) stays on \(next)"
+                : "\(target.name) boots \(next) next. Apply it with 'martlet update reboot'")
+    }
+}

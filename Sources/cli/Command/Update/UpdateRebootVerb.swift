@@ -1,0 +1,106 @@
+package import ArgumentParser
+internal import Client
+internal import EventLoop
+internal import Units
+internal import Wire
+
+package struct UpdateRebootVerb: Verb {
+    package static let examples = [
+        Example(
+            "Start an installed release, and wait for the outcome",
+            "martlet update reboot --machine m1 --wait --yes")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "reboot", "Reboot a machine into the slot that is next.",
+            more: """
+                With --wait it returns when the machine is back and its boot is confirmed. If the \
+                machine fell back to the old release, it prints the reason and exits with 1. \
+                --timeout limits the wait, and defaults to 20m.
+                """)
+    }
+
+    @Flag(help: "Wait until the machine is back and its boot is confirmed.") package var wait =
+        false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var reach: Reach
+    package init() {}
+
+    package func perform(_ session: Session) throws(Complaint) {
+        let target = try target.resolve(session)
+        guard !wait || !target.isLocal else {
+            throw .misused("--wait must run on another machine, with --machine or --address")
+        }
+        try session.confirm(yes, "reboot \(target.name)")
+        let before = try session.callUpdate(target, "reboot \(target.name)") { $0.reboot }
+        guard wait else {
+            let slot = before.nextSlot.map { " into \($0.title)" } ?? ""
+            return session.print(before.json, or: "\(target.name) is rebooting\(slot)")
+        }
+        try follow(target, from: before, session)
+    }
+
+    private func follow(
+        _ target: UpdateTarget, from before: UpdateStatusResponse, _ session: Session
+    ) throws(Complaint) {
+        let deadline = session.loop.now + (reach.timeout?.span ?? UpdateLimits.reboot)
+        while true {
+            let line = try target.connect(session)
+            let timeout = min(UpdateLimits.pollTimeout, reach.timeout?.span ?? UpdateLimits.reboot)
+            let result = session.awaitUpdate { line.updateStatus(within: timeout, then: $0) }
+            line.close()
+            let status = try? result.get()
+            switch RebootOutcome(before: before, now: status) {
+            case .confirmed(let slot):
+                session.terminal.eraseBar()
+                return session.print(status?.json ?? .null, or: "\(target.name) runs \(slot)")
+            case .failed(let reason):
+                if session.isJSON, let status { session.print(status.json) }
+                throw .failed("\(target.name) \(reason)")
+            case .pending(let state):
+                guard session.loop.now < deadline else {
+                    throw .failed("timed out waiting for \(target.name): \(state)")
+                }
+                session.terminal.show(bar: "waiting for \(target.name): \(state)")
+            }
+            _ = session.loop.run(for: UpdateLimits.poll) { false }
+        }
+    }
+}
+
+/// How a reboot stands, from the status at its start and the latest one.
+enum RebootOutcome: Equatable {
+    case pending(String)
+    case confirmed(slot: String)
+    /// The reason follows the machine's name.
+    case failed(String)
+
+    /// `now` is nil while the machine does not answer.
+    init(before: UpdateStatusResponse, now: UpdateStatusResponse?) {
+        guard let now else {
+            self = .pending("no answer")
+            return
+        }
+        guard now.boot != before.boot else {
+            self = .pending("shutting down")
+            return
+        }
+        guard now.activity != "verifying-boot", now.activity != "rebooting" else {
+            self = .pending(now.activityText)
+            return
+        }
+        let running = now.runningSlot?.title ?? "no slot"
+        if let wanted = before.nextSlot, wanted.name != now.runningSlot?.name {
+            let reason =
+                now.failedVersion == wanted.version ? now.failure : "the boot loader skipped it"
+            self = .failed(
+                "fell back to \(running); "
+                    + "version \(wanted.version) failed: \(reason)".printable)
+        } else if now.runningSlot?.state == .slotGood {
+            self = .confirmed(slot: running)
+        } else {
+            self = .failed("runs \(running), but \(now.detail.printable)")
+        }
+    }
+}

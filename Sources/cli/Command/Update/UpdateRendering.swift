@@ -1,0 +1,77 @@
+internal import Units
+internal import Wire
+
+extension String {
+    /// Text from another machine, with control characters escaped.
+    var printable: String { Spelling.line(Array(utf8)) }
+}
+
+extension SlotStatus {
+    var stateName: String {
+        switch state {
+        case .slotEmpty: "empty"
+        case .slotTrial: "trial"
+        case .slotGood: "good"
+        case .slotBad: "bad"
+        case .unrecognized: "unknown"
+        }
+    }
+
+    fileprivate var stateText: String {
+        state == .slotTrial ? "trial (tries left: \(triesLeft))" : stateName
+    }
+
+    /// "version 2 in slot b"
+    var title: String { "version \(version) in slot \(name)".printable }
+
+    fileprivate var json: JSON {
+        Rendering.object([
+            ("name", .string(name)), ("version", .string(version)), ("state", .string(stateName)),
+            ("tries_left", .integer(Int64(triesLeft))), ("running", .bool(running)),
+            ("next", .bool(next)),
+        ])
+    }
+}
+
+extension UpdateStatusResponse {
+    var runningSlot: SlotStatus? { slots.first(where: \.running) }
+    var nextSlot: SlotStatus? { slots.first(where: \.next) }
+
+    var json: JSON {
+        Rendering.object([
+            ("machine", .string(machine)), ("boot", .string(boot)),
+            ("version", .string(runningSlot?.version ?? "")), ("activity", .string(activity)),
+            ("detail", .string(detail)), ("slots", .array(slots.map(\.json))),
+            ("failed_version", .string(failedVersion)), ("failure", .string(failure)),
+        ])
+    }
+
+    var activityText: String { (detail.isEmpty ? activity : "\(activity): \(detail)").printable }
+
+    var text: String {
+        guard !slots.isEmpty else { return "\(machine): \(detail)".printable }
+        var table = Table(["slot", "version", "state", "boot"])
+        for slot in slots {
+            let roles = (slot.running ? ["running"] : []) + (slot.next ? ["next"] : [])
+            let cells = [slot.name, slot.version, slot.stateText, roles.joined(separator: ", ")]
+            table.add(cells.map { $0.isEmpty ? "-" : $0.printable })
+        }
+        let failed =
+            failure.isEmpty ? [] : ["version \(failedVersion) failed: \(failure)".printable]
+        return (["\(machine.printable): \(activityText)", table.text] + failed).joined(
+            separator: "\n")
+    }
+
+    static let columns = ["machine", "running", "state", "other slot", "next boot", "activity"]
+
+    /// The cells after the machine's name.
+    var row: [String] {
+        guard let running = runningSlot else { return [detail.printable] }
+        let other = slots.first { !$0.running && $0.state != .slotEmpty }
+        return [
+            running.version, running.stateText,
+            other.map { "\($0.version), \($0.stateText)" } ?? "empty",
+            nextSlot?.version ?? "-", activity,
+        ].map(\.printable)
+    }
+}

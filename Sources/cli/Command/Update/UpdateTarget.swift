@@ -1,0 +1,137 @@
+package import ArgumentParser
+internal import Client
+internal import Daemon
+internal import EventLoop
+internal import Fleet
+internal import Units
+internal import Wire
+
+enum UpdateLimits {
+    static let port: UInt16 = 2387
+    static let socket = "/run/martlet-update/update.sock"
+    /// Bytes of a bundle in one request.
+    static let part = 1 << 20
+    /// Defaults of --timeout. They leave room for an emulated machine.
+    static let request = Instant.Span.seconds(30)
+    /// For one part; the answer to some waits until the whole slot is read back.
+    static let installPart = Instant.Span.seconds(600)
+    /// For `reboot --wait`: three tries and the fallback.
+    static let reboot = Instant.Span.seconds(1_200)
+    static let poll = Instant.Span.milliseconds(250)
+    /// For one poll of a machine that may be down.
+    static let pollTimeout = Instant.Span.seconds(10)
+}
+
+/// The flags that choose a machine.
+package struct UpdateTargetFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "A machine of the cluster. Default: the machine that runs this command.",
+            valueName: "name"))
+    package var machine: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The machine's martlet-update, without asking the store: 'host', 'host:port' or "
+                + "'unix:/path'.", valueName: "address"))
+    package var address: String?
+
+    package init() {}
+
+    func resolve(_ session: Session) throws(Complaint) -> UpdateTarget {
+        switch (machine, address) {
+        case (nil, nil):
+            return UpdateTarget(name: "this machine", address: .unix(UpdateLimits.socket))
+        case (_?, _?): throw .misused("give --machine or --address, not both")
+        case (nil, let text?):
+            do {
+                let address = try Address(text, defaultPort: UpdateLimits.port)
+                return UpdateTarget(name: "'\(text)'", address: address)
+            } catch {
+                throw .misused("--address is '\(text)', but \(error)")
+            }
+        case (let name?, nil):
+            let book = try session.unitBook(ofAll: true)
+            let known = try session.knownMachine(name, book)
+            guard let record = book.machines[known] else {
+                throw .failed("'\(known)' is not registered now. Reach it with --address")
+            }
+            return UpdateTarget(known, record)
+        }
+    }
+}
+
+/// One machine's martlet-update.
+struct UpdateTarget {
+    /// For messages: "this machine", or a name in quotes.
+    var name: String
+    var address: Address
+
+    var isLocal: Bool { if case .unix = address { true } else { false } }
+
+    /// The unix socket needs no certificates, so it works even if they cannot be loaded.
+    func connect(_ session: Session) throws(Complaint) -> MachineLine {
+        guard isLocal else { return try session.client().machine(at: address) }
+        let client = Client(on: session.loop, [address], software: "martlet/\(Command.version)")
+        defer { client.close() }
+        return client.machine(at: address)
+    }
+
+    /// `what` follows "cannot".
+    func complaint(_ what: String, _ failure: ClientFailure) -> Complaint {
+        .failed("cannot \(what): \(reason(failure))")
+    }
+
+    func reason(_ failure: ClientFailure) -> String {
+        switch failure {
+        case .refused(let error, _): error.message.printable
+        case .unreachable where isLocal:
+            "\(failure.message). Run this as root where martlet-update runs, or add --machine"
+        case .unreachable:
+            "\(failure.message). martlet-update opens its port only in a cluster with certificates"
+        default: failure.message
+        }
+    }
+}
+
+extension UpdateTarget {
+    /// Uses the address that the machine's scheduler gives to others. A machine without certificates
+    /// gives its loopback address, and can only be reached from itself.
+    init(_ machine: String, _ record: MachineRecord) {
+        name = "'\(machine.printable)'"
+        let listen = try? Address(record.listen)
+        if listen?.isLoopback == true, record.id == ThisMachine.id {
+            address = .unix(UpdateLimits.socket)
+        } else if case .host(let host, _) = listen, listen?.isLoopback == false {
+            address = .host(host, port: UpdateLimits.port)
+        } else {
+            address = .host(record.address, port: UpdateLimits.port)
+        }
+    }
+}
+
+typealias UpdateResult = Result<UpdateStatusResponse, ClientFailure>
+
+extension Session {
+    /// Runs the loop until the call, which has a timeout of its own, has ended.
+    func awaitUpdate(_ call: (@escaping (UpdateResult) -> Void) -> Void) -> UpdateResult {
+        var result: UpdateResult?
+        call { result = $0 }
+        while result == nil, !loop.isStopping {
+            _ = loop.run(for: .seconds(3_600)) { result != nil }
+        }
+        return result ?? .failure(.cancelled)
+    }
+
+    /// One call on a connection of its own.
+    func callUpdate(
+        _ target: UpdateTarget, _ what: String,
+        _ call: (MachineLine) -> (Instant.Span, @escaping (UpdateResult) -> Void) -> Void
+    ) throws(Complaint) -> UpdateStatusResponse {
+        let line = try target.connect(self)
+        defer { line.close() }
+        let timeout = reach.timeout?.span ?? UpdateLimits.request
+        return try awaitUpdate { call(line)(timeout, $0) }.mapError { target.complaint(what, $0) }
+            .get()
+    }
+}
