@@ -34,7 +34,8 @@ class Recorder:
         sector, lost = chance.choice([512, PAGE]), chance.choice([0.1, 0.5, 0.9, 1])
         count = sum(undo(self.held(number), changes, sector, lost, chance)
                     for number, changes in files.items() if changes)
-        for folder in [self.data, *filter(os.path.isdir, glob.glob(self.data + "/*"))]:
+        # A member that was killed early has no data directory yet.
+        for folder in filter(os.path.isdir, [self.data, *glob.glob(self.data + "/*")]):
             count += self.rename_back(folder, names.get(os.stat(folder).st_ino, []), chance)
         # What is there now is what the disk has.
         shutil.rmtree(self.folder)
