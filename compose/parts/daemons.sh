@@ -49,42 +49,37 @@ start_discovery() {
         --socket "$1/discovery/discovery.sock" --attach-socket "$1/discovery/attach.sock"
 }
 
-# Units run as those of the user, where he has a systemd; else, for root, on a node of the rig.
+# Root's units run on a node of the rig. Those of other users run in their own systemd, if they have one;
+# so do root's with MARTLET_UP=host, or if they already did.
 start_scheduler() {
-    local store=(--store "$(client_addresses "$2")") why=""
-    if [[ $3 == unit ]]; then
+    local store=(--store "$(client_addresses "$2")") why
+    if [[ $3 == unit ]] && ! has_node "$1" && [[ $EUID != 0 || ${MARTLET_UP:-} == host || -d $1/scheduler/units ]]; then
         start_daemon "$1" scheduler "$3" "${store[@]}" --user --data "$1/scheduler/units"
+        have podman || say "units run in your own systemd; containers need podman, which is not installed"
         return
     fi
     if [[ ${MARTLET_UP:-} == process ]]; then
         why="MARTLET_UP says so"
     elif ((EUID != 0)); then
-        why="you have no systemd of your own, and a node with one needs root"
-    elif ! why=$(start_node "$1" 2>&1); then
-        why=$(tail -n 1 <<<"$why")
+        why="you have no systemd of your own, and a node with one needs root. Type 'sudo ./compose/up'."
+    elif ! (start_node "$1"); then
+        why="its node did not start"
+        stop_node "$1"
     else
-        start_daemon "$1" scheduler "$3" "${store[@]}" --machine n1
-        say "units run on a small machine of their own: '$(rig_of "$1") exec n1 systemctl' looks inside"
+        start_daemon "$1" scheduler process "${store[@]}" --machine n1
+        say "units run on the node n1: '$(rig_of "$1") exec n1 systemctl' looks inside"
         return
     fi
-    say "martlet-scheduler runs no units here: $why"
+    say "martlet-scheduler runs no units and no containers here: $why"
     start_daemon "$1" scheduler "$3" "${store[@]}" --no-units
 }
 
-rig_of() { echo "MARTLET_RIG=$1/rig $root/compose/rig"; }
-
-has_node() { [[ -f $1/rig/holder ]]; }
-
-# With the program as it is now.
-start_node() {
-    local -x MARTLET_RIG=$1/rig
-    "$root/compose/rig" list >/dev/null 2>&1 || "$root/compose/rig" up 1 "$binaries/martlet-scheduler" || return
-    "$root/compose/rig" exec n1 sh -c 'cat >"$1.new" && chmod 755 "$1.new" && mv "$1.new" "$1"' sh \
-        /usr/bin/martlet-scheduler <"$binaries/martlet-scheduler"
+# These two must not act on this host's own /etc/martlet, hence the empty config.
+start_update() {
+    start_daemon "$1" update "$3" --config /dev/null --store "$(client_addresses "$2")" --socket "$1/update/update.sock"
 }
 
-# Its units go with it.
-stop_node() { ! has_node "$1" || MARTLET_RIG=$1/rig "$root/compose/rig" down; }
+start_provision() { start_daemon "$1" provision "$3" --config /dev/null; }
 
 has_spoken_of_keys() { grep -qs "the keys API is" "$1/discovery/log"; }
 
