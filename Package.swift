@@ -173,7 +173,9 @@ let package = Package(
             ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Units"]),
-        library("provision/Provisioner", ["CloudConfig", "Daemon", "EventLoop", "TLS", "Units"]),
+        library(
+            "provision/Provisioner",
+            ["CloudConfig", "Daemon", "EventLoop", "Join", "TLS", "Units"]),
         library(
             "provision/Join",
             ["Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Units"]),
@@ -181,7 +183,7 @@ let package = Package(
             "provision/martlet-provision",
             [
                 "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain", "EventLoop",
-                "Prometheus", "Roff", "Units", argumentParser,
+                "Prometheus", "Provisioner", "Roff", "Units", argumentParser,
             ]),
         // cli
         library(
@@ -248,7 +250,7 @@ let package = Package(
             "CommandTests",
             [
                 "Command", "Client", "Fleet", "RPC", "EventLoop", "TLS", "Wire", "Units", "Roff",
-                argumentParser,
+                "Join", argumentParser,
             ],
             resources: ["Golden"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Units"]),

@@ -72,6 +72,7 @@ package struct CloudConfig: Equatable, Sendable {
         package var caKey: PEM?
         /// Each is `KEY=VALUE`.
         package var storeOptions: [String]
+        package var line: Int
     }
 
     /// `[NAME=]ADDRESS`

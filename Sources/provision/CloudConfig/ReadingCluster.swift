@@ -7,6 +7,7 @@ extension Reader {
         "election-ms", "heartbeat-ms", "snapshot-rate", "metrics-address", "slow-operation",
         "recording", "log-level", "audit", "highest-version", "quota", "auto-compaction-age",
         "auto-compaction-revisions", "repair", "scrub-rate", "write-buffer", "crl-file",
+        "peer-crl-file", "unix-user", "socket-group",
     ]
 
     mutating func cluster(_ value: YAML) -> CloudConfig.Cluster? {
@@ -30,7 +31,7 @@ extension Reader {
         guard let role, let token else { return nil }
         return CloudConfig.Cluster(
             role: role, members: members, token: token, caCertificate: certificate, caKey: key,
-            storeOptions: options)
+            storeOptions: options, line: value.line)
     }
 
     private mutating func role(_ values: [String: YAML], line: Int) -> CloudConfig.Cluster.Role? {

@@ -14,7 +14,8 @@ enum UserData {
         do throws(YAML.Fault) {
             documents = try YAML.documents(text, allowsBinary: true)
         } catch {
-            throw Diagnostic(.error, line: error.line, "invalid YAML: \(describe(error))")
+            let hint = hint(lines.prefix(error.line).suffix(2))
+            throw Diagnostic(.error, line: error.line, "invalid YAML: \(describe(error))\(hint)")
         }
         guard documents.count <= 1 else {
             throw Diagnostic(
@@ -81,6 +82,15 @@ enum UserData {
                     "a control character is not allowed; use 'encoding: base64' for binary data")
             }
         }
+    }
+
+    /// Names the invisible causes of a syntax error in `lines`.
+    private static func hint(_ lines: ArraySlice<ArraySlice<UInt8>>) -> String {
+        if lines.last?.prefix(while: { $0 <= 0x20 }).contains(0x09) == true {
+            return "; indent with spaces, not tabs"
+        }
+        let hasNoBreakSpace = lines.contains { $0.contains([0xC2, 0xA0]) }
+        return hasNoBreakSpace ? "; replace the no-break space (U+00A0) in or before this line" : ""
     }
 
     /// An unquoted secret that starts with `*` or `!` is read as an alias or a tag, which the YAML

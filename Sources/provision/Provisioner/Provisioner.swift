@@ -8,12 +8,12 @@
 /// - Nothing is written unless the text is valid, the plan has no error and every path is usable.
 ///   The one exception is at boot: SSH keys and network files precede the wait for an address.
 /// - A file is replaced by a rename, with its final owner and mode. No path leaves the tree.
-/// - A run that is killed is completed by the next one.
+/// - A run that is killed is completed by the next run with the same text.
 /// - No unit job is awaited while the lock is held or before the boot unit reports readiness, so a
 ///   unit may depend on the daemons, on the cluster or on the boot unit.
 ///
-/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `TLS`, `Units`, the C library. Never: the store,
-/// the network.
+/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Units`, the C library.
+/// Never: the store, the network.
 package import CloudConfig
 package import EventLoop
 internal import Glibc

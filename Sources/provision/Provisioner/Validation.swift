@@ -1,4 +1,5 @@
 package import CloudConfig
+internal import Join
 internal import TLS
 
 /// All checks of a cloud-config that need no machine.
@@ -7,7 +8,21 @@ package enum Validation {
         var reading = Reading(text, variables: .examples)
         reading.add(reading.draft.pathConflicts)
         reading.add(reading.draft.cluster.map(checkAuthority) ?? [])
+        // Only when nothing else is wrong, because it would repeat the errors in the section.
+        reading.add(reading.config?.cluster.map(checkSettings) ?? [])
         return reading
+    }
+
+    /// What the join daemon would refuse.
+    private static func checkSettings(_ cluster: CloudConfig.Cluster) -> [Diagnostic] {
+        do throws(JoinFailure) {
+            _ = try JoinSettings(
+                role: cluster.role.rawValue, members: cluster.members.map(\.description),
+                token: cluster.token, storeOptions: cluster.storeOptions)
+            return []
+        } catch {
+            return [Diagnostic(.error, line: cluster.line, error.description)]
+        }
     }
 
     private static func checkAuthority(_ cluster: CloudConfig.Cluster) -> [Diagnostic] {

@@ -18,7 +18,7 @@ struct MartletProvision: DaemonCommand {
 
             Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.
             """,
-        version: DaemonMain.version)
+        version: DaemonMain.version, subcommands: [BootCommand.self])
 
     @OptionGroup var daemon: DaemonFlags
 

@@ -103,7 +103,7 @@ package struct ProvisionApplyVerb: Verb {
         }
         let text = try readCloudConfig(file, session)
         let outcome = try openProvisioner(root, session).apply(
-            text, source: "martlet provision apply",
+            text, source: "martlet provision apply \(file)",
             timeout: reach.timeout?.span ?? Provisioner::Limits.jobs)
         if session.isJSON { session.print(json(outcome)) } else { print(outcome, session) }
         guard outcome.hasFailed else { return }
