@@ -1,0 +1,91 @@
+"""The machines of the end-to-end story, and the operator's CLI beside them."""
+
+import json
+import os
+import pathlib
+import shlex
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+Result = TypeVar("Result")
+Word = str | pathlib.Path
+
+
+class StepFailed(Exception):
+    """A step did not have the expected result."""
+
+
+def expect(condition: object, message: str) -> None:
+    if not condition:
+        raise StepFailed(message)
+
+
+def run(*command: Word, check: bool = True) -> subprocess.CompletedProcess[str]:
+    done = subprocess.run(
+        command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
+    if check and done.returncode != 0:
+        line = shlex.join(str(word) for word in command)
+        raise StepFailed(f"'{line}' exited with {done.returncode}:\n{done.stdout}{done.stderr}")
+    return done
+
+
+class Machines:
+    """Drives compose/rig or compose/vm, which have the same verbs."""
+
+    def __init__(self, backend: str, folder: pathlib.Path) -> None:
+        self.is_virtual = backend == "vm"
+        self.folder = folder
+        self.tool: list[Word] = [
+            "env",
+            f"MARTLET_{backend.upper()}={folder / 'machines'}",
+            ROOT / "compose" / backend,
+        ]
+        binaries = pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release")
+        # A home folder of its own keeps the user's configuration out of it.
+        self.cli: list[Word] = ["env", "-i", f"HOME={folder}", binaries.resolve() / "martlet"]
+        # Seconds to wait for a condition.
+        self.timeout = 600 if self.is_virtual else 90
+
+    def control(self, *words: Word) -> None:
+        """Runs a verb of the tool, with its progress on stderr."""
+        code = subprocess.run([*self.tool, *words], stdin=subprocess.DEVNULL, check=False).returncode
+        expect(code == 0, f"'{words[0]}' of the machines exited with {code}")
+
+    def on(self, name: str, *command: Word) -> str:
+        return run(*self.tool, "exec", name, *command).stdout
+
+    def martlet(self, *words: Word, check: bool = True) -> subprocess.CompletedProcess[str]:
+        """The operator's CLI, on the machines' network."""
+        timeout = [] if "--timeout" in words else ["--timeout", f"{self.timeout}s"]
+        return run(*self.tool, "outside", *self.cli, *words, *timeout, check=check)
+
+    def query(self, *words: Word) -> Any:
+        return json.loads(self.martlet(*words, "--json", "--timeout", "30s").stdout)
+
+    def until(self, what: str, probe: Callable[[], Result]) -> Result:
+        """Polls until `probe` returns something true. A probe that fails is repeated."""
+        deadline = time.monotonic() + self.timeout
+        while True:
+            try:
+                result = probe()
+                if result:
+                    return result
+                last = repr(result)
+            except StepFailed as error:
+                last = str(error)
+            expect(time.monotonic() < deadline, f"timed out waiting until {what}; last: {last}")
+            time.sleep(2 if self.is_virtual else 0.1)
+
+    def logs(self) -> str:
+        """The end of each machine's journal, for a failed step."""
+        listed = run(*self.tool, "list", check=False).stdout.splitlines()
+        journal = ["journalctl", "--no-pager", "--lines=60"]
+        return "".join(
+            f"--- {name}\n"
+            + run("timeout", "60", *self.tool, "exec", name, *journal, check=False).stdout
+            for name in (line.split()[0] for line in listed)
+        )
