@@ -30,3 +30,18 @@ try() {
         ;;
     esac
 }
+
+# Runs a script whose lines begin with ok, skipped or FAILED, and counts them.
+counted() {
+    local code=0 start
+    start=$(uptime_now)
+    "$@" | tee "$work/output" || code=$?
+    say "that took $(seconds_since "$start")"
+    local result word
+    for result in ok:passed FAILED:failed skipped:skipped; do
+        word=${result%%:*}
+        while read -r _ name; do tally "${result##*:}" 1 "$name"; done \
+            < <(grep -E "^$word " "$work/output" || true)
+    done
+    return "$code"
+}
