@@ -101,11 +101,10 @@ for name in bin lib lib64; do ln -s "usr/$name" "$1/$name"; done
 def test_a_member_is_stopped_started_and_restarted_alone():
     victim = others(settle())[0]
     bystanders = {name: main_pid(name) for name in others(victim)}
-    # Through the socket, the machine's other daemons would start it again.
-    node(victim, "systemctl", "stop", "martlet-store.socket", unit(victim))
+    node(victim, "systemctl", "stop", unit(victim))
     assert properties(victim)["ActiveState"] == "inactive", "a stopped member is inactive, not failed"
     put(others(victim)[0], "alone", "while one is stopped")
-    node(victim, "systemctl", "start", "martlet-store.socket", unit(victim))
+    node(victim, "systemctl", "start", unit(victim))
     assert get(victim, "alone") == "while one is stopped"
     old = main_pid(victim)
     node(victim, "systemctl", "restart", unit(victim))
