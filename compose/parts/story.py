@@ -106,7 +106,7 @@ class Story:
 
     def run_container(self) -> str:
         machines = self.machines
-        serve = [ROOT / "compose" / "parts" / "registry.py", "serve", REGISTRY, self.folder / "registry"]
+        serve = [f"{ROOT}/compose/parts/registry.py", "serve", REGISTRY, f"{self.folder}/registry"]
         registry = subprocess.Popen([*machines.tool, "outside", *serve], stdout=subprocess.PIPE)
         self.cleanup.enter_context(registry)
         self.cleanup.callback(registry.terminate)
@@ -223,7 +223,7 @@ def main() -> int:
     machines.folder.mkdir(parents=True)
     with contextlib.suppress(KeyboardInterrupt), contextlib.ExitStack() as cleanup:
         if flags.keep:
-            cleanup.callback(print, "The machines are left running:", *machines.tool[1:], "list")
+            cleanup.callback(lambda: print("The machines are left running:", *machines.tool[1:], "list"))
         else:
             cleanup.callback(run, *machines.tool, "down", check=False)
         return 0 if tell(Story(machines, 1 if flags.single else 3, cleanup)) else 1
