@@ -1,0 +1,161 @@
+"""services/examples/web-container@.service with podman and a registry, on nodes that boot the image.
+
+n1 to n3 are members and n4 is a worker. One instance runs on the store's leader, the other on the
+worker. Run by `compose/check`; alone: `python3 Tests/Rig/containers.py [TEST …]`.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import time
+
+from image_nodes import add, boot_id, main, node, rig, until, up, write
+from nodes import RIG, ROOT
+
+MEMBERS = ["n1", "n2", "n3"]
+WORKER = "n4"
+EXAMPLE = ROOT / "services" / "examples" / "web-container@.service"
+MARTLET = pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release") / "martlet"
+ROUTE = "http://127.1.0.1/"
+NAME = "web.service.martlet"
+
+# One line for each request: the machine that served it, or why it failed.
+CLIENT = f"while :; do curl --silent --show-error --fail --max-time 10 {ROUTE} 2>&1; done >>/run/answers"
+# It is connected when the machine begins to shut down, and asks two seconds after it is told to.
+SLOW_CLIENT = """\
+exec 3<>"/dev/tcp/$1/8080" && mkfifo /run/go && read -r </run/go && rm /run/go && sleep 2 &&
+    printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3 && tail -n 1 <&3
+"""
+
+cleanup = contextlib.ExitStack()
+folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
+# The member that runs an instance, and one that runs the clients.
+roles = {}
+
+
+def address(name):
+    return f"10.99.0.{name[1:]}"
+
+
+def martlet(*words, check=True):
+    """The operator's command line, outside of the machines."""
+    config = f"MARTLET_CONFIG={folder}/cluster/config"
+    return rig("outside", "env", config, "timeout", "90", str(MARTLET), *words, check=check)
+
+
+def form_cluster():
+    members = [f"--member={name}={address(name)}" for name in MEMBERS]
+    command = [MARTLET, "cluster", "init", folder / "cluster", *members]
+    subprocess.run(command, env={"HOME": str(folder)}, stdout=subprocess.DEVNULL, check=True)
+    up(len(MEMBERS), (folder / "cluster" / "member.yaml").read_text())
+    add(WORKER, (folder / "cluster" / "worker.yaml").read_text())
+
+
+def start_registry():
+    serve = [ROOT / "compose" / "parts" / "registry.py", "serve", "10.99.0.254:5000", folder / "registry"]
+    registry = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
+    cleanup.callback(os.killpg, registry.pid, signal.SIGTERM)
+    assert b"/web:1" in registry.stdout.readline()
+
+
+def setup():
+    form_cluster()
+    start_registry()
+
+    def all_joined():
+        listed = martlet("machine", "list", check=False).stdout
+        return all(name in listed for name in [*MEMBERS, WORKER])
+
+    until("all machines are there", all_joined, patience=120)
+    until("the cluster is healthy", lambda: martlet("status", check=False).returncode == 0, patience=60)
+    roles["member"] = json.loads(martlet("status", "--json").stdout)["leader_name"]
+    others = [name for name in MEMBERS if name != roles["member"]]
+    roles["client"] = others[0]
+    for name in others:
+        martlet("machine", "cordon", name)
+    martlet("unit", "start", str(EXAMPLE))
+
+
+def resolved(name):
+    """The addresses of the service, as any program of this machine gets them."""
+    lines = node(name, "getent", "ahostsv4", NAME, check=False).stdout.splitlines()
+    return {line.split()[0] for line in lines}
+
+
+def fetch(name, url):
+    return node(name, "curl", "--silent", "--max-time", "5", url, check=False).stdout.strip()
+
+
+def wait_for_two_instances():
+    hosts = {roles["member"], WORKER}
+    wanted = {address(host) for host in hosts}
+    until("both instances are in DNS", lambda: resolved(roles["client"]) == wanted, patience=120)
+    until("both answer through the route", lambda: {fetch(roles["client"], ROUTE) for _ in range(4)} == hosts)
+
+
+def answers():
+    text = node(roles["client"], "cat", "/run/answers", check=False).stdout
+    return text.split("\n")[:-1]
+
+
+def reboot_under_load(victim):
+    client, hosts = roles["client"], {roles["member"], WORKER}
+    wait_for_two_instances()
+    write(client, "/run/answers", "")
+    node(client, "systemd-run", "--unit=client", "bash", "-c", CLIENT)
+    try:
+        until("the client reaches both", lambda: set(answers()) >= hosts)
+        command = [RIG, "exec", client, "timeout", "60", "bash", "-c", SLOW_CLIENT, "bash", address(victim)]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as slow:
+            until("it is connected", lambda: node(client, "test", "-p", "/run/go", check=False).returncode == 0)
+            before = boot_id(victim)
+            node(victim, "systemctl", "reboot", check=False)
+            until("the instance has left DNS", lambda: address(victim) not in resolved(client))
+            node(client, "sh", "-c", "echo >/run/go")
+            assert slow.stdout.read() == f"{victim}\n", "an open connection is served to its end"
+        drained = time.monotonic()
+        until(f"'{victim}' has rebooted", lambda: boot_id(victim) not in ("", before), patience=120)
+        assert time.monotonic() - drained < 30, "the container ignores SIGTERM, and must not hold up the reboot"
+        wait_for_two_instances()
+        until("the client reaches it again", lambda: victim in answers()[-4:])
+    finally:
+        node(client, "systemctl", "stop", "client")
+    served = answers()
+    failed = [answer for answer in served if answer not in hosts]
+    assert not failed, f"{len(failed)} of {len(served)} requests failed: {failed[:3]}"
+    print(f"{len(served)} requests, none failed", flush=True)
+
+
+def test_a_container_is_found_by_name_and_through_a_route():
+    wait_for_two_instances()
+    hosts = {roles["member"], WORKER}
+    for name in [*MEMBERS, WORKER]:
+        until(f"'{name}' reaches it by name", lambda name=name: fetch(name, f"http://{NAME}:8080/") in hosts)
+        until(f"'{name}' has the route", lambda name=name: fetch(name, ROUTE) in hosts)
+    container, process = node(WORKER, "podman", "ps", "--format", "{{.Names}} {{.Pid}}").stdout.split()
+    assert "/web-container@" in node(WORKER, "cat", f"/proc/{process}/cgroup").stdout
+    inside = node(WORKER, "podman", "exec", container, "wget", "-qO-", ROUTE).stdout
+    assert inside.strip() in hosts
+
+
+def test_no_request_fails_while_a_member_reboots():
+    reboot_under_load(roles["member"])
+
+
+def test_no_request_fails_while_a_worker_reboots():
+    reboot_under_load(WORKER)
+
+
+def test_a_destroyed_unit_leaves_no_container():
+    martlet("unit", "destroy", "--yes", EXAMPLE.name)
+    for name in (roles["member"], WORKER):
+        until(f"'{name}' has none", lambda name=name: node(name, "podman", "ps", "--all", "--quiet").stdout == "")
+    assert resolved(roles["client"]) == set()
+
+
+with cleanup:
+    main(__doc__, globals(), setup=setup)
