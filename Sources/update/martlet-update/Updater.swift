@@ -21,7 +21,12 @@ final class Updater {
         self.context = context
         self.disk = try DiskThread(disk, on: context.loop)
         if let failure = self.disk.snapshot.failure {
-            context.log.warning("version \(failure.release) failed to boot: \(failure.reason)")
+            context.log.warning("an earlier boot of \(failure.release) failed: \(failure.reason)")
+            // A failure that only the boot counter shows would be lost with the entry.
+            self.disk.run { state throws(UpdateError) in
+                try state.disk.record(failure)
+            } then: { _ in
+            }
         }
         if table.isTrialBoot { beginTrial(settings) }
     }
@@ -104,9 +109,12 @@ final class Updater {
         if let error = conflict { return done(error) }
         isRebooting = true
         context.log.notice("rebooting on request")
-        Systemctl.reboot(on: context.loop) { [self] error in
-            if error != nil { isRebooting = false }
-            done(error)
+        // The answer names the slot that boots next. Unreadable entries do not prevent the reboot.
+        refresh { [self] _ in
+            Systemctl.reboot(on: context.loop) { [self] error in
+                if error != nil { isRebooting = false }
+                done(error)
+            }
         }
     }
 
