@@ -12,6 +12,6 @@ package enum BundleLimits {
     package static let nameLength = 64
 
     package static let defaultSegmentSize = 4 << 20
-    package static let defaultLevel = 12
+    package static let defaultLevel = 19
     package static let levels = 1...19
 }
