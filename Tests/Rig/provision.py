@@ -1,0 +1,229 @@
+"""Provisioning on nodes that boot the image: the boot unit, `apply` by hand, and later boots."""
+
+import json
+import os
+import pathlib
+
+from image_nodes import main, node, reboot, until, up, write
+from nodes import ROOT
+
+BOOT = "martlet-provision@boot.service"
+USER_DATA = "/var/lib/martlet/provision/user-data"
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKeTe2S4yqWPA3IbtrrPXHjLI1/r4OcLG4TNmVQUYaCO a@example.org"
+
+# Listed before the unit that it must follow; the client needs the daemons and the end of the boot.
+UNITS = """\
+coreos:
+  units:
+    - name: second.service
+      command: start
+      content: |
+        [Service]
+        Type=oneshot
+        ExecStart=sh -c 'echo second >>/run/order'
+    - name: first.service
+      command: start
+      runtime: true
+      content: |
+        [Unit]
+        Before=second.service
+        [Service]
+        Type=oneshot
+        ExecStart=sh -c 'echo first >>/run/order'
+    - name: client.service
+      command: start
+      content: |
+        [Unit]
+        Requires=martlet-discovery.service
+        After=martlet-discovery.service multi-user.target
+        [Service]
+        Type=oneshot
+        RemainAfterExit=yes
+        ExecStart=martlet --timeout 20s store put /client/%H here
+    - name: idle.service
+      enable: true
+      command: start
+      content: |
+        [Service]
+        ExecStart=tail -f /dev/null
+        [Install]
+        WantedBy=multi-user.target
+    - name: fstrim.timer
+      command: stop
+      mask: true
+"""
+
+CONFIG = f"""\
+#cloud-config
+hostname: birch
+ssh_authorized_keys: [{KEY}]
+users: []
+write_files:
+  - {{path: /etc/site, content: one, permissions: 0640, owner: "core:core"}}
+  - {{path: /run/address, content: $private_ipv4}}
+{UNITS}"""
+
+FAILING = r"""#cloud-config
+coreos:
+  units:
+    - {name: bad.service, command: start, content: "[Service]\nType=oneshot\nExecStart=test -e /run/ok"}
+    - {name: needy.service, command: start,
+       content: "[Unit]\nRequires=bad.service\nAfter=bad.service\n[Service]\nType=oneshot\nExecStart=true"}
+    - {name: missing.service, command: start}
+    - {name: 'run-a\x2db.mount', command: start, content: "[Mount]\nWhat=tmpfs\nWhere=/run/a-b\nType=tmpfs"}
+"""
+
+
+def output(*words):
+    return node("n1", *words).stdout.strip()
+
+
+def show(unit, name):
+    return output("systemctl", "show", "--value", "--property", name, unit)
+
+
+def status():
+    return json.loads(node("n1", "martlet", "provision", "status", "--json", check=False).stdout)
+
+
+def await_boot(expected="exited"):
+    until("the boot unit has finished", lambda: show(BOOT, "SubState") in ("exited", "failed"))
+    assert show(BOOT, "SubState") == expected, status()
+
+
+def restart(expected="exited"):
+    reboot("n1")
+    await_boot(expected)
+
+
+def apply(text, code=0):
+    done = node("n1", "martlet", "provision", "apply", "-", "--json", stdin=text, check=False)
+    assert done.returncode == code, done
+    return json.loads(done.stdout)
+
+
+def errors(result):
+    return [message["message"] for message in result["messages"] if message["kind"] == "error"]
+
+
+def stores():
+    return node("n1", "ls", "/var/lib/martlet/store", check=False).stdout.split()
+
+
+def test_first_boot_applies_everything():
+    up(config=CONFIG)
+    await_boot()
+    assert output("hostname") == "birch" and stores() == ["birch"]
+    assert output("stat", "-c", "%a %U:%G", "/etc/site") == "640 core:core"
+    assert output("cat", "/run/address") == "10.99.0.1"
+    assert KEY in output("cat", "/home/core/.ssh/authorized_keys")
+    assert output("cat", "/run/order") == "first\nsecond"
+    assert output("martlet", "store", "get", "/client/birch") == "here"
+    assert show("idle.service", "UnitFileState") == "enabled"
+    assert (show("fstrim.timer", "LoadState"), show("fstrim.timer", "ActiveState")) == ("masked", "inactive")
+    now = status()
+    assert (now["source"], now["result"], now["join"]) == (f"file {USER_DATA}", "applied", None), now
+    assert [(message["line"], message["kind"]) for message in now["messages"]] == [(4, "warning")]
+    assert "applied" in output("runuser", "-u", "core", "martlet", "provision", "status")
+
+
+def test_second_apply_changes_nothing():
+    process = show("idle.service", "MainPID")
+    assert apply(CONFIG)["changes"] == []
+    assert show("idle.service", "MainPID") == process
+    assert output("cat", "/run/order") == "first\nsecond"
+
+
+def test_changed_unit_is_restarted():
+    process = show("idle.service", "MainPID")
+    changed = CONFIG.replace("tail -f", "tail -F").replace("content: one", "content: two")
+    changes = apply(changed)["changes"]
+    assert changes == ["write /etc/site", "write /etc/systemd/system/idle.service", "start idle.service"], changes
+    assert show("idle.service", "MainPID") not in ("0", process)
+
+
+def test_later_boot_keeps_the_apply_and_restores_runtime_state():
+    persistent = ("stat", "-c", "%i %y", "/etc/site", "/etc/hostname", "/etc/systemd/system/idle.service")
+    before = output(*persistent)
+    restart()
+    assert output("cat", "/etc/site") == "two" and output(*persistent) == before
+    assert output("cat", "/run/address") == "10.99.0.1"
+    assert output("cat", "/run/order") == "first\nsecond"
+    assert status()["source"] == "martlet provision apply -"
+
+
+def test_store_data_is_not_abandoned():
+    renamed = apply("#cloud-config\nhostname: cedar\nwrite_files: [{path: /etc/site}]\n", code=1)
+    assert "'hostname: birch'" in errors(renamed)[0] and renamed["changes"] == []
+    joining = apply(cluster_config("worker"), code=1)
+    assert "martlet store backup" in errors(joining)[0] and joining["changes"] == []
+    assert output("hostname") == "birch" and output("martlet", "store", "get", "/client/birch") == "here"
+
+
+def test_changed_source_applies_and_an_invalid_one_keeps_the_last():
+    write("n1", USER_DATA, CONFIG.replace("content: one", "content: three"))
+    restart()
+    assert output("cat", "/etc/site") == "three"
+    write("n1", USER_DATA, "#cloud-config\nhostname: [a]\n")
+    restart("failed")
+    assert status()["result"] == "failed" and "must be a string" in errors(status())[0]
+    assert show("client.service", "ActiveState") == "active"
+
+
+def test_failed_jobs_are_failures_and_are_retried():
+    result = apply(FAILING, code=1)
+    reasons = ["bad.service: the unit failed", "needy.service: a unit that it requires", "does not exist"]
+    assert len(errors(result)) == 3 and all(a in b for a, b in zip(reasons, errors(result))), result
+    assert output("findmnt", "--noheadings", "--output", "FSTYPE", "/run/a-b") == "tmpfs"
+    assert status()["result"] == "failed"
+    node("n1", "touch", "/run/ok")
+    changes = apply(FAILING.replace("    - {name: missing.service, command: start}\n", ""))["changes"]
+    assert changes == ["start bad.service", "start needy.service"], changes
+    assert status()["result"] == "applied"
+
+
+def test_invalid_first_boot_founds_no_cluster():
+    up(config="#cloud-config\nhostname: damson\nwrite_files: [{path: relative}]\n")
+    await_boot("failed")
+    reason = "line 3: error: the path 'relative' must start with '/'"
+    assert reason in node("n1", "systemctl", "status", "--full", BOOT, check=False).stdout
+    assert reason in console()
+    node("n1", "systemctl", "enable", "martlet.target")
+    restart("failed")
+    node("n1", "systemctl", "is-system-running", "--wait", check=False)
+    assert stores() == [] and output("hostname") != "damson"
+    apply("#cloud-config\nhostname: elder\n")
+    until("the store answers", lambda: node("n1", "martlet", "status", check=False).returncode == 0)
+    restart()
+    assert stores() == ["elder"]
+
+
+def test_member_is_named_by_its_address_and_keeps_its_secrets():
+    config = cluster_config("member") + UNITS
+    up(config=config)
+    await_boot()
+    assert output("hostname") == "m1" and status()["join"]["state"] == "joined"
+    assert output("martlet", "store", "get", "/client/m1") == "here"
+    secret = output("sed", "-n", "s/^token = .*[.]//p", "/etc/martlet/provision.conf")
+    key = output("sed", "-n", "2p", "/etc/martlet/pki/ca.key")
+    assert secret and secret in config and key in config
+    search = ("grep", "-rlsF", "-D", "skip", "-e", secret, "-e", key, "/etc", "/var/lib/martlet", "/run")
+    assert node("n1", "runuser", "-u", "core", "--", *search, check=False).stdout == ""
+    shown = output("journalctl", "--boot") + console() + json.dumps(status())
+    assert secret not in shown and key not in shown
+    assert apply(config)["changes"] == []
+
+
+def cluster_config(role):
+    """What `martlet cluster init` writes for a cluster whose only member is n1."""
+    script = 'd=$(mktemp -d) && HOME=$d martlet cluster init $d/c --member m1=10.99.0.1 >&2 && cat $d/c/$0.yaml'
+    return node("n1", "sh", "-c", script, role).stdout
+
+
+def console():
+    folder = os.environ.get("MARTLET_RIG") or ROOT / ".martlet" / "rig"
+    return pathlib.Path(folder, "n1", "console.log").read_text(errors="replace")
+
+
+if __name__ == "__main__":
+    main(__doc__, globals())
