@@ -20,7 +20,9 @@ enum Handbook {
         ],
         example: """
             name = m1
+            listen-unix = /run/martlet/store.sock
             listen = 10.0.0.1:2390
+            advertise = 10.0.0.1:2390
             peer-listen = 10.0.0.1:2380
             initial-cluster = m1=10.0.0.1:2380,m2=10.0.0.2:2380,m3=10.0.0.3:2380
             """)

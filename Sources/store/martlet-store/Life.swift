@@ -174,12 +174,15 @@ final class Life {
             try clients.adopt(descriptor: socket.descriptor, socket.kind)
         }
         let access = Listener.Access(mode: 0o660, group: options.socketGroup)
-        for path in options.listenUnix {
+        // martlet-store.socket may be listening on the default path already.
+        let defaultPath = "/run/martlet/store.sock"
+        let hasDefault = activated.contains { $0.kind == .unix }
+        for path in options.listenUnix where !(hasDefault && path == defaultPath) {
             try clients.listen(on: .unix(path), access: access)
         }
         for address in options.listen { try clients.listen(on: address) }
         if activated.isEmpty, options.listenUnix.isEmpty, options.listen.isEmpty {
-            try clients.listen(on: .unix("/run/martlet/store.sock"), access: access)
+            try clients.listen(on: .unix(defaultPath), access: access)
         }
     }
 
