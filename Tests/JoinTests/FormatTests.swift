@@ -38,8 +38,13 @@ import Units
     func aStatusMessageStaysOneValue(_ message: String) throws {
         let bytes = Array(JoinStatus(.refused, message).file.utf8)
         let file = try ConfigFile(
-            bytes.span, file: "join", keys: [.init("state"), .init("message")])
+            bytes.span, file: "join", keys: ["state", "message", "version"].map { .init($0) })
         #expect(file["message"]?.value == message.replacing("\n", with: " "))
+    }
+
+    @Test func statusOfVersion1() {
+        let text = "state = joined\nmessage = m\nversion = 1\n"
+        #expect(JoinStatus(.joined, "m").file == text && JoinStatus.isJoined(file: text))
     }
 
     @Test func tokens() {

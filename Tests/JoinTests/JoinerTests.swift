@@ -70,7 +70,6 @@ private struct Machine {
             state.store = config
         case .enableAccessControl: hasAccessControl = true
         case .writeClusterConfig: state.cluster = settings.members.map(\.address)
-        case .retireStandaloneStore: #expect(state.store == nil, "the cluster's data is moved away")
         case .markWorker, .restartStore, .startDaemons: break
         }
     }
@@ -182,6 +181,14 @@ private struct Machine {
     @Test func aMemberWhoseTokenIsNotOfItsCADoesNothing() throws {
         var machine = try Machine(.member, 1, listed: 1)
         machine.state.hasPinnedCA = false
+        machine.attempt()
+        #expect(machine.status?.state == .refused && machine.steps == [])
+    }
+
+    @Test func theDataOfAnotherClusterIsNeverUsed() throws {
+        var machine = try Machine(.member, 2)
+        machine.answers = ["10.0.0.1": .joined]
+        machine.state.hasStoreData = true
         machine.attempt()
         #expect(machine.status?.state == .refused && machine.steps == [])
     }

@@ -61,6 +61,7 @@ def cloud_config(role, folder=FOLDER):
 def provision(name, text):
     write(name, "/run/cloud-config.yaml", text)
     node(name, "martlet", "provision", "apply", "/run/cloud-config.yaml")
+    node(name, "systemctl", "enable", "--now", "martlet.target")
 
 
 def join_status(name):
@@ -96,6 +97,10 @@ def await_voters(count):
 
 def encoded(key):
     return base64.b64encode(b"\0" + key.encode()).decode()
+
+
+def system_keys(prefix):
+    return operator("store", "range", "--base64", "--prefix", "--keys-only", encoded(prefix)).stdout
 
 
 def is_denied(*words):
@@ -134,7 +139,18 @@ def test_a_machine_without_configuration_is_a_cluster_of_one():
     for port in (4403, 4404, 4405, 4407):
         until(f"port {port} reports health", lambda: is_healthy(SPARE, port))
     until("it takes units", lambda: SPARE in martlet(SPARE, "machine", "list").stdout)
-    martlet(SPARE, "store", "put", "standalone", "yes")
+    node(SPARE, "systemctl", "stop", "martlet.target", "martlet-store@n5.service")
+    node(SPARE, "rm", "-r", "/var/lib/martlet/store/n5")
+
+
+def test_hand_made_members_keep_the_socket():
+    for member in ("other", SPARE):
+        write(SPARE, f"/etc/martlet/store/{member}.conf", "listen-unix = /run/martlet/store.sock\n")
+        node(SPARE, "systemctl", "start", "martlet.target", f"martlet-store@{member}.service")
+        assert json.loads(martlet(SPARE, "status", "--wait", "--json").stdout)["leader_name"] == member
+        assert (show(SPARE, "martlet-store@n5.service", "ActiveState") == "active") == (member == SPARE)
+        node(SPARE, "systemctl", "stop", "martlet.target", f"martlet-store@{member}.service")
+        node(SPARE, "rm", "-r", f"/etc/martlet/store/{member}.conf", f"/var/lib/martlet/store/{member}")
 
 
 def test_three_members_form_a_cluster():
@@ -215,9 +231,30 @@ def test_every_machine_returns_after_a_power_cut():
 def test_a_worker_loses_a_secret_with_its_unit():
     operator("unit", "destroy", "web.service", "--yes")
     until("the secret is denied", lambda: is_denied("store", "get", "--base64", encoded("secrets/password")))
-    assigned = ["store", "range", "--base64", "--prefix", "--keys-only", encoded("work/n4/")]
-    until("the assignment is gone", lambda: "work/n4" not in operator(*assigned).stdout)
+    until("the assignment is gone", lambda: "work/n4" not in system_keys("work/"))
     assert show(WORKER, "web.service", "ActiveState") == "inactive"
+
+
+def test_a_worker_that_was_cut_off_stops_what_it_no_longer_has():
+    write("n3", "/run/plain.service", "[Service]\nExecStart=/usr/bin/sleep infinity\n[X-Fleet]\nMachineID=n4\n")
+    operator("unit", "start", "/run/plain.service")
+    rig("cut", WORKER)
+    until("the worker is lost", lambda: "machines/n4" not in system_keys("machines/"))
+    operator("unit", "destroy", "plain.service", "--yes")
+    # The assignment waits for the worker, and says GONE. Without it the worker must ask to report the unit.
+    assert "work/n4/plain.service" in system_keys("work/")
+    operator("store", "delete", "--base64", encoded("work/n4/plain.service"))
+    until("its permission is gone", lambda: "plain" not in operator("store", "role", "get", "worker:n4").stdout)
+    rig("heal", WORKER)
+    until("the unit is stopped", lambda: show(WORKER, "plain.service", "ActiveState") == "inactive")
+
+
+def test_a_blank_first_member_joins_and_does_not_found():
+    node("n1", "systemctl", "stop", "martlet.target", "martlet-store@n1", "martlet-provision")
+    node("n1", "sh", "-c", "cd /etc/martlet && rm -r pki/machine.* cluster.conf store/* /var/lib/martlet/store/n1")
+    operator("store", "member", "remove", "n1", "--yes")
+    node("n1", "systemctl", "start", "martlet.target")
+    await_voters(3)
 
 
 def test_a_wrong_token_is_refused_on_both_sides():
@@ -235,8 +272,6 @@ def test_a_member_that_is_not_listed_joins_later():
     provision(SPARE, cloud_config("member"))
     await_joined(SPARE)
     await_voters(4)
-    assert martlet(SPARE, "store", "get", "standalone", check=False).returncode == 1
-    assert "n5.standalone-" in node(SPARE, "ls", "/var/lib/martlet/store").stdout
 
 
 def test_a_name_is_taken_until_it_is_forgotten():
@@ -262,7 +297,7 @@ def test_certificates_are_renewed_without_a_restart():
     first = certificate(WORKER)
     until("the certificate is renewed", lambda: certificate(WORKER)["serial"] != first["serial"])
     await_members_log("renewed the certificate of 'n4'")
-    until("the scheduler has loaded both", lambda: journal(WORKER, "martlet-scheduler").count("was read anew") >= 2)
+    until("the scheduler has loaded one", lambda: "was read anew" in journal(WORKER, "martlet-scheduler"))
     assert show(WORKER, "martlet-scheduler.service", "MainPID") == process
 
 

@@ -29,7 +29,9 @@ package struct JoinStatus: Equatable, Sendable {
         self.message = line
     }
 
-    package var file: String { "state = \(state.rawValue)\nmessage = \(quoted(message))\n" }
+    package var file: String {
+        "state = \(state.rawValue)\nmessage = \(quoted(message))\nversion = 1\n"
+    }
 
     package static func isJoined(file: String) -> Bool { file.hasPrefix("state = joined\n") }
 }

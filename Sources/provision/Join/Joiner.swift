@@ -11,8 +11,6 @@ package struct Joiner: Equatable, Sendable {
         case signCertificate(addresses: [String])
         /// Sends JOIN to a member. A worker saves the CA and the certificate that it gets.
         case requestAdmission(member: String, addresses: [String], withToken: Bool)
-        /// Stops the store of a former one-machine cluster, and renames its data.
-        case retireStandaloneStore
         case markWorker
         case writeStoreConfig(StoreConfig)
         case restartStore
@@ -114,7 +112,11 @@ package struct Joiner: Equatable, Sendable {
             return "the store has a configuration of its own in /etc/martlet/store; remove it, or "
                 + "the cluster section of the cloud-config"
         }
-        guard machine.cluster != nil || machine.store != nil else { return nil }
+        guard machine.cluster != nil || machine.store != nil else {
+            guard machine.hasStoreData else { return nil }
+            return "this machine has the store data of another cluster. Stop martlet.target, and "
+                + "move '/var/lib/martlet/store/\(machine.name)' away"
+        }
         guard machine.hasPinnedCA else {
             return "this machine is in a cluster already, and the token belongs to another cluster"
         }
@@ -223,12 +225,12 @@ package struct Joiner: Equatable, Sendable {
             member: member, addresses: certificateAddresses,
             withToken: !isRenewal || machine.certificate?.isValid(at: machine.now) != true)
         if isRenewal { return [admission, .writeClusterConfig] }
-        let retiring: [Step] = machine.store == nil ? [.retireStandaloneStore] : []
         guard settings.role == .member, let address else {
-            return [admission, .markWorker] + retiring + [.writeClusterConfig, .startDaemons]
+            return [admission, .markWorker, .writeClusterConfig, .startDaemons]
         }
-        return [admission] + retiring + [
-            .writeStoreConfig(StoreConfig(.joiner(member), address: address)), .restartStore,
+        return [
+            admission, .writeStoreConfig(StoreConfig(.joiner(member), address: address)),
+            .restartStore,
             .writeClusterConfig, .startDaemons,
         ]
     }

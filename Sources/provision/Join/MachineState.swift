@@ -13,6 +13,7 @@ package struct MachineState: Equatable, Sendable {
     package var store: StoreConfig?
     /// The store has a config file that somebody else wrote.
     package var hasForeignStoreConfig = false
+    package var hasStoreData = false
     /// The hosts in cluster.conf; nil until the machine has joined.
     package var cluster: [String]?
     /// The other daemons were started after the join.

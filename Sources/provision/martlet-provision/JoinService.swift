@@ -40,6 +40,7 @@ final class JoinService: Service {
         joiner = Joiner(settings)
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
         observe()
+        updateStoreOptions()
     }
 
     var healthFailure: String? {
@@ -139,7 +140,6 @@ final class JoinService: Service {
             members.join(member, addresses: addresses, withToken: withToken) { [self] outcome in
                 complete(done) { () throws(JoinFailure) in try accept(outcome.get()) }
             }
-        case .retireStandaloneStore: retireStandaloneStore(done)
         case .markWorker:
             complete(done) { () throws(JoinFailure) in
                 try MachineFiles.write([], to: MachineFiles.workerMarker)
@@ -186,22 +186,25 @@ final class JoinService: Service {
         context.log.info("new certificate, valid until \(Day.text(certificate.notAfter))")
     }
 
-    private func retireStandaloneStore(_ done: @escaping Completion) {
-        guard MachineFiles.hasStoreData(name) else { return done(nil) }
-        let rename: Action = { [self] done in
-            complete(done) { () throws(JoinFailure) in
-                let path = try MachineFiles.renameStoreData(name)
-                context.log.warning("the data of this machine's former store is now in '\(path)'")
-            }
+    /// The store is not restarted, because all members may get the new options at the same time.
+    private func updateStoreOptions() {
+        guard let machine, machine.cluster != nil, machine.hasPinnedCA, let config = machine.store
+        else { return }
+        do {
+            guard try write(config) else { return }
+            context.log.notice("the store's options have changed; they apply when it restarts")
+        } catch {
+            context.log.warning("cannot change the store's options: \(error)")
         }
-        inOrder([units.stopStore, rename], done)
     }
 
-    private func write(_ config: StoreConfig) throws(JoinFailure) {
+    /// False if the file had this content.
+    @discardableResult
+    private func write(_ config: StoreConfig) throws(JoinFailure) -> Bool {
         let text = config.file(
             pki: MachineFiles.pki, seed: "\(settings.token.caHash.prefix(16))-\(ThisMachine.id)",
             options: settings.storeOptions)
-        try MachineFiles.write(
+        return try MachineFiles.write(
             Array(text.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
     }
 

@@ -16,9 +16,9 @@ enum MachineFiles {
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     private static let storeConfigs = "/etc/martlet/store"
+    private static let storeData = "/var/lib/martlet/store"
 
     static func storeConfig(of machine: String) -> String { "\(storeConfigs)/\(machine).conf" }
-    static func storeData(of machine: String) -> String { "/var/lib/martlet/store/\(machine)" }
 
     /// Seconds since 1970.
     static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
@@ -34,6 +34,8 @@ enum MachineFiles {
             $0.hasSuffix(".conf")
         }
         state.hasForeignStoreConfig = configs > (state.store == nil ? 0 : 1)
+        state.hasStoreData =
+            (try? SmallFile.names(in: "\(storeData)/\(state.name)"))?.isEmpty == false
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
         return state
@@ -144,21 +146,6 @@ enum MachineFiles {
 
             """
         try write(Array(text.utf8), to: StoreSettings.clusterFile)
-    }
-
-    static func hasStoreData(_ machine: String) -> Bool {
-        (try? SmallFile.names(in: storeData(of: machine)))?.isEmpty == false
-    }
-
-    /// Returns the new name of the data directory.
-    static func renameStoreData(_ machine: String) throws(JoinFailure) -> String {
-        let old = storeData(of: machine)
-        let new = "\(old).standalone-\(now)"
-        guard unsafe rename(old, new) == 0 else {
-            throw .transient("cannot rename '\(old)': \(SmallFile.Fault.system(errno))")
-        }
-        try sync(folder(of: old))
-        return new
     }
 
     private static func folder(of path: String) -> String {

@@ -1,7 +1,7 @@
 import EventLoop
 import Join
 
-/// Starts and stops the other daemons with systemctl.
+/// Starts the other daemons with systemctl.
 struct MachineUnits {
     let loop: Loop
     let machine: String
@@ -18,10 +18,6 @@ struct MachineUnits {
                     .transient("the store does not start; see 'journalctl -u \(store)'")
                 })
         }
-    }
-
-    func stopStore(_ done: @escaping Completion) {
-        systemctl("stop", "martlet-store.socket", store)(done)
     }
 
     /// Restarts those that run, and starts the others. Patterns match only units that exist.
