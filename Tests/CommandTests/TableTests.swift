@@ -76,7 +76,7 @@ import Units
         let nouns = [
             "status", "trace", "store", "keys", "service", "unit", "machine", "secret",
             "template", "token",
-            "cert", "cluster", "provision", "dns", "release", "top",
+            "cert", "cluster", "provision", "dns", "update", "release", "top",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }
         #expect(pages.map(\.name) == names)
