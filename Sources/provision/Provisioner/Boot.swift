@@ -7,8 +7,8 @@ extension Provisioner {
     package enum BootEvent: Sendable {
         /// The boot is held up, for this reason.
         case waiting(String)
-        /// The daemons may start. Unit jobs follow.
-        case ready
+        /// The daemons may start, and this has happened so far. Unit jobs follow.
+        case ready(Outcome)
     }
 
     /// Exists once the boot unit has run.
@@ -28,7 +28,7 @@ extension Provisioner {
             if requests == nil { try failBoot() }
             lock.release()
             if let requests {
-                notify(.ready)
+                notify(.ready(outcome))
                 try finish(requests, timeout: Limits.bootJobs)
             }
         } catch {

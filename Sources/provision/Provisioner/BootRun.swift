@@ -17,37 +17,48 @@ package enum BootRun {
             log.error(error.message)
             return false
         }
+        // Unit jobs can take long, so what precedes them is reported at once.
+        var reported = Provisioner.Outcome()
         let (source, outcome) = provisioner.boot { event in
             switch event {
-            case .ready: notify.ready("starting the units of the cloud-config")
+            case .ready(let outcome):
+                notify.ready("starting the units of the cloud-config")
+                report(outcome, after: reported, log, toConsole: notify.isWanted)
+                reported = outcome
             case .waiting(let reason):
                 log.notice(reason)
                 notify.status(reason)
                 if notify.isWanted { console([reason]) }
             }
         }
-        report(outcome, source: source, log, notify)
+        report(outcome, after: reported, log, toConsole: notify.isWanted)
+        let summary = summary(outcome, source: source)
+        if outcome.hasFailed { log.error(summary) } else { log.info(summary) }
+        notify.status(summary)
         return !outcome.hasFailed
     }
 
     private static func report(
-        _ outcome: Provisioner.Outcome, source: String, _ log: Log, _ notify: Notify
+        _ outcome: Provisioner.Outcome, after reported: Provisioner.Outcome, _ log: Log,
+        toConsole: Bool
     ) {
-        for change in outcome.changes { log.info(change) }
-        for warning in outcome.diagnostics where warning.kind == .warning {
+        for change in outcome.changes.dropFirst(reported.changes.count) { log.info(change) }
+        let diagnostics = outcome.diagnostics.dropFirst(reported.diagnostics.count)
+        for warning in diagnostics where warning.kind == .warning {
             log.warning(warning.description)
         }
-        let errors = outcome.diagnostics.filter { $0.kind == .error }.map(\.description)
-        guard let first = errors.first else {
-            let summary =
-                source == "none" ? "no cloud-config" : "applied the cloud-config from \(source)"
-            log.info(summary)
-            return notify.status(summary)
+        let errors = diagnostics.filter { $0.kind == .error }.map(\.description)
+        for error in errors { log.error(error) }
+        guard toConsole, !errors.isEmpty else { return }
+        console(["provisioning failed; see 'martlet provision status'"] + errors)
+    }
+
+    private static func summary(_ outcome: Provisioner.Outcome, source: String) -> String {
+        let origin = source == "none" ? nil : source
+        guard let error = outcome.diagnostics.first(where: { $0.kind == .error }) else {
+            return origin.map { "applied the cloud-config (\($0))" } ?? "no cloud-config"
         }
-        let summary = "provisioning failed" + (source == "none" ? "" : " (\(source))")
-        for line in [summary] + errors { log.error(line) }
-        notify.status("\(summary): \(first)")
-        if notify.isWanted { console([summary] + errors) }
+        return "provisioning failed\(origin.map { " (\($0))" } ?? ""): \(error)"
     }
 
     /// Never blocks: a serial console may have nobody at its other end.
