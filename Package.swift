@@ -240,6 +240,7 @@ let package = Package(
         tests("RecordsTests", ["Records", "Placement", "UnitFiles", "Wire", "Units"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Units"]),
         tests("FleetTests", ["Fleet", "UnitFiles", "Wire", "Units"]),
+        tests("CloudConfigTests", ["CloudConfig", "Units"], resources: ["Cases", "Fixtures"]),
         tests("YAMLTests", ["YAML"]),
         tests(
             "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Units"], resources: ["Corpus"]),
