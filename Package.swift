@@ -262,6 +262,7 @@ let package = Package(
             resources: ["Mutants"]),
         tests("ClusterSimulationTests", ["ClusterSimulation"]),
         tests("JoinTests", ["Join", "Client", "Daemon", "TLS", "Wire", "Units"]),
+        tests("UpdateTests", ["ReleaseBundle", "BootSlots", "Units"], resources: ["Fixtures"]),
         tests("HouseTests", []),
     ],
     swiftLanguageModes: [.v6]
