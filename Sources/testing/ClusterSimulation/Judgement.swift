@@ -11,7 +11,10 @@ extension Picture {
         _ decisions: [Controller.Decision], _ world: World, at time: Time, isFinished: Bool
     ) {
         let before = self
-        for decision in decisions { apply(decision) }
+        for decision in decisions {
+            if case .noteRun(let job, let run) = decision { judge(run, of: job, world) }
+            apply(decision)
+        }
         for decision in decisions {
             switch decision {
             case .assign(let unit, let machine, let edition, _):
@@ -29,6 +32,14 @@ extension Picture {
         absences.judge(decisions, before, self, world, at: time)
         self.absences = absences
         if isFinished { judgeThoseThatWait(world) }
+    }
+
+    /// The record of one run of a job never loses an instance that has ended.
+    private func judge(_ run: Run?, of job: String, _ world: World) {
+        guard let run, let old = runs[job], run.version == old.version, run.due == old.due,
+            run.through < old.through
+        else { return }
+        world.fail("'\(job)' runs again, and has ended already")
     }
 
     private func judge(
