@@ -39,9 +39,8 @@ struct House {
         let count = unsafe readlink("/proc/self/exe", &path, path.count - 1)
         let text = String(
             decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        // It was replaced while it runs: its successor does as well.
-        let mark = " (deleted)"
-        return text.hasSuffix(mark) ? String(text.dropLast(mark.count)) : text
+        // By name: the file may have been replaced, or be the multi-call binary that this name links to.
+        return (text.lastIndex(of: "/").map { String(text[...$0]) } ?? "") + "martlet-scheduler"
     }
 
     // MARK: Namespaces
