@@ -245,6 +245,11 @@ enum Handbook {
                     + "links of their [Install] sections."
             ),
             ("/run/systemd/martlet", "Their secrets."),
+            ("/etc/martlet/scheduler.conf", "The configuration; see --config."),
+            (
+                "/etc/martlet/cluster.conf",
+                "The store's endpoints and the certificate; see --store."
+            ),
             ("/var/lib/martlet/scheduler", "The assigned units, kept across reboots."),
         ])
 

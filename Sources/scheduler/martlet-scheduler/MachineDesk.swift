@@ -18,6 +18,8 @@ final class MachineDesk {
     private let options: Options
     private let log: Log
     private let records: OwnRecords
+    private var hasJoined = false
+    private var wasRegistered = false
     private let prefix: [UInt8]
     private let papers: Papers
     private var reconciler = Reconciler()
@@ -150,7 +152,14 @@ final class MachineDesk {
         if let known, known.boot != options.record.boot { return wait(for: known) }
         tell()
         records.begin()
+        hasJoined = true
         follow()
+    }
+
+    /// Whether the store has had this machine's record since the daemon started.
+    var isRegistered: Bool {
+        if hasJoined, records.isSettled { wasRegistered = true }
+        return wasRegistered
     }
 
     /// It is this machine's own last life, which the store forgets in a moment; or a copy of the machine.

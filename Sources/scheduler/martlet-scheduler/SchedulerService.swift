@@ -59,6 +59,10 @@ final class SchedulerService: Service {
         }
     }
 
+    var healthFailure: String? {
+        machine?.isRegistered == false ? "this machine is not registered in the store yet" : nil
+    }
+
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {
         calls.close()
