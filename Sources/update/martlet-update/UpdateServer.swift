@@ -66,7 +66,9 @@ final class UpdateServer: Service {
     private func authorize(_ connection: Connection, _ refuse: Updater.Completion) -> Updater? {
         let isLocal = connection.stream.kind == .unix
         guard isLocal || connection.peer == .certificate(name: Self.administrator) else {
-            let reason = "changes need a certificate with the common name '\(Self.administrator)'"
+            let reason =
+                "changes need a certificate with the common name '\(Self.administrator)'. "
+                + "Use the config file of 'martlet cluster init', or run the command on that machine as root"
             refuse(UpdateError(code: .notPermitted, description: reason))
             return nil
         }

@@ -34,7 +34,7 @@ package struct UpdateInstallVerb: Verb {
         session.print(
             status.json,
             or: "installed \(status.nextSlot?.title ?? "it") on \(target.name). Start it with "
-                + "'martlet update reboot'")
+                + "'martlet update reboot\(self.target.arguments)'")
     }
 
     private func upload(

@@ -122,6 +122,7 @@ package struct UpdateRollbackVerb: Verb {
             status.json,
             or: status.nextSlot?.running == true
                 ? "withdrew the pending update; \(target.name) stays on \(next)"
-                : "\(target.name) boots \(next) next. Apply it with 'martlet update reboot'")
+                : "\(target.name) boots \(next) next. Apply it with "
+                    + "'martlet update reboot\(self.target.arguments)'")
     }
 }

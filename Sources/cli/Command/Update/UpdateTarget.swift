@@ -38,6 +38,11 @@ package struct UpdateTargetFlags: ParsableArguments {
 
     package init() {}
 
+    /// The same flags for a suggested command, after a space.
+    var arguments: String {
+        machine.map { " --machine \($0)" } ?? address.map { " --address \($0)" } ?? ""
+    }
+
     func resolve(_ session: Session) throws(Complaint) -> UpdateTarget {
         switch (machine, address) {
         case (nil, nil):
