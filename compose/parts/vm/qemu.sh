@@ -24,7 +24,8 @@ make_config_drive() {
 # run_qemu FOLDER ACCELERATOR ARGUMENT...: starts QEMU in the background and records it.
 run_qemu() (
     cd "$1" || exit
-    local cpu=(-accel "tcg,thread=multi,tb-size=256" -cpu max)
+    # Without vector instructions: emulated, they halve the speed of SHA-256.
+    local cpu=(-accel "tcg,thread=multi,tb-size=256" -cpu "qemu64,+rdrand")
     [[ $2 == tcg ]] || cpu=(-accel kvm -cpu host)
     setsid nsenter --net="$(network_namespace)" qemu-system-x86_64 "${cpu[@]}" -M q35 \
         -nodefaults -no-user-config -display none \
