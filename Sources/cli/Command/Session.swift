@@ -134,6 +134,10 @@ package final class Session {
             let config = try? ClientConfig.find(reach, environment), config.store != nil
         {
             message += ". The addresses are from '\(config.path)'"
+        } else if failure.code == .notPermitted, made?.workerName != nil {
+            message +=
+                ". A worker reaches only its own records: run this on a member, or with the "
+                + "config file of 'martlet cluster init'"
         } else if let advice = Session.advice(failure, usesDefault: reach.host == nil) {
             message += ". \(advice)"
         }

@@ -31,6 +31,11 @@ package struct StatusVerb: Verb {
         } else {
             session.terminal.print(report.words(session.terminal.paint))
             if let counts { session.terminal.print(counts.words) }
+            if report.verdict == .silent, try session.hosts() == [.unix(Command.socket)] {
+                session.note(
+                    "if this machine should be in a cluster, see 'martlet provision status'; to reach "
+                        + "another one, give --config or --host")
+            }
         }
         guard report.verdict == .well else { throw Complaint(.silent, "") }
     }
