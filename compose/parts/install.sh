@@ -51,6 +51,10 @@ install_packages() {
     [[ " $* " != *" build "* ]] || rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/org.swift.swiftpm/manifests"
     local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300)
     local log=$state/apt.log
+    # The package would start a registry on all of this host's addresses; the tests start their own.
+    if [[ " ${missing[*]} " == *" docker-registry "* && -d /run/systemd/system ]]; then
+        as_root systemctl --quiet mask docker-registry.service
+    fi
     as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >"$log" 2>&1 && return
     say "the package lists may be old: fetching them anew"
     as_root "${apt[@]}" update >"$log" 2>&1 ||
