@@ -115,6 +115,10 @@ class Story:
         hosts = self.await_instances()
         for url in ("http://127.1.0.1/", "http://web.service.martlet:8080/"):
             self.await_page(url, hosts)
+        shell = ["machine", "shell", "--timeout", "5m"]
+        for name in sorted(hosts):
+            shown = machines.martlet(*shell, name, "--", "podman", "ps").stdout
+            expect(f"{REGISTRY}/web:1" in shown, f"podman on {name} lists no web container: {shown}")
         return f"on {' and '.join(sorted(hosts))}; it answers through the route and by DNS"
 
     def await_page(self, url: str, hosts: set[str]) -> None:
