@@ -173,7 +173,7 @@ def test_changed_source_applies_and_an_invalid_one_keeps_the_last():
 def test_failed_jobs_are_failures_and_are_retried():
     result = apply(FAILING, code=1)
     reasons = ["bad.service: the unit failed", "needy.service: a unit that it requires", "does not exist"]
-    assert len(errors(result)) == 3 and all(a in b for a, b in zip(reasons, errors(result))), result
+    assert len(errors(result)) == 3 and all(a in b for a, b in zip(reasons, errors(result), strict=True)), result
     assert output("findmnt", "--noheadings", "--output", "FSTYPE", "/run/a-b") == "tmpfs"
     assert status()["result"] == "failed"
     node("n1", "touch", "/run/ok")
