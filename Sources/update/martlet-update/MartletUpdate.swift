@@ -15,7 +15,7 @@ struct MartletUpdate: DaemonCommand {
             It takes its orders from 'martlet update' and does not use the store. On a machine that \
             was not booted from the Martlet image it only reports that.
             """,
-        version: "martlet-update \(DaemonMain.version)")
+        version: DaemonMain.version)
 
     @Option(help: ArgumentHelp("The unix socket, for this daemon's user only.", valueName: "path"))
     var socket = Paths.socket
