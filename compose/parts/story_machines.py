@@ -61,7 +61,14 @@ class Machines:
     def martlet(self, *words: Word, check: bool = True) -> subprocess.CompletedProcess[str]:
         """The operator's CLI, on the machines' network."""
         timeout = [] if "--timeout" in words else ["--timeout", f"{self.timeout}s"]
-        return run(*self.tool, "outside", *self.cli, *words, *timeout, check=check)
+        command = [*self.tool, "outside", *self.cli, *words, *timeout]
+        # A busy emulated machine can miss the handshake's limit. Nothing was sent then.
+        for _ in range(3 if self.is_virtual and words[0] == "update" else 0):
+            done = run(*command, check=False)
+            if "no host answers" not in done.stderr:
+                expect(done.returncode == 0 or not check, done.stdout + done.stderr)
+                return done
+        return run(*command, check=check)
 
     def query(self, *words: Word) -> Any:
         return json.loads(self.martlet(*words, "--json", "--timeout", "30s").stdout)
