@@ -86,8 +86,8 @@ class Story:
     def await_health(self, count: int) -> None:
         def is_healthy() -> bool:
             status = self.machines.query("status")
-            voters = [row for row in status["members"] if row["role"] in ("leader", "follower")]
-            return len(voters) == len(self.members) and bool(status["machines"] == count)
+            voters = [row for row in status["members"] if row.get("role") in ("leader", "follower")]
+            return len(voters) == len(self.members) and bool(status.get("machines") == count)
 
         self.machines.until(f"the cluster of {count} is healthy", is_healthy)
 
