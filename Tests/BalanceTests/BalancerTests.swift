@@ -1,6 +1,6 @@
 import Balance
+import Base
 import Testing
-import Units
 import Wire
 
 @Suite struct BalancerTests {

@@ -1,6 +1,6 @@
 import Balance
+import Base
 import Testing
-import Units
 
 @Suite struct RulesetTests {
     static func backend(_ address: String, weight: Int = 100, priority: UInt32 = 0) -> Backend {

@@ -1,6 +1,6 @@
+import Base
 import Catalog
 import Testing
-import Units
 import Wire
 
 /// The catalog as a program sees it that follows the store.

@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import Testing
-import Units
 import Wire
 
 @testable import Client

@@ -1,6 +1,6 @@
+import Base
 import CloudConfig
 import Testing
-import Units
 
 @Suite struct StateTests {
     @Test func formatOneIsReadAndWritten() throws {

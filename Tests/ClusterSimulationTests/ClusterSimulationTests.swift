@@ -1,6 +1,6 @@
+import Base
 import ClusterSimulation
 import Testing
-import Units
 
 @Suite struct ClusterSimulationTests {
     private func options(_ seed: UInt64) -> ClusterSimulation.Options {

@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import Glibc
 import RPC
 import TLS
 import Testing
-import Units
 
 @testable import Command
 

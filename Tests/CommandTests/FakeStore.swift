@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import RPC
-import Units
 import Wire
 
 /// A store of one member that lives in memory and forgets nothing; enough of one to show what the

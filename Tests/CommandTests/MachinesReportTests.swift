@@ -1,6 +1,6 @@
+import Base
 import Fleet
 import Testing
-import Units
 import Wire
 
 @testable import Command

@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import Glibc
 import RPC
 import Roff
 import Testing
-import Units
 import Wire
 
 @testable import Command

@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import Glibc
 import Testing
-import Units
 import Wire
 
 @testable import Command

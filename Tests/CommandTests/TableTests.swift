@@ -1,9 +1,9 @@
 import ArgumentParser
+import Base
 import EventLoop
 import Glibc
 import Roff
 import Testing
-import Units
 
 @testable import Command
 

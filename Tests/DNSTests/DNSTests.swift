@@ -1,6 +1,6 @@
+import Base
 import DNS
 import Testing
-import Units
 
 func read(_ message: [UInt8]) -> Response? { Response(reading: message.span) }
 

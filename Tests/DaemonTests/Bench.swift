@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import Glibc
 import Testing
-import Units
 
 /// A datagram socket that somebody sends to, as systemd or the journal would have one.
 final class Mailbox {

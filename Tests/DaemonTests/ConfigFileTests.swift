@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import Glibc
 import Testing
-import Units
 
 private let keys: [ConfigFile.Key] = [
     .init("data"), .init("name"), .init("peer", repeats: true), .init("heartbeat"),

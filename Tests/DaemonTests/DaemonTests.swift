@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import Glibc
 import Testing
-import Units
 
 struct NotifyTests {
     @Test(arguments: [true, false]) func systemdHearsHowWeAre(abstract: Bool) {

@@ -1,7 +1,7 @@
+import Base
 import Daemon
 import Glibc
 import Testing
-import Units
 
 /// What the journal would read from a datagram; nil where it would refuse it.
 private func parse(_ bytes: [UInt8]) -> [String: String]? {

@@ -1,7 +1,7 @@
+import Base
 import Glibc
 import MVCC
 import Testing
-import Units
 
 @testable import Disk
 

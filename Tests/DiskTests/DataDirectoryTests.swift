@@ -1,19 +1,19 @@
+import Base
 import Foundation
-import Journal
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
 /// On which directories a member starts, and what it says when it does not.
 @Suite struct DataDirectoryTests {
     let scratch = Scratch()
-    let mine = Journal.Identity(cluster: 0xC0FFEE, member: 7)
+    let mine = WAL.Identity(cluster: 0xC0FFEE, member: 7)
     var path: String { scratch.path("data") }
 
     /// Opens and claims, and says why not.
     func refusal(
-        _ identity: Journal.Identity? = nil, path: String? = nil, reserve: UInt64 = 0
+        _ identity: WAL.Identity? = nil, path: String? = nil, reserve: UInt64 = 0
     ) -> DirectoryRefusal? {
         do throws(DirectoryRefusal) {
             try DataDirectory(path ?? self.path, reserve: reserve).claim(identity ?? mine)
@@ -48,9 +48,9 @@ import Units
 
     @Test func otherClusterOrMember() {
         #expect(refusal() == nil)
-        let cluster = refusal(Journal.Identity(cluster: 1, member: 7))
+        let cluster = refusal(WAL.Identity(cluster: 1, member: 7))
         #expect(cluster == .otherCluster(path: path, found: 0xC0FFEE, expected: 1))
-        let member = refusal(Journal.Identity(cluster: 0xC0FFEE, member: 8))
+        let member = refusal(WAL.Identity(cluster: 0xC0FFEE, member: 8))
         #expect(
             member?.description
                 == "cannot use data directory '\(path)': it belongs to member 0000000000000007, not "

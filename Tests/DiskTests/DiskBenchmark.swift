@@ -1,8 +1,8 @@
+import Base
 import Glibc
-import Journal
 import MVCC
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
@@ -20,19 +20,19 @@ import Units
 
     @Test(arguments: [1, 16, 256])
     func groupCommit(records: Int) throws {
-        let size = Self.isLarge ? Journal.Limits.segmentBytes : 1 << 20
+        let size = Self.isLarge ? WAL.Limits.segmentBytes : 1 << 20
         let files = try SegmentFiles(scratch.path, segmentBytes: size)
         while try files.spares.prefill() {}
-        var journal = Journal(identity: .init(cluster: 1, member: 1), segmentBytes: size)
+        var journal = WAL(identity: .init(cluster: 1, member: 1), segmentBytes: size)
         let payload = [UInt8](repeating: 7, count: 300)
         let groups = Self.isLarge ? 2000 : 5
         let spent = try Self.time {
             for _ in 0..<groups {
                 let next = journal.lastIndex + 1
                 let batch = (0..<UInt64(records)).map {
-                    Journal.Record(kind: 1, term: 1, index: next + $0, payload: payload)
+                    WAL.Record(kind: 1, term: 1, index: next + $0, payload: payload)
                 }
-                var writes: [Journal.Write] = []
+                var writes: [WAL.Write] = []
                 journal.append(batch, into: &writes)
                 try files.perform(writes)
             }

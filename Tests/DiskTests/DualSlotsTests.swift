@@ -1,14 +1,14 @@
+import Base
 import Glibc
-import Journal
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
 /// The vote is neither lost nor taken back.
 @Suite struct DualSlotsTests {
     let scratch = Scratch()
-    let mine = Journal.Identity(cluster: 3, member: 7)
+    let mine = WAL.Identity(cluster: 3, member: 7)
     let faults = Faults()
     var path: String { scratch.path("hardstate") }
 
@@ -84,7 +84,7 @@ import Units
 
     @Test func anotherMembersSlotsAreRefused() {
         #expect(throws: DirectoryRefusal.self) {
-            try DualSlots(path, identity: Journal.Identity(cluster: 3, member: 8))
+            try DualSlots(path, identity: WAL.Identity(cluster: 3, member: 8))
         }
     }
 

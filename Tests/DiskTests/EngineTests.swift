@@ -1,7 +1,7 @@
+import Base
 import CLMDB
 import MVCC
 import Testing
-import Units
 
 @testable import Disk
 

@@ -1,6 +1,6 @@
+import Base
 import Glibc
 import Synchronization
-import Units
 
 @testable import Disk
 

@@ -1,8 +1,8 @@
+import Base
 import Glibc
-import Journal
 import MVCC
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
@@ -105,7 +105,7 @@ import Units
         let path = scratch.path("data")
         do {
             let directory = try DataDirectory(path, reserve: 0)
-            try directory.claim(Journal.Identity(cluster: 1, member: 2))
+            try directory.claim(WAL.Identity(cluster: 1, member: 2))
         }
         _ = try DataDirectory(path, reserve: .max)
     }

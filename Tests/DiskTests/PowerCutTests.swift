@@ -1,8 +1,8 @@
+import Base
 import Foundation
 import Glibc
 import MVCC
 import Testing
-import Units
 
 @testable import Disk
 

@@ -1,5 +1,5 @@
+import Base
 import Foundation
-import Units
 
 /// What Tests/Torture/recorder.c wrote down: everything that a process did to the files of a folder.
 struct DiskRecord {

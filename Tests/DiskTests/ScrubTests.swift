@@ -1,9 +1,9 @@
+import Base
 import CLMDB
 import Glibc
-import Journal
 import MVCC
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
@@ -168,7 +168,7 @@ import Units
     }
 
     @Test func aDirectoryOfAnEarlierProgramIsMarkedAsNewer() throws {
-        let mine = Journal.Identity(cluster: 1, member: 2)
+        let mine = WAL.Identity(cluster: 1, member: 2)
         let directory = try DataDirectory(scratch.path + "/d", reserve: 0)
         try directory.claim(mine)
         Scratch.write(scratch.path + "/d/identity", IdentityFile.text(mine, format: 1))
@@ -178,14 +178,14 @@ import Units
 
     // MARK: The log
 
-    private func log() throws -> (SegmentScrub, Journal, String) {
+    private func log() throws -> (SegmentScrub, WAL, String) {
         let path = scratch.path + "/log"
         mkdir(path, 0o700)
-        let identity = Journal.Identity(cluster: 1, member: 2)
+        let identity = WAL.Identity(cluster: 1, member: 2)
         let files = try SegmentFiles(path, segmentBytes: 65_536)
-        var journal = Journal(identity: identity, segmentBytes: 65_536)
+        var journal = WAL(identity: identity, segmentBytes: 65_536)
         for index in UInt64(1)...40 {
-            var writes: [Journal.Write] = []
+            var writes: [WAL.Write] = []
             let payload = [UInt8](repeating: UInt8(index), count: 3000)
             journal.append([.init(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
             try files.perform(writes)
@@ -194,7 +194,7 @@ import Units
     }
 
     private func check(
-        _ scrub: SegmentScrub, _ journal: Journal, limit: Int = 10_000
+        _ scrub: SegmentScrub, _ journal: WAL, limit: Int = 10_000
     ) throws -> (checked: Int, damaged: Int) {
         var checked = 0
         var damaged = 0

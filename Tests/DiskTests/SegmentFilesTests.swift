@@ -1,8 +1,8 @@
+import Base
 import Foundation
-import Journal
 import Synchronization
 import Testing
-import Units
+import WAL
 
 @testable import Disk
 
@@ -16,31 +16,31 @@ import Units
         try SegmentFiles(scratch.path, segmentBytes: Self.size, calls: faults.calls)
     }
 
-    func recover(knownDurable: UInt64 = 0) throws -> Journal.Recovery {
+    func recover(knownDurable: UInt64 = 0) throws -> WAL.Recovery {
         let files = try open()
-        return try Journal.recover(
+        return try WAL.recover(
             identity: .init(cluster: 1, member: 1), segmentBytes: Self.size,
             segments: files.numbers, knownDurable: knownDurable, load: files.load)
     }
 
     /// A log with one record of 2,900 bytes a group, four groups a segment.
     struct Writer {
-        var journal = Journal(
+        var journal = WAL(
             identity: .init(cluster: 1, member: 1), segmentBytes: SegmentFilesTests.size)
-        var records: [Journal.Record] = []
+        var records: [WAL.Record] = []
 
-        mutating func next() -> [Journal.Write] {
+        mutating func next() -> [WAL.Write] {
             let index = journal.lastIndex + 1
             let payload = [UInt8](repeating: UInt8(truncatingIfNeeded: index), count: 2900)
-            let record = Journal.Record(kind: 1, term: 2, index: index, payload: payload)
+            let record = WAL.Record(kind: 1, term: 2, index: index, payload: payload)
             records.append(record)
-            var writes: [Journal.Write] = []
+            var writes: [WAL.Write] = []
             journal.append([record], into: &writes)
             return writes
         }
 
-        mutating func release(_ index: UInt64) -> [Journal.Write] {
-            var writes: [Journal.Write] = []
+        mutating func release(_ index: UInt64) -> [WAL.Write] {
+            var writes: [WAL.Write] = []
             journal.release(through: index, into: &writes)
             return writes
         }
@@ -238,7 +238,7 @@ import Units
     }
 }
 
-extension Journal.Recovery {
+extension WAL.Recovery {
     var isReady: Bool {
         if case .ready = self { true } else { false }
     }

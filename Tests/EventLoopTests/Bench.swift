@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import Glibc
 import Testing
-import Units
 
 /// A loop for one test, which must come to rest within ten seconds and leave nothing open.
 func withLoop(_ body: (Loop) throws -> Void) throws {

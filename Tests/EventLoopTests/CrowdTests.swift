@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import Testing
-import Units
 
 /// Output of so many streams that two threads write it.
 @Suite struct CrowdTests {

@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import Testing
-import Units
 
 struct DatagramTests {
     /// One that answers in capitals, and one that asks it.

@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import Testing
-import Units
 
 struct LoopTests {
     @Test func aLoopWithNothingToWaitForEnds() throws {

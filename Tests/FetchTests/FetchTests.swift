@@ -1,8 +1,8 @@
+import Base
 import EventLoop
 import Fetch
 import HTTP
 import Testing
-import Units
 
 @Suite struct FetchTests {
     private let loop = Loop()

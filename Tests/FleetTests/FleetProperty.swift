@@ -1,5 +1,5 @@
+import Base
 import UnitFiles
-import Units
 import Wire
 
 @testable import Fleet

@@ -1,6 +1,6 @@
+import Base
 import Testing
 import UnitFiles
-import Units
 import Wire
 
 @testable import Fleet

@@ -1,6 +1,6 @@
+import Base
 import GatewayAPI
 import Testing
-import Units
 import Wire
 
 /// Requests to the gateway and what they come to.

@@ -1,6 +1,6 @@
+import Base
 import GatewayAPI
 import Testing
-import Units
 import Wire
 
 /// Whatever is asked for, no plan reaches the keys that are Martlet's own.

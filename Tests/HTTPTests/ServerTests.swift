@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import HTTP
 import Testing
-import Units
 
 /// A server and people who call it, on one loop.
 private final class House {

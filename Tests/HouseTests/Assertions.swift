@@ -1,7 +1,7 @@
 /// What decides over data for good says what must be so, on entry, on return and in between: at least
 /// two assertions for each function, on in release, too.
 enum AssertionRule {
-    static let rooms = ["Raft", "Journal", "Store"]
+    static let rooms = ["Raft", "WAL", "Store"]
     static let wanted = 2
 
     static func complaints(_ files: [SourceFile], rooms: [String] = rooms) -> [String] {

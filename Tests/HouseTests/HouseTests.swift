@@ -9,7 +9,7 @@ import Testing
 
     @Test func theManifestIsUnderstood() {
         let targets = Manifest(Tree.package).targets
-        #expect(targets.contains { $0.name == "Raft" && $0.imports == ["Units"] })
+        #expect(targets.contains { $0.name == "Raft" && $0.imports == ["Base"] })
         let folders = Set(Tree.sources.filter(\.isSwift).map(\.room))
         #expect(folders.subtracting(targets.map(\.name)).sorted() == [])
     }

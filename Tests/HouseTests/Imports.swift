@@ -9,7 +9,7 @@ enum Layers {
 
     /// Targets without IO. They import no system module.
     static let pure: Set = [
-        "Units", "Wire", "DNS", "YAML", "Raft", "MVCC", "Journal", "Archive", "Catalog", "KeysAPI",
+        "Base", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog", "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
         "Simulation", "ClusterSimulation",
@@ -20,7 +20,7 @@ enum Layers {
     static let system: Set = ["Glibc", "Synchronization"]
 
     /// Targets whose values are replayed: they iterate no `Dictionary` or `Set`.
-    static let cores: Set = ["Raft", "MVCC", "Journal", "Store"]
+    static let cores: Set = ["Raft", "MVCC", "WAL", "Store"]
 }
 
 /// What Package.swift declares.

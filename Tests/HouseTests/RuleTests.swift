@@ -23,7 +23,7 @@ import Testing
     @Test(
         arguments: [
             ("import Glibc", 1), ("internal import CUV", 1), ("@testable import Store", 1),
-            ("private import struct Foundation.Data", 1), ("internal import Units", 0),
+            ("private import struct Foundation.Data", 1), ("internal import Base", 0),
             ("// import Glibc", 0), ("let important = 1", 0),
         ] as [(String, Int)])
     func imports(text: String, count: Int) {
@@ -55,14 +55,14 @@ import Testing
 
     @Test func manifests() {
         let text = """
-            library("store/Raft", ["Units", "Catalog"]),   // no "CUV"
+            library("store/Raft", ["Base", "Catalog"]),   // no "CUV"
             program(
                 "cli/martlet", ["Raft", argumentParser]),
             library("discovery/Catalog"),
-            library("base/Units", ["Catalog", "CUV"]),
+            library("base/Base", ["Catalog", "CUV"]),
             """
         let manifest = Manifest(file("Package.swift", text))
-        #expect(manifest.targets.map(\.name) == ["Raft", "martlet", "Catalog", "Units"])
+        #expect(manifest.targets.map(\.name) == ["Raft", "martlet", "Catalog", "Base"])
         #expect(manifest.targets[1].imports == ["Raft", "ArgumentParser"])
         #expect(manifest.programs == ["martlet"])
         #expect(ImportRule.complaints(manifest).count == 3)

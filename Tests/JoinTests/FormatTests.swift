@@ -1,6 +1,6 @@
+import Base
 import Daemon
 import Testing
-import Units
 
 @testable import Join
 

@@ -1,6 +1,6 @@
+import Base
 import Client
 import Join
-import Units
 import Wire
 
 /// What must hold for any bytes, read as each of the join's formats; nil if it does.

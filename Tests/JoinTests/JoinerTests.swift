@@ -1,6 +1,6 @@
+import Base
 import TLS
 import Testing
-import Units
 
 @testable import Join
 

@@ -1,6 +1,6 @@
+import Base
 import Client
 import Testing
-import Units
 import Wire
 
 @testable import Join

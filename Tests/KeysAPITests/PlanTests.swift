@@ -1,6 +1,6 @@
+import Base
 import KeysAPI
 import Testing
-import Units
 import Wire
 
 /// Requests of etcd's v2 API and what they mean, each a row that real clients rely on.

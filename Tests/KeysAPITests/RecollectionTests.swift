@@ -1,6 +1,6 @@
+import Base
 import KeysAPI
 import Testing
-import Units
 import Wire
 
 /// What may be told from memory, and what may not.

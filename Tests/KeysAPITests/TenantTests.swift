@@ -1,6 +1,6 @@
+import Base
 import KeysAPI
 import Testing
-import Units
 import Wire
 
 @Suite struct TenantTests {

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 /// Counts are held against a walk through all keys, whatever was written and kept before.
 @Suite struct CensusTests {

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct LeaseTests {
     static let one = LeaseID(rawValue: 1)

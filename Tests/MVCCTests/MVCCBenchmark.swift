@@ -1,7 +1,7 @@
+import Base
 import Foundation
 import MVCC
 import Testing
-import Units
 
 /// What things cost. Small in every run; `MVCC_BENCHMARK=1000000 swift test -c release --filter
 /// MVCCBenchmark` for figures.

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct MemoryTablesTests {
     @Test(arguments: 0..<4)

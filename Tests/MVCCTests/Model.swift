@@ -1,5 +1,5 @@
+import Base
 import MVCC
-import Units
 
 /// The state as a plain list of everything ever written: slow, and easy to believe.
 struct Model {

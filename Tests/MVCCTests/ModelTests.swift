@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 /// Random commands against the model, with checkpoints, restarts and crashes in between.
 @Suite struct ModelTests {

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct PutTests {
     /// Writes wait for the disk by this figure: for a leap of it they would all stand still.

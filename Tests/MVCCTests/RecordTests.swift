@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct RecordTests {
     /// Random writes, checkpoints and walks beside a dictionary that is sorted.

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct SnapshotTests {
     /// Tables with records of every kind, some of them large.

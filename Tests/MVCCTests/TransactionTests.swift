@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @Suite struct TransactionTests {
     static func put(_ key: String, _ value: String = "v", lease: Int64 = 0) -> Transaction.Operation

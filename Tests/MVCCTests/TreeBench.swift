@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 /// A tree on a table: commands and answers as short texts.
 ///

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 /// Random commands on the tree and on a plain model of it, with checkpoints and restarts in between.
 @Suite struct TreeModelTests {

@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 /// The rules of the tree, one story each: commands, and what each answers.
 @Suite struct TreeTests {

@@ -1,7 +1,7 @@
+import Base
 import Catalog
 import DNS
 import Names
-import Units
 import Wire
 
 /// What must hold for any datagram: NamesFuzz looks for bytes where it does not.

@@ -1,7 +1,7 @@
+import Base
 import Catalog
 import DNS
 import Testing
-import Units
 import Wire
 
 @testable import Names

@@ -1,6 +1,6 @@
+import Base
 import Offers
 import Testing
-import Units
 import Wire
 
 /// A machine whose clock and units the test moves.

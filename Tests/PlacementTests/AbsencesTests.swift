@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// Only so many instances of a template are down at once, whoever takes them.
 @Suite struct AbsencesTests {

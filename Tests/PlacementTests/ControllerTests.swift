@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// A cluster with a leader that can be replaced: all that is written is kept, and machines do as they are told.
 struct Town {

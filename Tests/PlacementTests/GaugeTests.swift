@@ -1,6 +1,6 @@
+import Base
 import Placement
 import Testing
-import Units
 
 @Suite struct GaugeTests {
     private func reading(_ milliseconds: UInt64, _ memory: Int = 0) -> [Gauge.Reading] {

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// A cluster whose machines act late, vanish with what they run, and come back; it judges each decision by
 /// itself.

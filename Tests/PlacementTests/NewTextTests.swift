@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// What runs gets a text with other needs.
 @Suite struct NewTextTests {

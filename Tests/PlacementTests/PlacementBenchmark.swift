@@ -1,8 +1,8 @@
+import Base
 import Glibc
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// What placing costs by itself: small in every run, a large cluster with `MARTLET_BENCHMARK` set:
 /// `MARTLET_BENCHMARK=1 swift test -c release --filter PlacementBenchmark`.

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// A cluster in which every decision is carried out.
 struct Yard {

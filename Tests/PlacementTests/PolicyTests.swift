@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 /// What units and machines may ask for beyond room and labels.
 @Suite struct PolicyTests {

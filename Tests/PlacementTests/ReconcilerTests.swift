@@ -1,6 +1,6 @@
+import Base
 import Placement
 import Testing
-import Units
 
 /// A machine whose systemd does what it is told.
 private struct Bench {

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Testing
 import UnitFiles
-import Units
 
 @Suite struct RolloutTests {
     private func policy(_ text: String) throws -> UpdatePolicy {

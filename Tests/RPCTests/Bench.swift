@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import Testing
-import Units
 import Wire
 
 /// A loop for one test, which must come to rest within ten seconds and leave nothing open.

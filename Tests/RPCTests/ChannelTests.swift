@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import Testing
-import Units
 import Wire
 
 struct ChannelTests {

@@ -1,8 +1,8 @@
+import Base
 import EventLoop
 import Glibc
 import RPC
 import Testing
-import Units
 import Wire
 
 @Suite(.serialized) struct IdleTests {

@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import Testing
-import Units
 import Wire
 
 /// Calls wait until the other side has answered who is calling.

@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import Glibc
 import RPC
 import Synchronization
 import Testing
-import Units
 import Wire
 
 /// What a request costs the side that answers: requests of 292 bytes, answers of 32, both sides in

@@ -1,8 +1,8 @@
+import Base
 import EventLoop
 import Glibc
 import TLS
 import Testing
-import Units
 import Wire
 
 @testable import RPC

@@ -1,6 +1,6 @@
+import Base
 import RPC
 import Testing
-import Units
 import Wire
 
 private let start = Instant(nanoseconds: 1_000_000_000)

@@ -1,6 +1,6 @@
+import Base
 import RPC
 import Testing
-import Units
 
 struct TableTests {
     @Test(arguments: 0..<8) func itIsADictionary(seed: UInt64) {

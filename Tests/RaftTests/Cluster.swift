@@ -1,5 +1,5 @@
+import Base
 import Raft
-import Units
 
 /// A member with a disk that forgets what was not synced when it crashes.
 struct Node {

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Testing
-import Units
 
 /// Everything that may go wrong goes wrong, by the draw of a seed; then all is healed and the
 /// cluster must go on.

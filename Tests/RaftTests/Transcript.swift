@@ -1,5 +1,5 @@
+import Base
 import Raft
-import Units
 
 /// Runs the commands of a transcript and tells what happened, indented below each.
 ///

@@ -1,8 +1,8 @@
+import Base
 import EventLoop
 import Glibc
 import Relay
 import Testing
-import Units
 
 /// A UDP socket of 127.0.0.1 that never waits.
 private final class Post {

@@ -1,8 +1,8 @@
+import Base
 import EventLoop
 import Glibc
 import Relay
 import Testing
-import Units
 
 @Suite struct GateTests {
     let house: House

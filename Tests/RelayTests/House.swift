@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import Relay
 import Testing
-import Units
 
 /// Instances, a gate before them, and people who call there, on one loop.
 final class House {

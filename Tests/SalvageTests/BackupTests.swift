@@ -1,10 +1,10 @@
 import Archive
+import Base
 import Disk
 import MVCC
 import Salvage
 import Store
 import Testing
-import Units
 import Wire
 
 /// Backups of a member at work, and new clusters made from them.

@@ -1,11 +1,11 @@
 import Archive
+import Base
 import Disk
-import Journal
 import MVCC
 import Salvage
 import Store
 import Testing
-import Units
+import WAL
 import Wire
 
 /// A stopped member's data, well and damaged in every way, and one that goes on alone.

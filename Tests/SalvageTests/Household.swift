@@ -1,11 +1,11 @@
 import Archive
+import Base
 import Disk
-import Journal
 import MVCC
 import Raft
 import Store
 import Testing
-import Units
+import WAL
 import Wire
 
 /// A member on a real disk: what it asks for is done at once, in order.
@@ -33,7 +33,7 @@ final class Household {
         self.path = path
         directory = try DataDirectory(path, reserve: 0)
         let own =
-            try directory.identity() ?? Journal.Identity(cluster: Household.cluster, member: 1)
+            try directory.identity() ?? WAL.Identity(cluster: Household.cluster, member: 1)
         try directory.claim(own)
         slots = try DualSlots(directory.slotsPath, identity: own)
         engine = try Engine(path, mapBytes: Household.map)
@@ -48,7 +48,7 @@ final class Household {
         }
         let files = try SegmentFiles(directory.logPath, segmentBytes: 4 << 20)
         self.files = files
-        let recovery = try Journal.recover(
+        let recovery = try WAL.recover(
             identity: own, segmentBytes: 4 << 20, segments: files.numbers,
             knownDurable: slots.content.knownDurable, load: { try files.load($0) })
         guard case .ready(let journal, let records, _) = recovery else {

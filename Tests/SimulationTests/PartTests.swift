@@ -1,9 +1,9 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Simulation
@@ -98,15 +98,15 @@ import Wire
 
     // MARK: Bad disks
 
-    private static let identity = Journal.Identity(cluster: 1, member: 2)
+    private static let identity = WAL.Identity(cluster: 1, member: 2)
     private static let segmentBytes = 8192
 
     /// A log of several segments.
-    private func log(_ disk: inout LogDisk, _ chance: inout Chance) -> Journal {
-        var journal = Journal(identity: Self.identity, segmentBytes: Self.segmentBytes)
+    private func log(_ disk: inout LogDisk, _ chance: inout Chance) -> WAL {
+        var journal = WAL(identity: Self.identity, segmentBytes: Self.segmentBytes)
         for index in 1...40 {
             let payload = [UInt8](repeating: UInt8(index), count: chance.draw(10...700))
-            var writes: [Journal.Write] = []
+            var writes: [WAL.Write] = []
             journal.append(
                 [.init(kind: 1, term: 1, index: UInt64(index), payload: payload)], into: &writes)
             disk.perform(writes)
@@ -115,7 +115,7 @@ import Wire
     }
 
     private func isNoticed(_ disk: LogDisk, known: UInt64) -> Bool {
-        let recovery = Journal.recover(
+        let recovery = WAL.recover(
             identity: Self.identity, segmentBytes: Self.segmentBytes, segments: disk.segments,
             knownDurable: known, covered: 0, load: { disk.contents(of: $0) })
         if case .damaged = recovery { return true }
@@ -161,7 +161,7 @@ import Wire
         for seed in 0..<100 {
             var chance = Chance(seed: UInt64(seed), name: "sync")
             var disk = disk()
-            let writes: [Journal.Write] = [
+            let writes: [WAL.Write] = [
                 .write(segment: 1, offset: 0, bytes: ones), .sync(segment: 1),
             ]
             #expect(disk.perform(writes, fails: true) == .broken(segment: 1))

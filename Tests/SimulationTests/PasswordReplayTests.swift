@@ -1,9 +1,9 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Simulation
@@ -34,7 +34,7 @@ import Wire
                     cluster: 7, member: MemberID(rawValue: 1), name: "m1", version: "1.2.3"),
                 settings: settings,
                 recovered: Recovered(
-                    journal: Journal(identity: Journal.Identity(cluster: 7, member: 1)),
+                    journal: WAL(identity: WAL.Identity(cluster: 7, member: 1)),
                     records: [], hardState: HardState(term: .zero, vote: nil), tables: tables),
                 incarnation: 5, seed: 1, now: now)
             step(.opened(client, streamCredit: 1 << 20, connectionCredit: 1 << 20))

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Testing
-import Units
 import Wire
 
 @testable import Store

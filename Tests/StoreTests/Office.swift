@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Store
@@ -72,7 +72,7 @@ final class Office {
         let identity = Store::Identity(
             cluster: 7, member: MemberID(id), name: "m\(id)", version: "1.2.3",
             birth: birth)
-        let journal = Journal(identity: Journal.Identity(cluster: 7, member: id))
+        let journal = WAL(identity: WAL.Identity(cluster: 7, member: id))
         store = Store(
             identity: identity, settings: settings,
             recovered: Recovered(
@@ -95,7 +95,7 @@ final class Office {
         again.store = Store(
             identity: store.identity, settings: settings,
             recovered: Recovered(
-                journal: Journal(identity: Journal.Identity(cluster: 7, member: id)), records: [],
+                journal: WAL(identity: WAL.Identity(cluster: 7, member: id)), records: [],
                 hardState: store.raft.hardState, tables: saved),
             incarnation: store.proposals.origin &+ (1 << 16), seed: id, now: now)
         again.store.isWitnessed = true

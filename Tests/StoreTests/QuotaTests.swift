@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 import Wire
 
 @testable import Store

@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Store

@@ -1,7 +1,7 @@
+import Base
 import MVCC
 import Raft
 import Testing
-import Units
 import Wire
 
 @testable import Store

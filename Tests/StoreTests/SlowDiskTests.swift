@@ -1,7 +1,7 @@
-import Journal
+import Base
 import MVCC
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Store
@@ -48,7 +48,7 @@ import Wire
         var settings = settings
         settings.trailingLogBytes = 0
         let office = Office(settings: settings)
-        office.store.journal = Journal(
+        office.store.journal = WAL(
             identity: office.store.journal.identity, segmentBytes: 16_384)
         office.lead()
         office.isStateSlow = true
@@ -69,7 +69,7 @@ import Wire
         settings.trailingLogBytes = 0
         let street = Street(3, settings: settings)
         for office in street.offices {
-            office.store.journal = Journal(
+            office.store.journal = WAL(
                 identity: office.store.journal.identity, segmentBytes: 16_384)
         }
         let old = street.elect()

@@ -1,14 +1,14 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Testing
-import Units
+import WAL
 
 @testable import Store
 
 /// A member begins with what a crash left on its disk.
 @Suite struct StartTests {
-    private let identity = Journal.Identity(cluster: 7, member: 1)
+    private let identity = WAL.Identity(cluster: 7, member: 1)
 
     /// A state as of entry 5 of term 3, and a log of eight entries of an earlier term.
     private func start(logTerm: UInt64) -> Store {
@@ -21,11 +21,11 @@ import Units
         state.applied(Mark(index: 5, term: 3))
         state.freeze().write(into: tables)
         let records = (1...8).map { index in
-            Journal.Record(
+            WAL.Record(
                 kind: 0, term: index < 5 ? 1 : logTerm, index: UInt64(index), payload: [])
         }
-        var journal = Journal(identity: identity)
-        var writes: [Journal.Write] = []
+        var journal = WAL(identity: identity)
+        var writes: [WAL.Write] = []
         journal.append(records, into: &writes)
         return Store(
             identity: Identity(cluster: 7, member: MemberID(1), name: "m1", version: "0"),

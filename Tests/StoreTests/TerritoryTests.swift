@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Testing
-import Units
 
 @testable import Store
 

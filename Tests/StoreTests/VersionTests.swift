@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Testing
-import Units
+import WAL
 import Wire
 
 @testable import Store
@@ -227,8 +227,8 @@ import Wire
     }
 
     @Test func aLogOfANewerProgramIsNoticed() {
-        let known = Journal.Record(kind: 2, term: 1, index: 1, payload: [])
-        let newer = Journal.Record(kind: 3, term: 1, index: 2, payload: [])
+        let known = WAL.Record(kind: 2, term: 1, index: 1, payload: [])
+        let newer = WAL.Record(kind: 3, term: 1, index: 2, payload: [])
         #expect(Store.unknown(among: [known]) == nil)
         #expect(Store.unknown(among: [known, newer]) == 2)
     }

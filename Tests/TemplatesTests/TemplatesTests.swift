@@ -1,6 +1,6 @@
+import Base
 import Catalog
 import Testing
-import Units
 import Wire
 
 @testable import Templates

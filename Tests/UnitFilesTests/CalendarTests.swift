@@ -1,6 +1,6 @@
+import Base
 import Testing
 import UnitFiles
-import Units
 
 /// What `systemd-analyze calendar --iterations=3` says after 4 March 2026, 05:06:07 UTC, a Wednesday.
 @Suite struct CalendarTests {

@@ -1,6 +1,6 @@
+import Base
 import Testing
 import UnitFiles
-import Units
 
 private func demand(
     _ text: String, _ name: String = "web.service"

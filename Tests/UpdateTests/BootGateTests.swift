@@ -1,6 +1,6 @@
+import Base
 import BootSlots
 import Testing
-import Units
 
 @Suite struct BootGateTests {
     /// One round a second ('+' healthy, '-' not) with the deadline at the fifth. The verdicts are '.'

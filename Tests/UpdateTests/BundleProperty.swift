@@ -1,4 +1,4 @@
-import Units
+import Base
 
 @testable import ReleaseBundle
 

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What must hold for any bytes that a connection receives: FrameFuzz looks for bytes where it does

@@ -1,5 +1,5 @@
+import Base
 import CProtobuf
-import Units
 
 @testable import Wire
 

@@ -1,5 +1,5 @@
+package import Base
 internal import CUV
-package import Units
 
 /// An attempt to reach an address: names are looked up, and each address of a name gets its turn.
 package final class Connect {

@@ -1,6 +1,6 @@
+package import Base
 internal import CUV
 internal import Glibc
-package import Units
 
 /// A UDP socket. What came together is taken with one call, and what is answered at once leaves with one.
 @safe package final class Datagrams {

@@ -14,4 +14,4 @@
 /// - Callbacks are plain closures and are never called from inside the call that set them up.
 /// - `Loop.stop` closes every handle; `run` returns when the last of them is gone.
 ///
-/// Imports: `CUV` (nobody else does), `Units`, the C library. Never: anything of ours, `async`.
+/// Imports: `CUV` (nobody else does), `Base`, the C library. Never: anything of ours, `async`.

@@ -1,6 +1,6 @@
+package import Base
 internal import CUV
 internal import Glibc
-package import Units
 
 /// The loop itself: what is awake, what time it is, what is still to be sent.
 @safe package final class Loop {

@@ -1,6 +1,6 @@
+package import Base
 internal import CUV
 internal import Glibc
-package import Units
 
 /// A connected socket, TCP or unix, or a pipe of a child.
 ///

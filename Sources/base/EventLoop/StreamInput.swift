@@ -1,6 +1,6 @@
+internal import Base
 internal import CUV
 internal import Glibc
-internal import Units
 
 /// Bytes that were read and not yet used: the front part of a frame, as a rule.
 @safe struct Leftover {

@@ -1,6 +1,6 @@
+package import Base
 internal import CUV
 internal import Glibc
-package import Units
 
 /// The last steps of a stream: all is written out, then our side is shut, then what still comes is
 /// read and thrown away until the other side ends too. A plain close with unread input would make

@@ -1,5 +1,5 @@
+package import Base
 internal import CUV
-package import Units
 
 /// Calls once at a time, or again and again. Never early; as late as the turn that it falls into.
 package final class Timer: Handle {

@@ -1,3 +1,4 @@
+package import Base
 /// Asks HTTP servers for something, by libcurl on our loop.
 ///
 /// Picture an errand boy with a bicycle of a good make: we say where to and how long he may take, and he
@@ -10,11 +11,10 @@
 /// - Each errand ends once, in a later turn, within its time.
 /// - The library is woken with the first errand: who never asks does not pay for it.
 ///
-/// Imports: `CCurl`, `EventLoop`, `Units`. Never: what an answer means.
+/// Imports: `CCurl`, `EventLoop`, `Base`. Never: what an answer means.
 internal import CCurl
 package import EventLoop
 internal import Glibc
-package import Units
 
 @safe package final class Fetcher {
     package struct Answer: Equatable, Sendable {

@@ -15,5 +15,5 @@
 /// - Who waits and leaves is noticed: `Exchange.onLeft`.
 /// - Everything is bounded: connections, head, body, and how long a caller may take to ask or to read.
 ///
-/// Imports: `CHTTP`, `EventLoop`, `Units`. Never: what a path means.
+/// Imports: `CHTTP`, `EventLoop`, `Base`. Never: what a path means.
 internal import EventLoop

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The head of a request: its target, and names and values of its headers, one after the other.
 struct Head {

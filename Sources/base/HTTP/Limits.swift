@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The sizes of this room.
 package enum Limits {

@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 
 /// A caller's line: requests that come one after the other, each answered before the next is heard.
 final class Line {

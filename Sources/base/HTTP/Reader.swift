@@ -1,5 +1,5 @@
+internal import Base
 internal import CHTTP
-internal import Units
 
 /// Understands requests, by llhttp: what it has told of the one that is being read.
 @safe final class Reader {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// An answer, head and body, put together once for any number of callers.
 package final class Reply {

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 internal import Glibc
-package import Units
 
 /// Serves requests that come in by any number of doors.
 package final class Server {

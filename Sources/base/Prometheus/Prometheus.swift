@@ -1,7 +1,7 @@
 /// Writes metrics in the text format of Prometheus, without floating point numbers.
 ///
-/// Imports: `Units`. Never: IO, what a metric means.
-package import Units
+/// Imports: `Base`. Never: IO, what a metric means.
+package import Base
 
 /// Metrics as text, in the Prometheus format 0.0.4: for each family a line of help, one of its type,
 /// and a line for each sample.

@@ -1,5 +1,5 @@
+package import Base
 internal import CTLS
-package import Units
 
 /// What is wrong with a file of certificates or of a key. Words follow after the file's name.
 package enum PaperFault: Error, Equatable, Sendable {

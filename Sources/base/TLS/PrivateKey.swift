@@ -1,5 +1,5 @@
+package import Base
 internal import CTLS
-package import Units
 
 /// A key that proves that a certificate is ours.
 @safe package final class PrivateKey {

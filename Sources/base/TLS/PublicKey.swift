@@ -1,5 +1,5 @@
+package import Base
 internal import CTLS
-package import Units
 
 /// The public half of a key pair.
 @safe package final class PublicKey {

@@ -1,6 +1,6 @@
+package import Base
 internal import CTLS
 internal import Glibc
-package import Units
 
 /// Certificates that their authority takes back before their time.
 @safe package final class RevocationList {

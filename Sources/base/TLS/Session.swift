@@ -1,5 +1,5 @@
+package import Base
 internal import CTLS
-package import Units
 
 /// One conversation, without the way that its bytes take.
 ///

@@ -28,7 +28,7 @@
 /// - A whole turn's output is sealed at once, in records of up to 16 KiB; it is copied once.
 /// - A connection that ends without a farewell loses nothing silently: frames carry their length.
 ///
-/// Imports: `CTLS` (nobody else does), `Units`, the C library for addresses as text. Never: sockets,
+/// Imports: `CTLS` (nobody else does), `Base`, the C library for addresses as text. Never: sockets,
 /// files, what a byte means.
 package enum ALPN {
     package static let name = "martlet/1"

@@ -1,7 +1,7 @@
 package import ArgumentParser
+package import Base
 internal import Client
 internal import Fleet
-package import Units
 package import Wire
 
 /// Where a new password comes from.

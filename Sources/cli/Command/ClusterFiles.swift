@@ -1,6 +1,6 @@
+internal import Base
 internal import Join
 internal import TLS
-internal import Units
 
 /// The files that `martlet cluster init` writes for a new cluster.
 struct ClusterFiles {

@@ -1,6 +1,6 @@
+package import Base
 internal import Client
 package import EventLoop
-package import Units
 package import Wire
 
 /// Is it well? What every member says, and what follows from that.

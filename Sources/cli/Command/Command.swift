@@ -14,13 +14,13 @@
 /// - `run` is the whole program but for the process: its arguments, environment and terminal are
 ///   handed in.
 ///
-/// Imports: `Client`, `EventLoop`, `TLS`, `Wire`, `Units`, `DNS`, for `trace` `Catalog` and `Balance`, for
+/// Imports: `Client`, `EventLoop`, `TLS`, `Wire`, `Base`, `DNS`, for `trace` `Catalog` and `Balance`, for
 /// the verbs on files `Archive`, `Disk`, `Salvage`, `Templates` and `TemplateFiles`, ArgumentParser, the C
 /// library (in `Descriptor` and `Terminal` only). Never: `RPC`, daemon
 /// internals.
 internal import ArgumentParser
+internal import Base
 package import EventLoop
-internal import Units
 
 package enum Command {
     package static let version = "0.2.0"

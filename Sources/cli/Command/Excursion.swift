@@ -1,8 +1,8 @@
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
 internal import Tickets
-internal import Units
 internal import Wire
 
 /// One thing that is done on a machine: gets a ticket of the store, shows it there, and hands on what comes.

@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// The second half of a mirror: what happens in the source, written to the target in order.

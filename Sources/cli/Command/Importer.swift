@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Lines in, puts out, many of them under way at the same time.

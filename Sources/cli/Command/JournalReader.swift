@@ -1,9 +1,9 @@
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
 internal import Tickets
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 /// What units say, wherever they are, and wherever they go.

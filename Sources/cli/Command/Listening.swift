@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 
 /// A stream that is printed, until it is interrupted, there is enough of it, or it cannot go on.
 final class Listening {

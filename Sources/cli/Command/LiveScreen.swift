@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 
 /// What a look says, for people and for programs.
 protocol LiveReport {

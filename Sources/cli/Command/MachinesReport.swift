@@ -1,5 +1,5 @@
+package import Base
 package import Fleet
-package import Units
 package import Wire
 
 /// The cluster's machines and units at one moment: who carries how much, and what does not run.

@@ -1,6 +1,6 @@
 internal import ArgumentParser
+internal import Base
 package import Roff
-internal import Units
 
 /// Manual pages, made from the same table as everything else: `martlet(1)`, and one for each noun.
 package enum Manual {

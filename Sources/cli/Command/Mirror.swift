@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Keys of one cluster, kept alike in another.

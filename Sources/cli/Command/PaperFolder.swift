@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import TLS
-internal import Units
 
 /// A folder with the certificate of an authority and those that it made: `ca.crt`, `ca.key`, then
 /// `KIND-NAME.crt` and `KIND-NAME.key` for each. Nothing in it is ever overwritten, but for the list

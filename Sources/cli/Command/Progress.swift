@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 
 /// The bar of a long work, as text.
 package struct Bar: Equatable, Sendable {

@@ -1,9 +1,9 @@
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
 internal import Glibc
 internal import Tickets
-internal import Units
 internal import Wire
 
 /// A command on a machine, with our terminal or our pipes as its own.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// Answers, as lines for people and as JSON for programs.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// The members and their leader as they were told last, and what another answer makes of them.

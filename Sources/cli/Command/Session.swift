@@ -1,7 +1,7 @@
+package import Base
 package import Client
 package import EventLoop
 internal import TLS
-package import Units
 internal import Wire
 
 /// One run of the program: whom it talks to, and how it speaks.

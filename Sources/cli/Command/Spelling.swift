@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// How bytes, counts, sizes and times are written for people.
 package enum Spelling {

@@ -1,7 +1,7 @@
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Glibc
-internal import Units
 internal import Wire
 
 /// Holding a lock or an office: from the lease over the wait to the end, however that comes.

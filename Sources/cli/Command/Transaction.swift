@@ -1,5 +1,5 @@
 internal import ArgumentParser
-internal import Units
+internal import Base
 package import Wire
 
 /// Transactions as people write them, and as programs do.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import Wire
 
 /// The JSON form of a transaction.

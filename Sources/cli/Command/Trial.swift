@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Many puts, at a steady rate or as fast as they are answered, and what became of them.

@@ -1,7 +1,7 @@
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
-internal import Units
 internal import Wire
 
 extension Session {

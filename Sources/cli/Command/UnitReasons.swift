@@ -1,8 +1,8 @@
+internal import Base
 internal import Fleet
 internal import Placement
 internal import Records
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 /// Why units are where they are: the rules that place them are asked about one machine at a time.

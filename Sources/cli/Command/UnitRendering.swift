@@ -1,6 +1,6 @@
+internal import Base
 internal import Fleet
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 /// Units and machines, for people and for programs.

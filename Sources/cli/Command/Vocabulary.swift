@@ -1,5 +1,5 @@
 internal import ArgumentParser
-internal import Units
+internal import Base
 
 /// The nouns and verbs as words: which one was meant, and where a sentence went wrong.
 enum Vocabulary {

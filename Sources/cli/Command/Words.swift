@@ -1,5 +1,5 @@
 package import ArgumentParser
-package import Units
+package import Base
 package import Wire
 
 /// Whom to talk to, how long to wait, and in which form to answer: with every verb.

@@ -15,6 +15,6 @@
 /// - Of the priorities, the lowest with somebody usable takes all; then the zone counts, if it is to;
 ///   then the policy, and in it the weights.
 ///
-/// Imports: `Wire`, `Units`. Never: sockets, clocks, the catalog.
-internal import Units
+/// Imports: `Wire`, `Base`. Never: sockets, clocks, the catalog.
+internal import Base
 internal import Wire

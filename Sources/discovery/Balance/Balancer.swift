@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The choice among a service's instances, and what is remembered for it.
 package struct Balancer: Equatable, Sendable {

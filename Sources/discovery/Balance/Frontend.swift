@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Where a service is reached on this machine, and on which terms.
 ///

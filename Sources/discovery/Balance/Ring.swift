@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Consistent hashing (Karger and others, 1997): every backend has points on a ring, as many as it is
 /// heavy, and a caller goes to the next point. Who comes or goes moves only his own share of callers.

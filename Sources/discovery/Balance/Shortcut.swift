@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// A route that the kernel can follow by itself: callers on this machine reach an instance with nobody
 /// in between who would look at what they say.

@@ -14,8 +14,8 @@
 /// - Nobody who goes (`draining`) is sent to while anybody else is there.
 /// - More than half that look dead at once are not believed: the last good set goes on.
 ///
-/// Imports: `Wire`, `Units`. Never: sockets, clocks, the store.
-internal import Units
+/// Imports: `Wire`, `Base`. Never: sockets, clocks, the store.
+internal import Base
 package import Wire
 
 package struct Catalog: Equatable, Sendable {

@@ -17,7 +17,7 @@
 /// - An answer repeats the name in the letters in which it was asked (draft-vixie-dnsext-dns0x20).
 /// - What does not fit is left out record by record, and said to be so.
 ///
-/// Imports: `CDNS`, `Units`. Never: sockets, clocks, who has which name.
+/// Imports: `CDNS`, `Base`. Never: sockets, clocks, who has which name.
 internal import CDNS
 
 /// A name, from the host up to the root, whose labels are in lower case.

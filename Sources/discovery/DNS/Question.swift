@@ -1,5 +1,5 @@
+package import Base
 internal import CDNS
-package import Units
 
 /// How it went: RFC 1035, 4.1.1.
 package enum ResponseCode: UInt16, Sendable {

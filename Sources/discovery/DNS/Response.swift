@@ -1,5 +1,5 @@
+package import Base
 internal import CDNS
-package import Units
 
 /// What somebody else answered.
 package struct Response: Equatable, Sendable {

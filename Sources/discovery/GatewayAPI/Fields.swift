@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The fields of a message as JSON has them. What is absent or null is zero; what is unknown is passed
 /// over, as etcd does.

@@ -14,5 +14,5 @@
 /// - No plan names a key that begins with a zero byte but `UserKeys.nowhere`, which nobody has. Ranges
 ///   begin at the first key of the users, names of locks and elections are theirs.
 ///
-/// Imports: `Wire`, `Units`. Never: `HTTP`, `Client`.
+/// Imports: `Wire`, `Base`. Never: `HTTP`, `Client`.
 internal import Wire

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What is told to a client of the gateway.
 package struct GatewayAnswer: Equatable, Sendable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 package import Wire
 
 /// What a request to the gateway wants: a call to the store, with what it is to say.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// A message of the store that etcd has too.

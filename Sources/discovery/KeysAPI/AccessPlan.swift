@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 package import Wire
 
 /// What a request to `/v2/auth` wants. etcd's users, roles and patterns are the store's users, roles, and

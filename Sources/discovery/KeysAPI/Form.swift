@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The fields of a query and of a form, in the order in which Go's net/http gives them: those of the
 /// body first. Of several with one name the first counts.

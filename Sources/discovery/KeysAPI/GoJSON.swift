@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import Wire
 
 /// JSON as Go's encoder writes it: no blanks, and in texts nothing that HTML could trip over.

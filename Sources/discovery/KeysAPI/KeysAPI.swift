@@ -15,5 +15,5 @@
 /// - Only the tree can be named here. The store's keys and its own records are another keyspace, which
 ///   no path leads to.
 ///
-/// Imports: `Wire`, `Units`. Never: `HTTP`, `Client`.
+/// Imports: `Wire`, `Base`. Never: `HTTP`, `Client`.
 internal import Wire

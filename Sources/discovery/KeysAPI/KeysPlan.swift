@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// A request as it came over HTTP.

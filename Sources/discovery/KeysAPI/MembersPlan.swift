@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// What a request to `/v2/members` wants.

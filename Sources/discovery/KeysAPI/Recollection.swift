@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// What plain looks were answered, for as long as nothing has changed.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 package import Wire
 
 /// What a request to the registry of clusters wants: etcd's discovery protocol, which is the keys API

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Where a request belongs, by its path alone.
 package enum Route: Equatable, Sendable {

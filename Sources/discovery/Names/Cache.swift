@@ -1,5 +1,5 @@
+package import Base
 package import DNS
-package import Units
 
 /// What others answered, until it is too old.
 package struct Cache: Sendable {

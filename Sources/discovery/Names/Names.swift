@@ -15,7 +15,7 @@
 /// - A name that is there, without what was asked for, is no missing name.
 /// - Everything that is kept has a limit in bytes.
 ///
-/// Imports: `Catalog`, `DNS`, `Wire`, `Units`. Never: sockets, clocks, the store.
+/// Imports: `Catalog`, `DNS`, `Wire`, `Base`. Never: sockets, clocks, the store.
 package import Catalog
 package import DNS
 internal import Wire

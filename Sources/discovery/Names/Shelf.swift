@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Our answers as they left, each by the very bytes of its question: most are asked again and again.
 package struct Shelf: Sendable {

@@ -1,5 +1,5 @@
+internal import Base
 internal import DNS
-internal import Units
 
 /// What a client of SkyDNS has written about one name.
 package struct SkyRecord: Equatable, Sendable {

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 internal import Glibc
-package import Units
 
 /// A UDP address where callers come in. Whoever sends from one port is one caller, and stays with whom
 /// he was given to until neither has said anything for a while.

@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import Glibc
-internal import Units
 
 /// One caller's connection.
 final class Flow: Party {

@@ -1,5 +1,5 @@
+package import Base
 package import EventLoop
-package import Units
 
 /// Who a caller is connected to; `seat` is the chooser's name for it.
 package struct Target {

@@ -15,5 +15,5 @@
 /// - All sockets are in one epoll set of their own, which tells each change once: a message costs one
 ///   `recv` and one `send`.
 ///
-/// Imports: `CLinux`, `CNFT`, `EventLoop`, `Units`, the C library. Never: services, policies.
+/// Imports: `CLinux`, `CNFT`, `EventLoop`, `Base`, the C library. Never: services, policies.
 internal import EventLoop

@@ -1,7 +1,7 @@
+internal import Base
 internal import CLinux
 package import EventLoop
 internal import Glibc
-internal import Units
 
 /// What all connections share.
 @safe package final class Switchboard {

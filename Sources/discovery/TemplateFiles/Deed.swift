@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import Glibc
-internal import Units
 
 /// One run of a command, which ends in time, one way or the other.
 final class Deed {

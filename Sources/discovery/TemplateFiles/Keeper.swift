@@ -1,8 +1,8 @@
+internal import Base
 package import Client
 package import Daemon
 internal import EventLoop
 internal import Templates
-internal import Units
 
 /// Keeps one file as its order and the cluster want it.
 ///

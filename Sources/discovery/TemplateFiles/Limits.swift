@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What this room refuses to go beyond, and how long it is patient.
 package enum Limits {

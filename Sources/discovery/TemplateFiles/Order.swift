@@ -1,7 +1,7 @@
+package import Base
 package import Daemon
 internal import Glibc
 package import Templates
-package import Units
 
 /// Why an order cannot be carried out, for people.
 package struct OrderFault: Error, Equatable, Sendable {

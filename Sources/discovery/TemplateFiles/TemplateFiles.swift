@@ -15,6 +15,6 @@
 /// - Nothing is written before all facts were heard, and nothing that is the same already.
 /// - That a program is still to be told outlives us: a mark beside the file says it.
 ///
-/// Imports: `Templates`, `Catalog`, `Client`, `Daemon`, `EventLoop`, `Wire`, `Units`, the C library.
+/// Imports: `Templates`, `Catalog`, `Client`, `Daemon`, `EventLoop`, `Wire`, `Base`, the C library.
 /// Never: what a template means, HTTP.
 internal import Templates

@@ -1,5 +1,5 @@
+internal import Base
 internal import Catalog
-internal import Units
 
 /// What can be called in a template.
 struct Function: Sendable {

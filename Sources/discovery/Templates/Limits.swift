@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What this room refuses to go beyond.
 package enum Limits {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// When a file is made anew: not with every change of many, and not at once again after a failure.
 package struct Pace: Equatable, Sendable {

@@ -14,5 +14,5 @@
 /// - All that is wrong names its file and line, and nothing is ever filled in half.
 /// - Work and output are bounded, whatever a template says.
 ///
-/// Imports: `Catalog`, `Wire`, `Units`. Never: files, clocks, processes, the store.
+/// Imports: `Catalog`, `Wire`, `Base`. Never: files, clocks, processes, the store.
 internal import Catalog

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What an expression comes to.
 indirect enum Value: Equatable, Sendable {

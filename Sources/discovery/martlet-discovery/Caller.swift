@@ -1,6 +1,6 @@
+import Base
 import DNS
 import EventLoop
-import Units
 
 /// Somebody who asks for names over a connection: RFC 7766.
 final class Caller {

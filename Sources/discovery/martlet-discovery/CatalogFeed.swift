@@ -1,6 +1,6 @@
+import Base
 import Catalog
 import Client
-import Units
 import Wire
 
 /// Keeps the catalog as the store has it, and tells who asked to know of every change.

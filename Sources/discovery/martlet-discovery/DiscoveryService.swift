@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import DaemonMain
@@ -5,7 +6,6 @@ import EventLoop
 import HTTP
 import Offers
 import SystemdBus
-import Units
 
 /// Starts and stops the parts of martlet-discovery.
 final class DiscoveryService: Service {

@@ -1,7 +1,7 @@
+import Base
 import Client
 import EventLoop
 import HTTP
-import Units
 import Wire
 
 /// Who may do what over HTTP, and by whose line to the store.

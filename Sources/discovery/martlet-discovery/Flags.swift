@@ -1,10 +1,10 @@
 import ArgumentParser
 import Balance
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import Offers
-import Units
 
 struct Flags: ParsableArguments {
     @OptionGroup var store: StoreFlags

@@ -1,8 +1,8 @@
+import Base
 import DNS
 import Daemon
 import EventLoop
 import Names
-import Units
 
 /// Asks for names that are not ours, each question once however many want to know, and remembers.
 final class Forwarder {

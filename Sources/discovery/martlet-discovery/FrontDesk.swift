@@ -1,9 +1,9 @@
+import Base
 import Client
 import EventLoop
 import GatewayAPI
 import HTTP
 import KeysAPI
-import Units
 import Wire
 
 /// Where every request comes in: sends it to the desk that it is for, past the doorman; what is about the

@@ -1,8 +1,8 @@
+import Base
 import Client
 import EventLoop
 import GatewayAPI
 import HTTP
-import Units
 import Wire
 
 /// Answers the JSON gateway: makes the call that a `GatewayPlan` names, and hands its words on.

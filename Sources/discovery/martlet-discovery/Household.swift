@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import KeysAPI
 import Names
-import Units
 
 /// Those who ask for names at the same sockets: the programs of this machine, or those of a container,
 /// whose sockets stand on its own loopback. An answer leaves from where it was asked for.

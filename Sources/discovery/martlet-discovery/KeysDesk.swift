@@ -1,8 +1,8 @@
+import Base
 import Client
 import EventLoop
 import HTTP
 import KeysAPI
-import Units
 import Wire
 
 /// Answers the keys API: asks the store what a `KeysPlan` wants, and hands its words on. What was answered

@@ -1,9 +1,9 @@
+import Base
 import Client
 import DNS
 import Daemon
 import EventLoop
 import Names
-import Units
 
 /// Answers by DNS: our own names from the catalog, others with the help of whom this machine asked before.
 final class NamesDesk {

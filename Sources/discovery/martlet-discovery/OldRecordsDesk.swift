@@ -1,8 +1,8 @@
+import Base
 import Client
 import Daemon
 import EventLoop
 import Offers
-import Units
 import Wire
 
 /// Keeps peace with programs that look for services in the tree of directories, or write them there: what

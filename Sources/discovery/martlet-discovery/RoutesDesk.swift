@@ -1,9 +1,9 @@
 import Balance
+import Base
 import Catalog
 import Daemon
 import EventLoop
 import Relay
-import Units
 import Wire
 
 /// Opens an address of this machine for each route, and connects who comes there to an instance of the

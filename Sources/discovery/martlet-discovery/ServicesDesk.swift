@@ -1,9 +1,9 @@
+import Base
 import Client
 import Daemon
 import EventLoop
 import Offers
 import Probes
-import Units
 import Wire
 
 /// What this machine offers: from its units and from wishes, looked at, and told to the catalog at once and

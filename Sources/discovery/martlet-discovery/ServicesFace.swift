@@ -1,3 +1,4 @@
+import Base
 import Catalog
 import Client
 import Daemon
@@ -5,7 +6,6 @@ import EventLoop
 import Glibc
 import HTTP
 import Offers
-import Units
 import Wire
 
 /// What programs of this machine ask of discovery by HTTP, on a unix socket: who may open it is trusted.

@@ -1,8 +1,8 @@
+import Base
 import Client
 import EventLoop
 import HTTP
 import KeysAPI
-import Units
 import Wire
 
 /// One watch of the store for all who wait for the same part of the tree from now on.

@@ -1,6 +1,6 @@
+import Base
 import Client
 import EventLoop
-import Units
 import Wire
 
 /// Follows what SkyDNS's clients write below `/skydns`. While the store is away, what was known stays.

@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import Offers
 import SystemdBus
-import Units
 
 /// Hears from systemd which units are up, and reads what they offer. It never starts or stops one.
 final class UnitsDesk {

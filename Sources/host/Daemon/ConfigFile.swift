@@ -1,5 +1,5 @@
+package import Base
 internal import Glibc
-package import Units
 
 /// Settings as people write them: `key = value` on lines, `#` before what is only for reading.
 ///

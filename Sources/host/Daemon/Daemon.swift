@@ -17,4 +17,4 @@
 /// libraries (gcrypt, lzma, lz4, zstd, cap), several megabytes, into each daemon for it. Only the
 /// program that talks to the bus links it. A fourth protocol would be a reason to decide anew.
 ///
-/// Imports: `CLinux`, `EventLoop`, `Units`, the C library. Never: cluster knowledge, `CUV`.
+/// Imports: `CLinux`, `EventLoop`, `Base`, the C library. Never: cluster knowledge, `CUV`.

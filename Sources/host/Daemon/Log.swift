@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import Glibc
-internal import Units
 
 /// How much something matters. The numbers are those of syslog(3).
 package enum LogLevel: Int, CaseIterable, Comparable, Sendable {

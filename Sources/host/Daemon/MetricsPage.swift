@@ -1,5 +1,5 @@
+package import Base
 package import EventLoop
-package import Units
 
 /// A few pages for programs that watch over this one, by HTTP/1.1 on a port of this machine: one GET
 /// on each connection, nothing that changes anything.

@@ -1,5 +1,5 @@
+package import Base
 internal import Glibc
-package import Units
 
 /// Tells systemd how we are: sd_notify(3).
 package final class Notify {

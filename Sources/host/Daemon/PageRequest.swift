@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The head of an HTTP/1.x request (RFC 9112), as far as a page that is only read needs it.
 package struct PageRequest: Equatable, Sendable {

@@ -1,5 +1,5 @@
+package import Base
 package import TLS
-package import Units
 
 /// The files of one set: our certificate, its key, and the authorities that we trust.
 package struct PaperFiles: Equatable {

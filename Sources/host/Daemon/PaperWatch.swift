@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 package import TLS
-package import Units
 
 /// Certificates in use, whose files are looked after: new ones are taken up at once, and the old ones stay as
 /// long as the new are not in order.

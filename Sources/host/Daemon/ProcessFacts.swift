@@ -1,5 +1,5 @@
+package import Base
 internal import Glibc
-package import Units
 
 /// What can be said of this process from outside.
 package enum ProcessFacts {

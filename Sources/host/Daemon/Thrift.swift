@@ -1,6 +1,6 @@
+internal import Base
 internal import CLinux
 package import EventLoop
-internal import Units
 
 /// Keeps a daemon small that has little to do.
 ///

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 internal import Glibc
-package import Units
 
 /// Says "alive" twice as often as systemd wants to hear it, from the loop: a loop that hangs is
 /// silent, and systemd ends us.

@@ -1,7 +1,7 @@
 internal import ArgumentParser
+internal import Base
 internal import Daemon
 internal import Roff
-internal import Units
 
 /// A config file as command-line arguments. The keys are the command's own flags, so that a daemon
 /// declares each setting once.

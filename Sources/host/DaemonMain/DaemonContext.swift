@@ -1,10 +1,10 @@
 internal import ArgumentParser
+internal import Base
 package import Client
 package import Daemon
 package import EventLoop
 internal import Glibc
 package import TLS
-internal import Units
 
 /// What the scaffold gives a daemon: its event loop, its log, systemd's notifications and the store.
 package final class DaemonContext {

@@ -1,6 +1,6 @@
+internal import Base
 internal import Daemon
 internal import Prometheus
-internal import Units
 
 /// Answers GET /metrics and GET /health, in the same formats as the store.
 struct HealthEndpoint {

@@ -1,5 +1,5 @@
+internal import Base
 internal import Client
-internal import Units
 
 enum Limits {
     static let endpoints = Client.maximumEndpoints

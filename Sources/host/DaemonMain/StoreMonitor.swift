@@ -1,6 +1,6 @@
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Checks that the store answers this daemon and has a leader.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// How often a service is looked at, and how many looks it takes to change one's mind.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// A unit that is to be stopped, and those whom it still serves.
 package struct Farewell: Equatable, Sendable {

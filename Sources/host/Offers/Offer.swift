@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// One service as a unit declares it.

@@ -15,8 +15,8 @@
 /// - A unit that is not active has no records, whatever its checks have said.
 /// - Clock and chance are arguments.
 ///
-/// Imports: `UnitFiles`, `Wire`, `Units`. Never: sockets, files, systemd, the store.
-package import Units
+/// Imports: `UnitFiles`, `Wire`, `Base`. Never: sockets, files, systemd, the store.
+package import Base
 package import Wire
 
 /// How a unit fares, as far as its callers are concerned.

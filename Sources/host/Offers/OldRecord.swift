@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 package import Wire
 
 /// The forms in which programs of the first days looked for services in the store's tree of directories:

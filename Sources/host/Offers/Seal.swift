@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// By which a machine's daemon knows its own records in the store, whatever the machine is called: leases
 /// that it asks for begin alike in every life of it.

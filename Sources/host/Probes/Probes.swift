@@ -1,3 +1,4 @@
+internal import Base
 /// Goes and looks at services. Every look ends, within its time, with nil or with what is wrong.
 ///
 /// Picture the night watchman with his round of doors: he tries the handle, calls through the letter box, or
@@ -7,12 +8,11 @@
 /// - `then` is called once for each look, in a later turn.
 /// - Nothing of a look is left when it is over: no connection, no process.
 ///
-/// Imports: `Offers`, `Fetch`, `EventLoop`, `Units`. Never: who is looked at, and how often.
+/// Imports: `Offers`, `Fetch`, `EventLoop`, `Base`. Never: who is looked at, and how often.
 package import EventLoop
 internal import Fetch
 internal import Glibc
 package import Offers
-internal import Units
 
 package final class Prober {
     package typealias Then = (_ complaint: String?) -> Void

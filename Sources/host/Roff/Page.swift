@@ -1,5 +1,5 @@
+internal import Base
 internal import Glibc
-internal import Units
 
 /// A manual page: "martlet-store.1", and what stands in it.
 package struct Page: Equatable, Sendable {

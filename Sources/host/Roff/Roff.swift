@@ -7,8 +7,8 @@
 /// - `Page` is a finished one, and goes into a folder.
 /// - `Page.init(daemon:)` makes that of a daemon, with chapters for what no table holds.
 ///
-/// Imports: `Units`. Never: the argument parser, what a setting means.
-package import Units
+/// Imports: `Base`. Never: the argument parser, what a setting means.
+package import Base
 
 package enum Roff {
     /// From `_dumpHelp()`.

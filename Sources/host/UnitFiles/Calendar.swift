@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// When something is due again and again, as people write it for systemd: "Mon..Fri 03:30", "*-*-01",
 /// "hourly"; systemd.time(7), in UTC and whole seconds.

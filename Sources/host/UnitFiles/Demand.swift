@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What a unit asks of the cluster: the sections `[X-Fleet]`, with fleet's meaning, and `[X-Martlet]`.
 ///

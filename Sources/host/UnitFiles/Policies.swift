@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// How instances of a template get another text: `Update=`.
 package struct UpdatePolicy: Equatable, Sendable {

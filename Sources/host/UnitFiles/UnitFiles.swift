@@ -14,7 +14,7 @@
 /// - All that is wrong with a file is told at once, each with its line.
 /// - The same text means the same on every machine.
 ///
-/// Imports: `Units`. Never: systemd, files, which machines there are.
+/// Imports: `Base`. Never: systemd, files, which machines there are.
 
 /// What is wrong with a unit, and where.
 package struct UnitFault: Error, Equatable, Sendable, CustomStringConvertible {

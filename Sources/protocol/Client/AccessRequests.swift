@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import TLS
-internal import Units
 package import Wire
 
 extension SystemKeys {

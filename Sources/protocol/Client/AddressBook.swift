@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Where the members are, for as long as they are followed: a client that was told of three keeps the store

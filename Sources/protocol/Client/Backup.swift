@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// A backup on its way, from one member at a time. When that one is lost, another begins anew.

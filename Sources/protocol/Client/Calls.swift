@@ -1,5 +1,5 @@
+internal import Base
 package import EventLoop
-internal import Units
 package import Wire
 
 /// The calls, one by one. Each `then` is called once, in a later turn.

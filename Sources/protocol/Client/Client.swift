@@ -1,3 +1,4 @@
+internal import Base
 /// Typed calls to a store that has several members, any of which may be away.
 ///
 /// Picture the secretary who places calls for others. She knows the numbers of all the branches,
@@ -18,12 +19,11 @@
 /// - A watch hands on each revision once, whole, in order, over any number of connections.
 /// - All that is asked in one turn leaves in one write per connection.
 ///
-/// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Units`. Never: daemon internals, files, words for
+/// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: daemon internals, files, words for
 /// terminals.
 package import EventLoop
 internal import RPC
 package import TLS
-internal import Units
 internal import Wire
 
 package final class Client {

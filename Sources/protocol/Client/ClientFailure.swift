@@ -1,5 +1,5 @@
+package import Base
 package import EventLoop
-package import Units
 package import Wire
 
 /// How a call can end without its answer; one case per way to react.

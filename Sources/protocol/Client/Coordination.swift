@@ -1,5 +1,5 @@
+package import Base
 internal import EventLoop
-package import Units
 package import Wire
 
 /// Locks, elections, and leases by the many.

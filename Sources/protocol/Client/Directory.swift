@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// The directory tree. Its failures are answers: see `TreeResponse.failure`.

@@ -1,5 +1,5 @@
+package import Base
 package import EventLoop
-package import Units
 
 /// Which of several members to talk to.
 ///

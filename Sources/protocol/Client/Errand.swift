@@ -1,6 +1,6 @@
+internal import Base
 internal import EventLoop
 internal import RPC
-internal import Units
 internal import Wire
 
 /// One call with all its tries, until it ends.

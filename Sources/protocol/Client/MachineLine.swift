@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 internal import RPC
-package import Units
 package import Wire
 
 /// A line to one machine's own port; see proto/machine.proto. Who asks is never told there: a ticket speaks.

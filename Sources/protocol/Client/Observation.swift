@@ -1,5 +1,5 @@
+internal import Base
 package import EventLoop
-internal import Units
 package import Wire
 
 /// What one member has seen. Each call asks the member at `address`, or any.

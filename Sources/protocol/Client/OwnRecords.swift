@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// Records that only this program writes, all of them on one lease, so that they go when it does. What the

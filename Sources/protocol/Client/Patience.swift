@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// How long, and how stubbornly, a call is pursued.
 package struct Patience: Equatable, Sendable {

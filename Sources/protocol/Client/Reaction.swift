@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// What a call does to the store, as far as repeating it matters.

@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// A range of keys, kept up as the store has it, for as long as it is wanted.

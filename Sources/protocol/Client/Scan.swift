@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// A range of any length, read in parts, all at one revision, over any number of connections.

@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 internal import Wire
 
 /// A session of the store's, through which writes are carried out once.

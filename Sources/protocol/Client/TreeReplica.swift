@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// A directory of the tree with all that is below it, or a file, kept up as the store has it.

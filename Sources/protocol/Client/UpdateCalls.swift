@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// The calls of martlet-update; see proto/update.proto.

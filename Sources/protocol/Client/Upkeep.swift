@@ -1,5 +1,5 @@
+internal import Base
 package import EventLoop
-internal import Units
 package import Wire
 
 /// Calls about how well a store is.

@@ -1,5 +1,5 @@
+internal import Base
 internal import EventLoop
-internal import Units
 package import Wire
 
 /// What happens to a range of keys, from a revision on, over any number of connections.

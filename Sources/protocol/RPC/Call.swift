@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 package import Wire
 
 /// One call of a channel, until it ends.

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 package import TLS
-package import Units
 package import Wire
 
 /// Where calls are handed in: one address, one connection at a time, any number of calls on it.

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 package import TLS
-package import Units
 package import Wire
 
 /// One stream with a session on it, of either side.

@@ -1,5 +1,5 @@
+package import Base
 package import EventLoop
-package import Units
 package import Wire
 
 /// Keeps one connection to one address, and makes a new one when it is lost.

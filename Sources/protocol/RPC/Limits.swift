@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The sizes of this room, as they are unless settings say otherwise.
 package enum Limits {

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 package import TLS
-package import Units
 
 /// How a connection is made secret: with whose papers, and whom we want at the other end.
 package struct Security {

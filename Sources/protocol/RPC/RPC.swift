@@ -22,4 +22,4 @@
 ///   `maximumOutput` we part. 10,000 idle connections cost a sweep of a list a few times a second.
 /// - A failed call says whether it may have run at the other side.
 ///
-/// Imports: `EventLoop`, `TLS`, `Wire`, `Units`. Never: the meaning of a message, the disk, `CUV`.
+/// Imports: `EventLoop`, `TLS`, `Wire`, `Base`. Never: the meaning of a message, the disk, `CUV`.

@@ -1,6 +1,6 @@
+package import Base
 package import EventLoop
 package import TLS
-package import Units
 internal import Wire
 
 /// Takes connections at its doors, and looks after them.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// What a connection's frames mean: its state without its socket.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 package import Wire
 
 /// How a connection is to be run.

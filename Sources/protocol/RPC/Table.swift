@@ -1,4 +1,4 @@
-public import Units
+public import Base
 
 /// Values by call number. Linear probing in a flat array: a call is added and removed for every
 /// request, and the standard dictionary would take most of a request's time for it.

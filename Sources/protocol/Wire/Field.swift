@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The four shapes a field has on the wire. Groups, the fifth and sixth, are refused.
 enum FieldShape: UInt8 {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The 24 bytes before every body. The layout is that of proto/wire.proto, "FRAME".
 package struct FrameHeader: Equatable, Sendable {

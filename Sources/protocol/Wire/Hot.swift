@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// A PutRequest as it lies in its frame. Ranges are of the bytes that it was read from.
 package struct PutView: Equatable, Sendable {

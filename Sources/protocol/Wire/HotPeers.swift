@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 // What members tell each other all the time goes around protobuf-c, which would copy every entry once more.
 // What is odd in a message, and every other one, is left to it.

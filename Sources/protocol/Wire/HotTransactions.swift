@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 // Transactions that compare, put, delete and read, and their answers, go around protobuf-c. Nested ones and
 // whatever is odd are left to it.

@@ -1,5 +1,5 @@
+internal import Base
 internal import CProtobuf
-internal import Units
 
 /// The walk over a body before protobuf-c may build it.
 ///

@@ -1,5 +1,5 @@
+package import Base
 internal import CProtobuf
-package import Units
 
 /// A message of `proto/`, as a Swift value.
 package protocol WireMessage: Equatable, Sendable {

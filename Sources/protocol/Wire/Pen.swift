@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Writes protobuf into room that was measured before. Zeros are left out, as proto3 wants it.
 @unsafe struct Pen {

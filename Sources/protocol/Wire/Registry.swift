@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Where clusters of etcd that are being founded find each other: below a hidden directory of the tree,
 /// one directory for each token.

@@ -12,4 +12,4 @@
 /// - Encoding is canonical: equal messages have equal bytes.
 /// - `proto/` says all of this to writers in other languages; `proto/generate` makes `Messages/`.
 ///
-/// Imports: `CProtobuf`, `Units`. Never: sockets, files, clocks.
+/// Imports: `CProtobuf`, `Base`. Never: sockets, files, clocks.

@@ -10,7 +10,7 @@
 /// - No diagnostic contains a token, a private key, the content of a file or a control character.
 /// - Every path is absolute and has no `.` or `..` component.
 ///
-/// Imports: `CZlib`, `YAML`, `Units`. Never: files, processes, clocks, the network.
+/// Imports: `CZlib`, `YAML`, `Base`. Never: files, processes, clocks, the network.
 package struct CloudConfig: Equatable, Sendable {
     package var hostName: String?
     /// The keys of the user `core`. Nil leaves them as they are; an empty list removes ours.

@@ -1,5 +1,5 @@
+internal import Base
 internal import CZlib
-internal import Units
 
 /// The encodings of `write_files` and of the user data.
 enum Encodings {

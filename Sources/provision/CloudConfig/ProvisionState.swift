@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The outcome of the last attempt to apply a cloud-config. It is stored as JSON and holds no secret.
 package struct ProvisionState: Equatable, Sendable {

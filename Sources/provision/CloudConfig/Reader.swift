@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import YAML
 
 /// Reads typed values from YAML and collects diagnostics. Its extensions read the sections.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import YAML
 
 /// Reads `coreos.units`.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The `command`s that have succeeded since the machine booted. Each runs once per boot, and again
 /// when its unit's definition changes.

@@ -1,5 +1,5 @@
+internal import Base
 internal import Client
-internal import Units
 internal import Wire
 
 /// The record that binds a machine's name to its key. It is JSON, and only members write it.

@@ -12,7 +12,7 @@
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.
 ///
 /// Imports: `Client` and `Offers` for key names, `EventLoop` for addresses, `TLS`, `UnitFiles`, `Wire`,
-/// `Units`. Never: files, sockets, clocks.
+/// `Base`. Never: files, sockets, clocks.
 package enum Join {
     package static let storePeerPort: UInt16 = 2380
     package static let storeClientPort: UInt16 = 2390

@@ -1,5 +1,5 @@
+internal import Base
 internal import TLS
-internal import Units
 
 /// `martlet1.HASH.SECRET`: the SHA-256 of the CA certificate, and a secret, both hexadecimal.
 package struct JoinToken: Equatable, Sendable {

@@ -1,5 +1,5 @@
+package import Base
 internal import TLS
-package import Units
 
 /// Takes a machine into its cluster, and keeps its certificate current.
 ///

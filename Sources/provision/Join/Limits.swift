@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 package enum Limits {
     /// Members in the list of a cloud-config.

@@ -1,7 +1,7 @@
+internal import Base
 internal import Client
 internal import Offers
 internal import UnitFiles
-internal import Units
 package import Wire
 
 /// What one worker may do, given its assignments and requests; see proto/join.proto.

@@ -1,6 +1,6 @@
+internal import Base
 internal import CloudConfig
 internal import EventLoop
-internal import Units
 
 /// Waits at boot for the addresses that a cloud-config needs, and for no others.
 extension Provisioner {

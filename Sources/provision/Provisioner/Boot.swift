@@ -1,6 +1,6 @@
+internal import Base
 internal import CloudConfig
 internal import EventLoop
-internal import Units
 
 /// Provisioning at boot.
 extension Provisioner {

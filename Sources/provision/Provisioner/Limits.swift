@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The limits of provisioning.
 package enum Limits {

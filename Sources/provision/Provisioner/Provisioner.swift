@@ -1,3 +1,4 @@
+package import Base
 /// Applies a cloud-config to this machine or to a directory tree.
 ///
 /// `apply` serves `martlet provision apply` and `boot` serves `martlet-provision boot`. Both read
@@ -12,12 +13,11 @@
 /// - No unit job is awaited while the lock is held or before the boot unit reports readiness, so a
 ///   unit may depend on the daemons, on the cluster or on the boot unit.
 ///
-/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Units`, the C library.
+/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
 /// Never: the store, the network.
 package import CloudConfig
 package import EventLoop
 internal import Glibc
-package import Units
 
 package final class Provisioner {
     /// The result of a run.

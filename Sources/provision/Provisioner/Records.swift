@@ -1,5 +1,5 @@
+internal import Base
 internal import CloudConfig
-internal import Units
 
 /// The files in which provisioning remembers its runs.
 struct Records {

@@ -1,7 +1,7 @@
+internal import Base
 internal import CloudConfig
 internal import EventLoop
 internal import Glibc
-internal import Units
 
 /// A program that was run to its end, without a shell.
 struct Subprocess {

@@ -1,6 +1,6 @@
+internal import Base
 internal import CloudConfig
 internal import EventLoop
-internal import Units
 
 /// Requests to systemd. They go through systemctl(1), which also works on a directory tree and
 /// before D-Bus is up.

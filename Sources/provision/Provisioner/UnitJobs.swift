@@ -1,7 +1,7 @@
+internal import Base
 internal import CloudConfig
 internal import EventLoop
 internal import Glibc
-internal import Units
 
 /// Performs `UnitRequests` and reports how each job ended.
 struct UnitJobs {

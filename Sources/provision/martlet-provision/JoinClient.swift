@@ -1,10 +1,10 @@
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import Join
 import RPC
 import TLS
-import Units
 import Wire
 
 /// Calls the join ports of members.

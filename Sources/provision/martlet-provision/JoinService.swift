@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import DaemonMain
@@ -5,7 +6,6 @@ import EventLoop
 import Join
 import Prometheus
 import TLS
-import Units
 import Wire
 
 /// Performs the effects of a `Joiner`, and runs a member's join port.

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 enum Limits {
     /// For an answer to JOIN_STATUS, and to JOIN.

@@ -1,10 +1,10 @@
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import Glibc
 import Join
 import TLS
-import Units
 
 /// The files in which a machine's membership is kept.
 enum MachineFiles {

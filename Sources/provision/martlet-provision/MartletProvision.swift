@@ -1,9 +1,9 @@
 import ArgumentParser
+import Base
 import Daemon
 import DaemonMain
 import Join
 import Roff
-import Units
 
 @main
 struct MartletProvision: DaemonCommand {

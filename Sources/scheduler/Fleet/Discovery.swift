@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What the API has, for programs that make their own clients of it (Google's discovery format, v1).
 enum Discovery {

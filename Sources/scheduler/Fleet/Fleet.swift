@@ -13,5 +13,5 @@
 /// fleet's manual has it, or an object, as its program wanted; metadata of a machine that nobody knows is
 /// refused in place of being kept for ever.
 ///
-/// Imports: `UnitFiles`, `Wire`, `Units`. Never: `HTTP`, `Client`, clocks.
+/// Imports: `UnitFiles`, `Wire`, `Base`. Never: `HTTP`, `Client`, clocks.
 internal import Wire

@@ -1,5 +1,5 @@
+package import Base
 internal import UnitFiles
-package import Units
 internal import Wire
 
 /// What a client of fleet's API is told.

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 /// A request to fleet's API.

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// A unit's file as fleet sends it: a list of settings, each with its section.
 enum UnitOptions {

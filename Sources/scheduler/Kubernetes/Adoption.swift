@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// A unit that somebody wrote by hand, and that runs podman: what its own lines say becomes what a manifest
 /// would have said. Then it is read like those that came from one.

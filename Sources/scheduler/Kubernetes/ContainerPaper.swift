@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import YAML
 
 /// A container as a command of podman within a service of systemd.

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 internal import YAML
 
 /// A part of a manifest: a table of its names, which reads it and writes it.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Probes and hooks: what podman and the machine do by themselves when they are told to.
 extension Paper {

@@ -18,7 +18,7 @@
 /// with `--cgroups=split` and `--sdnotify=conmon` a container is a service like any other, with systemd's limits,
 /// restarts and journal. What would change that: a store of images of our own.
 ///
-/// Imports: `YAML`, `UnitFiles`, `Units`. Never: the store, files, podman itself.
+/// Imports: `YAML`, `UnitFiles`, `Base`. Never: the store, files, podman itself.
 package import UnitFiles
 internal import YAML
 

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import YAML
 
 /// Words in one line, as systemd reads them (systemd.syntax(7), "Quoting") and YAML, too.

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// Instances of a template that are down because somebody decided so.
 ///

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// Where a unit can be, and where it is best.
 extension Placement {

@@ -1,5 +1,5 @@
+package import Base
 package import UnitFiles
-package import Units
 
 /// What the scheduler that leads decides: `Placement` says where, and this says which text, and how often.
 ///

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// Those who do a job now: units that end.
 struct Crew: Equatable, Sendable {

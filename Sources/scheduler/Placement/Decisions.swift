@@ -1,5 +1,5 @@
+package import Base
 internal import UnitFiles
-package import Units
 
 extension Placement {
     /// What has to change, the most urgent first. It is taken to be done: should it fail, begin anew with

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// How busy a machine is: what its units have used, smoothed, and told only when it has moved by a lot.
 package struct Gauge: Equatable, Sendable {

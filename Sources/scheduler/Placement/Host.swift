@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// A machine, as it says of itself, and as people say of it.
 package struct Machine: Equatable, Sendable {

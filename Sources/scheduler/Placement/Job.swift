@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// A unit on a machine: what the store has of it, and what the machine says.
 struct Seat: Equatable, Sendable {

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// What matters of a demand for where a unit can be, and the patterns of others that its name matches.
 struct Need: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The sizes and rules of this room.
 package enum Limits {

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// All machines that were ever heard of, and which of them have what.
 struct Machines: Equatable, Sendable {

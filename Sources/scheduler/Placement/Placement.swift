@@ -1,3 +1,4 @@
+package import Base
 /// Which machine runs which unit; and, on each machine, what has to happen so that it does.
 ///
 /// Picture a coat check. Units are coats, machines are hooks. When a hook falls off the wall, its coats go
@@ -20,9 +21,8 @@
 ///
 /// Functions that only look are `mutating`, too: else this whole value would be copied for each call.
 ///
-/// Imports: `UnitFiles`, `Units`. Never: the store, systemd, clocks.
+/// Imports: `UnitFiles`, `Base`. Never: the store, systemd, clocks.
 package import UnitFiles
-package import Units
 
 package struct Placement: Equatable, Sendable {
     /// What somebody wants of a unit.

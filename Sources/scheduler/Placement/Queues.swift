@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Jobs in a row.
 struct Queue: Equatable, Sendable {

@@ -1,5 +1,5 @@
+package import Base
 internal import UnitFiles
-package import Units
 
 /// What has to happen on one machine so that its units are as they were assigned.
 ///

@@ -1,5 +1,5 @@
+package import Base
 internal import UnitFiles
-package import Units
 
 /// What would happen, tried on a copy in which every decision is carried out at once.
 extension Placement {

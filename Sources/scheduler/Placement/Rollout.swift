@@ -1,5 +1,5 @@
+package import Base
 package import UnitFiles
-package import Units
 
 /// How those who run a unit come to another text: a few at a time, and the next when those are good.
 ///

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// A pattern that some units have for others, with where both are.
 struct Rule: Equatable, Sendable {

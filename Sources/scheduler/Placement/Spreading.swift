@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// What is known of a rollout beyond one leader's life.
 package struct RolloutNote: Equatable, Sendable {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Whether a machine that says nothing any more is down.
 ///

@@ -1,5 +1,5 @@
+internal import Base
 internal import UnitFiles
-internal import Units
 
 /// Units that make room: for more pressing ones, or for the balance.
 extension Placement {

@@ -1,5 +1,5 @@
+internal import Base
 package import Placement
-internal import Units
 package import Wire
 
 extension SystemKeys {

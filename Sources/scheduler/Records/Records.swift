@@ -1,3 +1,4 @@
+internal import Base
 /// What the store keeps of units and machines, in the words of `Placement`.
 ///
 /// Picture an interpreter between two offices: one writes forms (`proto/scheduler.proto`), the other speaks
@@ -7,11 +8,10 @@
 /// - Two assignments have one revision only when they say the same.
 /// - A word that this version does not know stops no unit.
 ///
-/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Wire`, `Units`. Never: the store, systemd.
+/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Wire`, `Base`. Never: the store, systemd.
 internal import Fleet
 package import Placement
 package import UnitFiles
-internal import Units
 package import Wire
 
 extension Assignment {

@@ -1,3 +1,4 @@
+package import Base
 /// What people may have done on a machine, and the way there.
 ///
 /// Picture a theatre. The box office (the store) knows its customers, and sells each a ticket for just the
@@ -11,9 +12,8 @@
 /// - What a ticket permits stands in its key, which the store has guarded; its value only says how.
 /// - Nothing that a ticket says reaches a shell, or an option of another program, unless it was asked for.
 ///
-/// Imports: `UnitFiles`, `Wire`, `Units`. Never: sockets, the store, who somebody is.
+/// Imports: `UnitFiles`, `Wire`, `Base`. Never: sockets, the store, who somebody is.
 package import UnitFiles
-package import Units
 package import Wire
 
 /// Where a ticket lies, and so what it is for.

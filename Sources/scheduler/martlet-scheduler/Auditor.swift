@@ -1,7 +1,7 @@
+import Base
 import Client
 import EventLoop
 import Fleet
-import Units
 import Wire
 
 /// Reads again what machines have in the store, a few at a time, so that nothing is missed for longer than some

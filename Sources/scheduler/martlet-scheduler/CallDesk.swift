@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import EventLoop
@@ -7,7 +8,6 @@ import SystemdBus
 import TLS
 import Tickets
 import UnitFiles
-import Units
 import Wire
 
 /// This machine's own port: logs, commands and terminals for those who have a ticket, and whether it is alive

@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import Offers
 import Placement
 import Probes
 import UnitFiles
-import Units
 import Wire
 
 /// Looks at this machine's units with `Health=`, as `martlet-discovery` looks at services.

@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import EventLoop
@@ -5,7 +6,6 @@ import Fleet
 import Placement
 import Records
 import UnitFiles
-import Units
 import Wire
 
 /// The cluster's side: one of all the schedulers leads, and says which machine runs what.

@@ -1,8 +1,8 @@
+import Base
 import Client
 import Daemon
 import EventLoop
 import SystemdBus
-import Units
 import Wire
 
 /// Sees to it that a unit with `Exclusive=` runs on one machine only, also when this one is cut off and when

@@ -1,11 +1,11 @@
 import ArgumentParser
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import Placement
 import SystemdBus
 import UnitFiles
-import Units
 import Wire
 
 struct Flags: ParsableArguments {

@@ -1,8 +1,8 @@
+import Base
 import Client
 import EventLoop
 import Fleet
 import HTTP
-import Units
 import Wire
 
 /// fleet's HTTP API v1 on a unix socket: whoever may open it commands the cluster's units.

@@ -1,10 +1,10 @@
+import Base
 import Daemon
 import EventLoop
 import RPC
 import SystemdBus
 import Tickets
 import UnitFiles
-import Units
 import Wire
 
 /// Commands that systemd runs for callers. The line to it is there while there are any.

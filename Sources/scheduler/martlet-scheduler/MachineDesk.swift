@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import EventLoop
@@ -5,7 +6,6 @@ import Placement
 import Records
 import SystemdBus
 import UnitFiles
-import Units
 import Wire
 
 /// This machine's units: what was assigned to it, on the one side, and its systemd on the other.

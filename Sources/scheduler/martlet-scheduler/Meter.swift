@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import Placement
 import SystemdBus
-import Units
 
 /// Reads how busy this machine is: what its units use from the files of their control groups, and how long
 /// somebody had to wait from /proc/pressure.

@@ -1,8 +1,8 @@
+import Base
 import Client
 import Daemon
 import EventLoop
 import Placement
-import Units
 import Wire
 
 /// Looks for machines that the store has lost, before their units go elsewhere.

@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import Tickets
-import Units
 import Wire
 
 /// One open call of proto/machine.proto: what a command says goes out as far as there is credit, and what is

@@ -1,7 +1,7 @@
+import Base
 import Client
 import EventLoop
 import Placement
-import Units
 import Wire
 
 /// Looks whether another machine is alive, for those who have not heard of it.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 extension Archive {
     /// An entry of the log in an increment: `length 4, kind 1, zero 3, term 8, index 8, payload`.

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 extension Archive {
     /// A backup that is being read, piece by piece: whoever holds the file hands in the next

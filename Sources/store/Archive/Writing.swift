@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 extension Archive {
     /// A backup in the making: what it returns belongs at the end of the file, in order.

@@ -1,6 +1,6 @@
+internal import Base
 internal import CLinux
 internal import Glibc
-internal import Units
 
 /// Writes a segment from front to back, in whole blocks and past the page cache (open(2), O_DIRECT).
 ///

@@ -1,6 +1,6 @@
 package import Archive
+package import Base
 internal import Glibc
-package import Units
 
 /// A backup that is being written: under a temporary name, `FILE.partial`, until it is whole and
 /// durable. When it is dropped before, the temporary file goes.

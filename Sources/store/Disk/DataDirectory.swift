@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
-package import Journal
-internal import Units
+package import WAL
 
 /// The directory of one member, locked against every other process while this value lives.
 ///
@@ -26,7 +26,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// Whose the directory is; nil when it is new.
-    package func identity() throws(DirectoryRefusal) -> Journal.Identity? {
+    package func identity() throws(DirectoryRefusal) -> WAL.Identity? {
         guard folder.holds("identity") else { return nil }
         let bytes = try reading { () throws(DiskFailure) in
             try Descriptor(opening: folder.path(of: "identity"), O_RDONLY)
@@ -36,7 +36,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// Makes sure that the directory is this member's: a new one becomes so, another is refused.
-    package func claim(_ identity: Journal.Identity) throws(DirectoryRefusal) {
+    package func claim(_ identity: WAL.Identity) throws(DirectoryRefusal) {
         guard let found = try self.identity() else {
             return try reading { () throws(DiskFailure) in try furnish(for: identity) }
         }
@@ -50,7 +50,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// From here on, what is written may be of the newest format: an older program must not open it.
-    private func raiseFormat(_ identity: Journal.Identity) throws(DiskFailure) {
+    private func raiseFormat(_ identity: WAL.Identity) throws(DiskFailure) {
         let text = IdentityFile.text(identity)
         let bytes = try Descriptor(opening: folder.path(of: "identity"), O_RDONLY)
             .read(limit: Disk.Limits.identityBytes)
@@ -70,7 +70,7 @@ package final class DataDirectory: Sendable {
 
     /// Notes it, durably.
     package func note(foundedAs cluster: UInt64) throws(DiskFailure) {
-        let identity = Journal.Identity(cluster: cluster, member: 0)
+        let identity = WAL.Identity(cluster: cluster, member: 0)
         try folder.replace(DataDirectory.foundedName, with: IdentityFile.text(identity))
     }
 
@@ -174,7 +174,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// The identity comes last: when it is there, so is all else.
-    private func furnish(for identity: Journal.Identity) throws(DiskFailure) {
+    private func furnish(for identity: WAL.Identity) throws(DiskFailure) {
         try folder.make("log")
         try folder.replace("hardstate", with: DualSlots.initial(identity))
         try folder.replace("identity", with: IdentityFile.text(identity))
@@ -265,7 +265,7 @@ func reading<Result: ~Copyable>(
 /// Four lines that people can read, the last of which proves the others.
 enum IdentityFile {
     static func text(
-        _ identity: Journal.Identity, format: UInt64 = Disk.Limits.format
+        _ identity: WAL.Identity, format: UInt64 = Disk.Limits.format
     ) -> [UInt8] {
         let lines =
             "martlet-store format \(format)\n"
@@ -275,7 +275,7 @@ enum IdentityFile {
 
     static func parse(
         _ bytes: [UInt8], path: String
-    ) throws(DirectoryRefusal) -> Journal.Identity {
+    ) throws(DirectoryRefusal) -> WAL.Identity {
         let lines = bytes.split(separator: UInt8(ascii: "\n"))
             .map { String(decoding: $0, as: UTF8.self) }
         let values = lines.map { String($0.split(separator: " ").last ?? "") }
@@ -289,7 +289,7 @@ enum IdentityFile {
         guard lines.count == 4, let cluster = UInt64(values[1], radix: 16),
             let member = UInt64(values[2], radix: 16)
         else { throw damaged }
-        let identity = Journal.Identity(cluster: cluster, member: member)
+        let identity = WAL.Identity(cluster: cluster, member: member)
         guard text(identity, format: format) == bytes else { throw damaged }
         return identity
     }

@@ -1,6 +1,6 @@
+package import Base
 internal import CLinux
 internal import Glibc
-package import Units
 
 /// The calls that can fail because of the disk; tests put others in their place.
 package struct FileCalls: Sendable {

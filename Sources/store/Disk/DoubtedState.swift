@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
 internal import MVCC
-internal import Units
 
 /// A state whose file LMDB must not be let near.
 ///

@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
-package import Journal
-internal import Units
+package import WAL
 
 /// The few numbers of a member that must never be lost or go back: its term and vote above all.
 ///
@@ -29,14 +29,14 @@ package final class DualSlots: @unchecked Sendable {
     }
 
     private let file: Descriptor
-    private let identity: Journal.Identity
+    private let identity: WAL.Identity
     private var generation: UInt64
     private var failure: DiskFailure?
     package private(set) var content: Content
 
     /// Opens the slots that `DataDirectory.claim` made.
     package init(
-        _ path: String, identity: Journal.Identity, calls: FileCalls = .system
+        _ path: String, identity: WAL.Identity, calls: FileCalls = .system
     ) throws(DirectoryRefusal) {
         self.identity = identity
         guard unsafe access(path, F_OK) == 0 else {
@@ -75,7 +75,7 @@ package final class DualSlots: @unchecked Sendable {
     }
 
     /// The file of a member that has done nothing yet.
-    static func initial(_ identity: Journal.Identity) -> [UInt8] {
+    static func initial(_ identity: WAL.Identity) -> [UInt8] {
         Slot(generation: 0, content: Content()).encode(identity)
             + Slot(generation: 1, content: Content()).encode(identity)
     }
@@ -83,7 +83,7 @@ package final class DualSlots: @unchecked Sendable {
     /// What the slots of a member hold that is stopped: the newest content, and how many of the four
     /// copies verify.
     static func inspect(
-        _ path: String, _ identity: Journal.Identity
+        _ path: String, _ identity: WAL.Identity
     ) throws(DirectoryRefusal) -> (content: Content?, copies: Int) {
         let bytes = try reading { () throws(DiskFailure) in
             try Descriptor(opening: path, O_RDONLY).read(limit: Slot.copies * 2 * Slot.stride)
@@ -99,7 +99,7 @@ package final class DualSlots: @unchecked Sendable {
     }
 
     private static func newest(
-        _ bytes: Bytes, _ identity: Journal.Identity, path: String
+        _ bytes: Bytes, _ identity: WAL.Identity, path: String
     ) throws(DirectoryRefusal) -> Slot? {
         var newest: Slot?
         for place in 0..<Slot.copies * 2 where (place + 1) * Slot.stride <= bytes.count {
@@ -135,7 +135,7 @@ private struct Slot: Equatable {
 
     /// `magic 8, format 8, cluster 8, member 8, generation 8, term 8, vote 8, known durable 8,
     /// cluster time 8, zero 4, crc32c of all before 4`, then zeros; all of it twice.
-    func encode(_ identity: Journal.Identity) -> [UInt8] {
+    func encode(_ identity: WAL.Identity) -> [UInt8] {
         var bytes: [UInt8] = []
         let words = [
             Slot.magic, Disk.Limits.format, identity.cluster, identity.member, generation,
@@ -148,7 +148,7 @@ private struct Slot: Equatable {
         return bytes + bytes
     }
 
-    static func read(_ bytes: Bytes, _ identity: Journal.Identity) -> Reading {
+    static func read(_ bytes: Bytes, _ identity: WAL.Identity) -> Reading {
         let checksum = CRC32C.of(bytes.extracting(0..<Slot.bytes - 4))
         let word = { (place: Int, bytes: Bytes) in bytes.little(UInt64.self, at: place * 8) }
         guard word(0, bytes) == magic, bytes.little(at: Slot.bytes - 4) == checksum else {

@@ -1,5 +1,5 @@
+internal import Base
 internal import Glibc
-internal import Units
 
 /// How a member's life ended.
 package enum Ending: Equatable, Sendable {

@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
-package import Journal
-internal import Units
+package import WAL
 
 /// A data directory that is looked at and not opened: nothing in it changes. Its member is stopped,
 /// and does not start for as long as this value lives.
@@ -26,7 +26,7 @@ package final class Inspection {
     }
 
     /// Whose it is; nil when there is no such file.
-    package func identity() throws(DirectoryRefusal) -> Journal.Identity? {
+    package func identity() throws(DirectoryRefusal) -> WAL.Identity? {
         guard folder.holds("identity") else { return nil }
         let name = folder.path(of: "identity")
         let bytes = try reading { () throws(DiskFailure) in
@@ -37,7 +37,7 @@ package final class Inspection {
 
     /// The newest term and vote, if any copy can be read, and how many of the four can.
     package func slots(
-        _ identity: Journal.Identity
+        _ identity: WAL.Identity
     ) throws(DirectoryRefusal) -> (content: DualSlots.Content?, copies: Int) {
         try DualSlots.inspect(folder.path(of: "hardstate"), identity)
     }

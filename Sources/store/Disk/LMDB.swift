@@ -1,7 +1,7 @@
+internal import Base
 internal import CLMDB
 internal import Glibc
 internal import Synchronization
-internal import Units
 
 // LMDB has no checksums of its own. So every value here ends with one, over its label and itself: four
 // bytes that are added when it is put and left out when it is read. Views that serve clients or other

@@ -1,6 +1,6 @@
+package import Base
 internal import CLMDB
 package import MVCC
-package import Units
 
 /// What the newest checkpoint wrote, as it was when this view was made or last renewed. Belongs to
 /// one thread. Bytes are handed out where they lie in the map, without a copy.

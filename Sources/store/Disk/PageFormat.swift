@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 // How LMDB 0.9 lays out a file on 64 bits (lmdb.h, mdb.c: MDB_page, MDB_node, MDB_db, MDB_meta, MDB_ID),
 // as far as a reader has to know it. Numbers are as this machine keeps them: little endian.

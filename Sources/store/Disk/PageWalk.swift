@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Reads so many bytes of the file, from a page on; fewer where it ends.
 typealias PageReading = (_ page: UInt64, _ bytes: Int) throws(DiskFailure) -> [UInt8]

@@ -1,5 +1,5 @@
+internal import Base
 internal import Glibc
-internal import Units
 
 /// Bytes that are kept free on the disk by taking them: when it is full they are given back, so that a
 /// checkpoint goes through that removes what was deleted and compacted.

@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 
 /// Searches leaves of a tree for a handful of keys at once; `Signposts` say which.
 ///

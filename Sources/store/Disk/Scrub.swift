@@ -1,8 +1,8 @@
+internal import Base
 internal import CLMDB
 internal import Glibc
-package import Journal
 internal import MVCC
-internal import Units
+package import WAL
 
 /// What one part of a scrub came to.
 package struct Scrubbed: Equatable, Sendable {
@@ -101,9 +101,9 @@ extension Engine {
 /// Reads segments of the log while they are in use. Belongs to one thread at a time.
 package final class SegmentScrub: @unchecked Sendable {
     private let path: String
-    private let identity: Journal.Identity
+    private let identity: WAL.Identity
 
-    package init(_ path: String, identity: Journal.Identity) {
+    package init(_ path: String, identity: WAL.Identity) {
         self.path = path
         self.identity = identity
     }

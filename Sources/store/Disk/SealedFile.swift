@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
 internal import Passwords
-internal import Units
 
 /// The secret by which backups are sealed, and opened again.
 package final class BackupKey {

@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
-package import Journal
-internal import Units
+package import WAL
 
 /// The files of a journal, in one directory: `segment-<number>` and a few `spare-<number>`.
 ///
@@ -27,7 +27,7 @@ package final class SegmentFiles: @unchecked Sendable {
     }
 
     package init(
-        _ path: String, segmentBytes: Int = Journal.Limits.segmentBytes,
+        _ path: String, segmentBytes: Int = WAL.Limits.segmentBytes,
         calls: FileCalls = .system
     ) throws(DiskFailure) {
         folder = try Folder(path, calls: calls)
@@ -37,7 +37,7 @@ package final class SegmentFiles: @unchecked Sendable {
         spares = try Spares(path, names, segmentBytes: segmentBytes, calls: calls)
     }
 
-    /// All bytes of a segment, for `Journal.recover`. The newest one is made durable and read from
+    /// All bytes of a segment, for `WAL.recover`. The newest one is made durable and read from
     /// the disk, not from memory: a sync that failed earlier may have left bytes there that the disk
     /// never got.
     package func load(_ number: UInt64) throws(DiskFailure) -> MappedFile {
@@ -53,7 +53,7 @@ package final class SegmentFiles: @unchecked Sendable {
 
     /// Does what the journal wants, in order. After `noSpace` the same list may be tried again from
     /// its start; after any other failure every call fails.
-    package func perform(_ writes: [Journal.Write]) throws(DiskFailure) {
+    package func perform(_ writes: [WAL.Write]) throws(DiskFailure) {
         if let failure { throw failure }
         do throws(DiskFailure) {
             for write in writes { try perform(write) }
@@ -64,7 +64,7 @@ package final class SegmentFiles: @unchecked Sendable {
         }
     }
 
-    private func perform(_ write: Journal.Write) throws(DiskFailure) {
+    private func perform(_ write: WAL.Write) throws(DiskFailure) {
         switch write {
         case .prepare(let segment, let bytes): try prepare(segment, bytes: bytes)
         case .write(let segment, let offset, let bytes):

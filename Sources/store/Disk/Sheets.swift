@@ -1,6 +1,6 @@
+internal import Base
 internal import CLMDB
 internal import MVCC
-internal import Units
 
 /// The records of `Table.events`, many on one sheet: a value of LMDB's, under the key of the first.
 ///

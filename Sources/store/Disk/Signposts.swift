@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 
 /// The branches of one tree as it was committed, as far as searches came by them: an index in memory.
 ///

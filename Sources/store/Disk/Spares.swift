@@ -1,6 +1,6 @@
+internal import Base
 internal import Glibc
 internal import Synchronization
-internal import Units
 
 /// Files of a segment's size whose blocks are all written, so that syncing a group later moves no
 /// metadata (half the time of a growing file).

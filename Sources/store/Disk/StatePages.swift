@@ -1,5 +1,5 @@
+internal import Base
 internal import Glibc
-internal import Units
 
 /// What a walk over the pages of the state's file came to; see `PageWalk`.
 package struct StatePages {

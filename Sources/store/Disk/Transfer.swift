@@ -1,6 +1,6 @@
+package import Base
 internal import Glibc
 package import MVCC
-package import Units
 
 /// One checkpoint on its way to a peer, chunk by chunk, while later ones are committed. Belongs to
 /// one thread at a time.

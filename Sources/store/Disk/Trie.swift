@@ -1,6 +1,6 @@
+internal import Base
 internal import CLMDB
 internal import MVCC
-internal import Units
 
 /// Keys of any length over LMDB's, which end at 511 bytes; order is kept.
 ///

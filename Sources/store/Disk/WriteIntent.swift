@@ -1,5 +1,5 @@
+internal import Base
 internal import Glibc
-internal import Units
 
 /// The state's file keeps on its first page what the state was before that which is being written, until this
 /// is durable.

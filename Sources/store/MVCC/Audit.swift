@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Whether the tables of a state agree with themselves: every record is well formed, every version has
 /// its event and every event its version, keys are counted right, leases have their keys and keys

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// How many keys there are, by district, so that nobody has to be counted twice.
 ///

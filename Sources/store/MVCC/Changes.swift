@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What changed in a state since a revision, as records of the state as it is now.
 ///

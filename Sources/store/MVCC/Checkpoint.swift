@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What was written since the checkpoint before, set aside to be written into tables: on another
 /// thread, in one transaction of the engine. It may be written again when that failed.

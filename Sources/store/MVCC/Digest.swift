@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// A number that goes on with every change: two members that applied the same log have the same one.
 package struct Digest: Equatable, Sendable {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 package enum EventKind: UInt8, BitwiseCopyable, Sendable {
     case put = 0

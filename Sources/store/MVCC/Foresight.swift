@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Keys that will soon be looked up, one after the other.
 ///

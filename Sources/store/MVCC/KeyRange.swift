@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// One key, or all keys in an interval.
 package struct KeyRange: Hashable, Sendable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The keys of an overlay in their order: a B+tree of their numbers.
 ///

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The keys of an overlay, each once and numbered as they came, with the newest version of each; found by
 /// their hash.

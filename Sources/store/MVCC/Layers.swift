@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The state as four sheets of glass, one above the other: what a transaction is about to write, what
 /// was written since the last checkpoint began, what that checkpoint is writing, and the tables. Who

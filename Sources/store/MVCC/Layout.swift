@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// How records look in the tables. Keys are big-endian, so that they order as their numbers do;
 /// values are little-endian.

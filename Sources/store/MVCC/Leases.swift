@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Leases by name, and by when they end.
 ///

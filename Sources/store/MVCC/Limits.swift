@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Every size of this room, and what happens at it.
 package enum Limits {

@@ -16,8 +16,8 @@
 /// - The tables hold what was applied up to `Mark` and nothing later; overlays hold only what is later.
 /// - A tombstone is kept until compaction passes it, so that older versions stay hidden below it.
 ///
-/// Imports: `Units`. Never: Raft, Wire, files, clocks, iteration of a `Dictionary` or `Set`.
-package import Units
+/// Imports: `Base`. Never: Raft, Wire, files, clocks, iteration of a `Dictionary` or `Set`.
+package import Base
 
 package struct MVCC {
     var layers: Layers

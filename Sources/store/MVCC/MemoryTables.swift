@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Tables in memory, for tests and the simulator.
 package final class MemoryTables: WritableTables {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What was written since a checkpoint: every version, in order, and an index by key.
 struct Overlay: Sendable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Earlier versions of keys, as the tables have them.
 ///

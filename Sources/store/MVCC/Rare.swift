@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What seldom happens to keys and their history; see `Marks`.
 package enum Rare: String, Situation {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 extension MVCC {
     /// Visits pairs in the order of the query. A pair for which `visit` returns false was not taken:

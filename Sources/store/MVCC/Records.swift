@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Records that are kept with the state beside the keys: sessions of clients, users and roles, the
 /// directory tree, alarms. They have no revisions: of each the newest is all there is.

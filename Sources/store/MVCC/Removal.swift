@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What was compacted leaves with checkpoints. When nobody writes, none would come by themselves.
 extension MVCC {

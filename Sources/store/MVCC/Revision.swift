@@ -1,4 +1,4 @@
-// Public although nobody outside sees them, as in `Units.Bytes`: else each comparison is three calls.
+// Public although nobody outside sees them, as in `Base.Bytes`: else each comparison is three calls.
 
 /// A point in the store's history. Every write that changes something makes one; an empty store is
 /// at 1.

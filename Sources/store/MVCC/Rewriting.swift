@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Keys written again, revision by revision, as changes tell of them.
 ///

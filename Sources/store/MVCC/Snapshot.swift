@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// State as a row of records, `[1 table][4 key length][4 value length][key][value]`, little endian,
 /// cut into chunks; one record is never split, nor an event from the version that it replaced, which follows

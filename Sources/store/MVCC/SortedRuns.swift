@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Values by key, in order of key: a list of short sorted runs, which is what a large sorted array is
 /// without its long moves.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The keys of a range in an order that is not their own: gathered a slice at a time, then handed out.
 ///

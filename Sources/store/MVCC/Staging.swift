@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 // A transaction on trial: what it would write can be weighed before it is settled.
 extension MVCC {

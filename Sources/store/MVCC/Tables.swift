@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// The ordered tables below the state. Numbers are on disk and in snapshots: never renumber.
 public enum Table: UInt8, CaseIterable, Sendable {

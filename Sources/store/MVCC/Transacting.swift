@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 extension MVCC {
     /// Does all of one path or nothing. Compares and reads see what the operations before them in the

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// One version of a key: what one write made of it.
 struct Version: BitwiseCopyable, Sendable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Goes through the keys of all overlays in order, each key once.
 struct Walk {

@@ -1,7 +1,7 @@
-package import Units
+package import Base
 
 /// The name of a watcher in its registry.
-/// Public although nobody outside sees it, as in `Units.Bytes`: every event looks at it many times.
+/// Public although nobody outside sees it, as in `Base.Bytes`: every event looks at it many times.
 public struct WatcherID: RawRepresentable, Hashable, Comparable, Sendable {
     public let rawValue: UInt64
 

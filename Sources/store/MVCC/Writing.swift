@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 // Writes. A single put goes straight into the active overlay. All others are first staged in the
 // pending one, where reads see them, and committed from there; a failure only forgets it.

@@ -1,5 +1,5 @@
+internal import Base
 internal import CTLS
-internal import Units
 
 /// The few calls of libcrypto that are needed here.
 enum Crypto {

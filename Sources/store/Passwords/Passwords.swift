@@ -7,7 +7,7 @@
 ///
 /// The same lock guards what is sealed with a secret: see `Seal`.
 ///
-/// Imports: `CTLS`, `Units`. Never: the loop's thread (deriving blocks on purpose), files, the network.
+/// Imports: `CTLS`, `Base`. Never: the loop's thread (deriving blocks on purpose), files, the network.
 
 /// What is kept of one password.
 ///

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What makes bytes unreadable, and every change of them known, to all who lack a secret.
 ///

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What the leader counts, and what follows from it: sections 3.6.2, 4.2.2 and 4.3.
 extension Raft {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What is safe on this member's disk, as far as it has been told.
 ///

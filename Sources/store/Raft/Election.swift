@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Who said what in the election under way.
 struct Ballot: Equatable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Whether a member may take part in elections.
 ///

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// How far a follower's log is known to be the leader's, and whether that must still be told.
 struct Acknowledgement: Equatable {

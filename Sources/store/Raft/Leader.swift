@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The leader's day: sections 3.4, 3.5 and 6.2 (CheckQuorum).
 extension Raft {

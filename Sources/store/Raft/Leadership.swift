@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What only a leader has. Empty on everyone else.
 struct Leadership: Equatable {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Every size in the room that is not a setting.
 package enum Limits {

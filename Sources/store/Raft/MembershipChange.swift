@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Who belongs: chapter 4. Every wish becomes the membership wanted in the end; there is one way to
 /// get there.

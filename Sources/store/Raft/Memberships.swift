@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The memberships that the log holds, so that taking back entries brings back the older one.
 struct Memberships: Equatable {

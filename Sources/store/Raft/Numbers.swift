@@ -1,4 +1,4 @@
-// Public although nobody outside sees them, as in `Units.Bytes`: else each comparison is three calls.
+// Public although nobody outside sees them, as in `Base.Bytes`: else each comparison is three calls.
 
 /// Who. 0 is nobody.
 public struct MemberID: RawRepresentable, Hashable, Comparable, Sendable {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What a leader knows of one member, itself included.
 struct Progress: Equatable {

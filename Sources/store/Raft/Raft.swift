@@ -22,8 +22,8 @@
 /// `Commit` its aim; `Follower` copies; `ReadIndex`, `Transfer`, `MembershipChange` and `Snapshot`
 /// are one concern each. `Log`, `Memberships`, `Durability` and `Progress` hold what they work on.
 ///
-/// Imports: `Units`. Never: Wire, MVCC, clocks, files, sockets, threads.
-package import Units
+/// Imports: `Base`. Never: Wire, MVCC, clocks, files, sockets, threads.
+package import Base
 
 package struct Raft: Equatable {
     private let inPlace = InPlace()

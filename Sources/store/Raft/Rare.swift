@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What seldom happens to the log and its leaders; see `Marks`.
 package enum Rare: String, Situation {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Linearizable reads without a log entry: section 6.4.
 ///

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Sorting messages by their term before anyone looks inside (section 3.3).
 extension Raft {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Keeping followers at the leader's heels: sections 3.5 and 10.2.1.
 extension Raft {

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What one member is told once and for all.
 package struct Settings: Equatable, Sendable {

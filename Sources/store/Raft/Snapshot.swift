@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The log's front gives way to saved states: chapter 5. The states themselves are the shell's.
 extension Raft {

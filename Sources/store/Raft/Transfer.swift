@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Handing over the lead: section 3.10.
 extension Raft {

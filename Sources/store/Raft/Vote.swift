@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Giving votes: sections 3.4, 3.6.1, 4.2.3 and 9.6.
 extension Raft {

@@ -1,8 +1,8 @@
 package import Archive
+internal import Base
 package import Disk
 internal import MVCC
 internal import Store
-internal import Units
 
 /// What a backup holds, after every byte of it was looked at.
 package struct BackupCheck: Equatable, Sendable {

@@ -1,10 +1,10 @@
 internal import Archive
+internal import Base
 internal import Disk
-internal import Journal
 internal import MVCC
 internal import Raft
 internal import Store
-internal import Units
+internal import WAL
 
 /// A stopped member's data directory, looked at from the lock to the last record; nothing is changed.
 ///
@@ -48,7 +48,7 @@ package struct Checkup {
 
     // MARK: Whose it is
 
-    private mutating func identity(_ inspection: Inspection) -> Journal.Identity? {
+    private mutating func identity(_ inspection: Inspection) -> WAL.Identity? {
         do throws(DirectoryRefusal) {
             guard let found = try inspection.identity() else {
                 note("identity", false, "there is no identity file")
@@ -65,7 +65,7 @@ package struct Checkup {
     }
 
     private mutating func slots(
-        _ inspection: Inspection, _ identity: Journal.Identity
+        _ inspection: Inspection, _ identity: WAL.Identity
     ) -> DualSlots.Content? {
         do throws(DirectoryRefusal) {
             let (content, copies) = try inspection.slots(identity)
@@ -87,11 +87,11 @@ package struct Checkup {
     // MARK: Log
 
     private mutating func log(
-        _ inspection: Inspection, _ identity: Journal.Identity, _ slots: DualSlots.Content?
-    ) -> [Journal.Record]? {
-        let recovery: Journal.Recovery
+        _ inspection: Inspection, _ identity: WAL.Identity, _ slots: DualSlots.Content?
+    ) -> [WAL.Record]? {
+        let recovery: WAL.Recovery
         do throws(DiskFailure) {
-            recovery = try Journal.recover(
+            recovery = try WAL.recover(
                 identity: identity, segments: try inspection.segments(),
                 knownDurable: slots?.knownDurable ?? 0
             ) { (number) throws(DiskFailure) in try inspection.load(number) }
@@ -162,7 +162,7 @@ package struct Checkup {
 
     /// Carries out what the log holds beyond the state.
     private mutating func compare(
-        _ records: [Journal.Record]?, _ tables: LMDBTables, _ identity: Journal.Identity
+        _ records: [WAL.Record]?, _ tables: LMDBTables, _ identity: WAL.Identity
     ) {
         guard Replay.isSound(tables) else {
             return note("together", false, "the state does not say who the members are")

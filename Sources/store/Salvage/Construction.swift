@@ -1,10 +1,10 @@
 internal import Archive
+internal import Base
 internal import Disk
-internal import Journal
 internal import MVCC
 internal import Raft
 internal import Store
-internal import Units
+internal import WAL
 
 /// A data directory in the making, beside the place that it will have.
 ///
@@ -226,7 +226,7 @@ final class Construction {
         }
         try commit()
         let term = state!.mark.term
-        let identity = Journal.Identity(
+        let identity = WAL.Identity(
             cluster: founding.cluster, member: founding.member.rawValue)
         do throws(DirectoryRefusal) {
             try directory.claim(identity)

@@ -1,10 +1,10 @@
 internal import Archive
+internal import Base
 internal import Disk
-internal import Journal
 internal import MVCC
 internal import Raft
 internal import Store
-internal import Units
+internal import WAL
 
 /// One member that survived its cluster, as the first of a new one.
 ///
@@ -22,7 +22,7 @@ package struct ForcedCluster {
     package let oldMembers: Int
 
     private let directory: DataDirectory
-    private let identity: Journal.Identity
+    private let identity: WAL.Identity
     private let engine: Engine
     private let log: [Archive.LogRecord]
 
@@ -79,12 +79,12 @@ package struct ForcedCluster {
     }
 
     private static func log(
-        _ directory: DataDirectory, _ identity: Journal.Identity, _ slots: DualSlots,
+        _ directory: DataDirectory, _ identity: WAL.Identity, _ slots: DualSlots,
         above mark: Mark
     ) throws(Salvage.Failure) -> [Archive.LogRecord] {
         let recovery = try Salvage.disk { () throws(DiskFailure) in
             let files = try SegmentFiles(directory.logPath)
-            return try Journal.recover(
+            return try WAL.recover(
                 identity: identity, segments: files.numbers,
                 knownDurable: slots.content.knownDurable
             ) { (number) throws(DiskFailure) in try files.load(number) }

@@ -1,9 +1,9 @@
 internal import Archive
+internal import Base
 package import Disk
 internal import MVCC
 internal import Raft
 internal import Store
-internal import Units
 
 /// A member of a new cluster, made from a full backup and increments that follow one another.
 ///

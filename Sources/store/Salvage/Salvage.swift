@@ -13,7 +13,7 @@
 /// - A cluster that is made here has an id that no other has, so that its members never talk to
 ///   those of the old one; members made from the same backups in the same way have the same.
 ///
-/// Imports: Archive, Journal, MVCC, Raft, Store, Disk, Units. Never: sockets, the event loop, words
+/// Imports: Archive, WAL, MVCC, Raft, Store, Disk, Units. Never: sockets, the event loop, words
 /// for terminals other than reasons.
 package enum Salvage {
     /// Why a deed was not done. Nothing was changed.

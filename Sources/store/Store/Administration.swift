@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 package import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// Changes of members and of leadership: one at a time, answered when they are in force.

@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// Who is let in when there is more than can be done.

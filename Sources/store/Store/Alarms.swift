@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 package import Wire
 
 /// What an operator should know and every member agrees on. An alarm is a record of the state: kind

@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// The first moments of a member's life. When a whole cluster starts, nobody leads, and waiting for a

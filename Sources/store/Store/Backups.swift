@@ -1,8 +1,8 @@
 internal import Archive
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// State and log on their way to clients that keep them.

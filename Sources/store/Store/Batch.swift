@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// A bundle of commands of one origin: the payload of one log entry. Layout in proto/raft.proto.

@@ -1,5 +1,5 @@
+internal import Base
 package import Raft
-internal import Units
 internal import Wire
 
 /// Which processes call as members, so that two with one identity are noticed.

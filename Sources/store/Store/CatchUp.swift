@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 
 /// The log that a leader keeps for members that it gives a snapshot.
 ///

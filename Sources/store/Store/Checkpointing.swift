@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// From overlay to tables, and what the log may then forget.
@@ -276,7 +276,7 @@ extension Store {
 
     mutating func releaseLog(through index: UInt64) {
         precondition(index <= checkpointing.durable, "only what a checkpoint holds is forgotten")
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         journal.release(through: index, before: persistence.inFlight?.needed ?? .max, into: &writes)
         if persistence.inFlight != nil {
             persistence.released = max(index, persistence.released ?? 0)

@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// Between Raft and the rest: what Raft asks for is done here, in the order in which it asks.
@@ -73,7 +73,7 @@ extension Store {
     private mutating func recovered() {
         precondition(!raft.isRecovering, "the log holds again all that it may have lost")
         effects.healthChanged = true
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         journal.abandon(into: &writes)
         precondition(journal.abandoned.isEmpty, "a damaged log is given up once")
         Rare.logWholeAgain.mark()
@@ -100,7 +100,7 @@ extension Store {
 /// What is on its way to the disk.
 struct Persistence {
     /// Entries that Raft appended and no group holds yet.
-    var unwritten: [Journal.Record] = []
+    var unwritten: [WAL.Record] = []
     /// Until then they wait for more, if the leader does not wait for them.
     var writeDue = Instant.zero
     /// The log begins anew after this index, before `unwritten`.
@@ -198,7 +198,7 @@ extension Store {
         guard persistence.inFlight == nil,
             persistence.restart != nil || persistence.writeDeadline <= now
         else { return }
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         var last = (index: LogIndex.zero, term: Term.zero)
         let replaces =
             persistence.restart != nil || persistence.unwritten[0].index <= journal.lastIndex

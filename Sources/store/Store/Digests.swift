@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// Whether the members still hold the same: a mark in the log, a report of every member, a verdict.

@@ -1,7 +1,7 @@
-package import Journal
+internal import Base
 package import MVCC
 package import Raft
-internal import Units
+package import WAL
 package import Wire
 
 /// What a turn asks of the shell. Frames and messages name their bodies as ranges of `bytes`, so
@@ -119,9 +119,9 @@ package struct OutgoingMessage {
 
 package enum LogJob {
     /// Answered by `Event.logWritten` when the last write is durable.
-    case write([Journal.Write])
+    case write([WAL.Write])
     /// Nothing waits for these.
-    case tidy([Journal.Write])
+    case tidy([WAL.Write])
     /// Answered by `Event.slotsSaved`.
     case save(Slots)
 }

@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 package import MVCC
 package import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// A connection of a client, numbered by the shell and never used twice.

@@ -1,5 +1,5 @@
+internal import Base
 package import Raft
-internal import Units
 
 /// Who this member is and with whom it starts, from flags alone.
 package struct Founding: Equatable, Sendable {

@@ -1,7 +1,7 @@
+package import Base
 internal import MVCC
 internal import Prometheus
 internal import Raft
-package import Units
 internal import Wire
 
 /// Is it well? What can be said at once, and a read that only a majority can confirm.

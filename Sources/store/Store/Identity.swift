@@ -1,7 +1,7 @@
-package import Journal
+package import Base
 package import MVCC
 package import Raft
-package import Units
+package import WAL
 internal import Wire
 
 /// Who this member is; never changes for a data directory.
@@ -148,8 +148,8 @@ package struct Settings: Equatable, Sendable {
 
 /// What a member finds on its disk.
 package struct Recovered {
-    package var journal: Journal
-    package var records: [Journal.Record]
+    package var journal: WAL
+    package var records: [WAL.Record]
     package var hardState: HardState
     /// The state of the last checkpoint.
     package var tables: any Tables
@@ -157,7 +157,7 @@ package struct Recovered {
     package var life: UInt64?
 
     package init(
-        journal: Journal, records: [Journal.Record], hardState: HardState, tables: any Tables
+        journal: WAL, records: [WAL.Record], hardState: HardState, tables: any Tables
     ) {
         self.journal = journal
         self.records = records
@@ -218,7 +218,7 @@ extension Entry {
     /// A newer program's log may hold others.
     static func knows(kind: UInt8) -> Bool { Kind(rawValue: kind) != nil }
 
-    init(record: Journal.Record) {
+    init(record: WAL.Record) {
         let body: Body
         switch Kind(rawValue: record.kind) {
         case .empty: body = .empty
@@ -230,7 +230,7 @@ extension Entry {
             term: Term(rawValue: record.term), index: LogIndex(rawValue: record.index), body: body)
     }
 
-    func record(cluster: UInt64) -> Journal.Record {
+    func record(cluster: UInt64) -> WAL.Record {
         let (kind, payload): (Kind, [UInt8]) =
             switch body {
             case .empty: (.empty, [])
@@ -238,7 +238,7 @@ extension Entry {
             case .membership(let membership):
                 (.membership, MembershipMessage(membership, cluster: cluster).encoded)
             }
-        return Journal.Record(
+        return WAL.Record(
             kind: kind.rawValue, term: term.rawValue, index: index.rawValue, payload: payload)
     }
 }

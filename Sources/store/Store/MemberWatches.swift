@@ -1,6 +1,6 @@
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
 internal import Wire
 
 /// Who follows the members here: MEMBER_WATCH.

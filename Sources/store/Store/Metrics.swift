@@ -1,5 +1,5 @@
+package import Base
 internal import Raft
-package import Units
 internal import Wire
 
 /// What is counted and timed, from the start of this process on. Nothing is decided by it.

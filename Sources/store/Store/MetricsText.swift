@@ -1,7 +1,7 @@
+package import Base
 internal import MVCC
 internal import Prometheus
 package import Raft
-package import Units
 internal import Wire
 
 /// What only the shell knows of this machine and process; looked up when metrics are asked for.

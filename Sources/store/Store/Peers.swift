@@ -1,7 +1,7 @@
-internal import Journal
+package import Base
 internal import MVCC
 package import Raft
-package import Units
+internal import WAL
 internal import Wire
 
 /// What members tell each other: Raft's messages, forwarded batches and snapshot chunks, all as the

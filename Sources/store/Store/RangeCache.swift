@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// Pairs as answers have them, of those parts of the key space that are read again and again.

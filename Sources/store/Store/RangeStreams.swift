@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// A range that is answered in chunks, all at one revision.

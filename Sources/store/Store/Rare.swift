@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What seldom happens to a member as a whole; see `Marks`.
 package enum Rare: String, Situation {

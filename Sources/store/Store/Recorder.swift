@@ -1,6 +1,6 @@
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
 internal import Wire
 
 /// The flight recorder: what the store was given lately, so that it can be seen, or even be done, again.

@@ -1,7 +1,7 @@
-package import Journal
+package import Base
 package import MVCC
 package import Raft
-package import Units
+package import WAL
 internal import Wire
 
 /// What a flight recorder held, read back.
@@ -181,7 +181,7 @@ package struct StartFacts: Sendable {
     package var life: UInt64
     /// The state in chunks, and the log; empty when they are too large to be kept.
     package var state: [[UInt8]] = []
-    package var records: [Journal.Record] = []
+    package var records: [WAL.Record] = []
     var isWhole = false
 
     init(
@@ -610,12 +610,12 @@ struct RecordReader {
         String(decoding: try counted(), as: UTF8.self)
     }
 
-    mutating func record() throws(Recording.Fault) -> Journal.Record {
+    mutating func record() throws(Recording.Fault) -> WAL.Record {
         checkInvariants()
         let kind = try byte()
         let term = try word()
         let index = try word()
-        return Journal.Record(kind: kind, term: term, index: index, payload: try counted())
+        return WAL.Record(kind: kind, term: term, index: index, payload: try counted())
     }
 
     mutating func facts() throws(Recording.Fault) -> ProcessFacts {

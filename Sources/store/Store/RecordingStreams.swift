@@ -1,5 +1,5 @@
+package import Base
 internal import MVCC
-package import Units
 internal import Wire
 
 /// A recording on its way to whoever asked: the pieces as they were then, and the place.

@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 package import Wire
 
 /// A member whose state is doubted: by the others, since its digest differs, or by itself, since a

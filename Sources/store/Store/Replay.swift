@@ -1,8 +1,8 @@
 package import Archive
-package import Journal
+package import Base
 package import MVCC
 internal import Raft
-package import Units
+package import WAL
 internal import Wire
 
 /// A log that is carried out away from its cluster, as every member carried it out.
@@ -17,7 +17,7 @@ package struct Replay {
         let identity = Identity(
             cluster: cluster, member: MemberID(rawValue: .max), name: "replay", version: "")
         let recovered = Recovered(
-            journal: Journal(identity: Journal.Identity(cluster: cluster, member: .max)),
+            journal: WAL(identity: WAL.Identity(cluster: cluster, member: .max)),
             records: [],
             hardState: HardState(term: Term(rawValue: state.mark.term), vote: nil), tables: tables)
         // No member has this incarnation: nobody waits for an answer here.
@@ -101,7 +101,7 @@ extension Replay {
     /// What of a member's log goes on from its state; nil when there is a gap between them. Where the
     /// log has another entry at the state's mark it is older than the state, and all of it is void.
     package static func following(
-        _ mark: Mark, in records: [Journal.Record]
+        _ mark: Mark, in records: [WAL.Record]
     ) -> [Archive.LogRecord]? {
         var rest = records.drop { $0.index < mark.index }
         guard let first = rest.first else { return [] }
@@ -150,7 +150,7 @@ extension Replay {
 extension Entry {
     init(archived record: Archive.LogRecord) {
         self.init(
-            record: Journal.Record(
+            record: WAL.Record(
                 kind: record.kind, term: record.term, index: record.index,
                 payload: record.payload))
         precondition(

@@ -1,7 +1,7 @@
-internal import Journal
+package import Base
 internal import MVCC
 internal import Raft
-package import Units
+internal import WAL
 internal import Wire
 
 /// The counter: every request of a client comes in here.

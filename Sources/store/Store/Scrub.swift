@@ -1,7 +1,7 @@
-package import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+package import WAL
 internal import Wire
 
 /// What a part of a scrub came to; made by whoever reads the disk.

@@ -1,6 +1,6 @@
+package import Base
 internal import MVCC
 package import Raft
-package import Units
 internal import Wire
 
 /// An operation that took longer than an operator thinks it should, and what it waited for most.

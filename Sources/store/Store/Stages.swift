@@ -1,5 +1,5 @@
+internal import Base
 internal import Raft
-internal import Units
 
 /// Where each entry has been on its way through this member: log, disk, majority.
 struct Stages {

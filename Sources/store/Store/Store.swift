@@ -2,7 +2,7 @@
 ///
 /// Picture a notary's office. Requests come in at the counter and are written into the day's book in
 /// bundles (`Batch`); the book is copied to the other offices (`Raft`) and put into the safe
-/// (`Journal`); only when a majority has a bundle in their safes is it carried out on the shelves
+/// (`WAL`); only when a majority has a bundle in their safes is it carried out on the shelves
 /// (`MVCC`) and the people at the counter get their answers. Nobody in this office owns a pen, a clock
 /// or a telephone: they say what is to be written, sent or answered (`Effects`), and are told what
 /// came of it (`Event`).
@@ -14,12 +14,12 @@
 /// - A command is carried out at most once: it is proposed again only when it is certain that the
 ///   earlier attempt can never commit.
 ///
-/// Imports: `Raft`, `MVCC`, `Journal`, `Archive`, `Wire`, `Units`. Never: files, sockets, clocks, threads.
+/// Imports: `Raft`, `MVCC`, `WAL`, `Archive`, `Wire`, `Base`. Never: files, sockets, clocks, threads.
 
-internal import Journal
+package import Base
 package import MVCC
 package import Raft
-package import Units
+internal import WAL
 internal import Wire
 
 /// One member: events in, effects out; see above.
@@ -35,7 +35,7 @@ package struct Store {
 
     var raft: Raft
     var mvcc: MVCC
-    var journal: Journal
+    var journal: WAL
     var chance: Chance
     var now: Instant
 

@@ -1,7 +1,7 @@
-internal import Journal
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
+internal import WAL
 internal import Wire
 
 /// State on its way from a leader to a member that the log can no longer bring up to date.

@@ -1,7 +1,7 @@
-package import Journal
+internal import Base
 package import MVCC
 internal import Raft
-internal import Units
+package import WAL
 internal import Wire
 
 /// What a log may hold is agreed upon: a command that older programs do not know is carried out only
@@ -119,7 +119,7 @@ extension Store {
     }
 
     /// The number of the first record whose kind this program does not know.
-    package static func unknown(among records: [Journal.Record]) -> UInt64? {
+    package static func unknown(among records: [WAL.Record]) -> UInt64? {
         records.first { !Entry.knows(kind: $0.kind) }?.index
     }
 

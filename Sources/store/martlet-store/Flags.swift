@@ -1,4 +1,5 @@
 import ArgumentParser
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
@@ -6,7 +7,6 @@ import Glibc
 import RPC
 import Raft
 import Store
-import Units
 import Wire
 
 /// What an operator may say, on the command line or, with the same names, in the config file. The

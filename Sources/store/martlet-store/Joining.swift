@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import RPC
 import Raft
 import Store
 import TLS
-import Units
 import Wire
 
 /// Asks a cluster to take this member in, before it has anything of its own.

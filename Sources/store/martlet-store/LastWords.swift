@@ -1,7 +1,7 @@
+import Base
 import Disk
 import Glibc
 import Store
-import Units
 
 /// What a program does that dies by its own doing: it leaves a word on how, and the recording of what led
 /// to it, then dies as it would have.

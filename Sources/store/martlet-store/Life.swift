@@ -1,13 +1,13 @@
+import Base
 import Daemon
 import DaemonMain
 import Disk
 import EventLoop
-import Journal
 import RPC
 import Raft
 import Store
 import TLS
-import Units
+import WAL
 import Wire
 
 /// How the process ends: its exit code. `services/` and `compose/parts/supervise` know the numbers.

@@ -1,7 +1,7 @@
 import Disk
-import Journal
 import Raft
 import Store
+import WAL
 
 /// What the log's thread owns: the segment files and the slots. Nothing else writes to them.
 final class LogThread {

@@ -1,9 +1,9 @@
+import Base
 import Disk
-import Journal
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 
 /// A member's disk, opened and understood.
 struct Opened {
@@ -15,9 +15,9 @@ struct Opened {
     var files: SegmentFiles
     var slots: DualSlots
     /// What was cut off, for the log.
-    var cut: Journal.TornTail?
+    var cut: WAL.TornTail?
     /// What was damaged, and is mended or being mended.
-    var damage: Journal.Damage?
+    var damage: WAL.Damage?
     /// Why the state is not the member's own, and has to be got from the others.
     var doubt: String?
     var life: LifeFile
@@ -32,9 +32,9 @@ enum RepairPolicy: String {
 enum StartRefusal: Error, CustomStringConvertible {
     case directory(DirectoryRefusal)
     case founding(Founding.Fault)
-    case damaged(String, Journal.Damage)
+    case damaged(String, WAL.Damage)
     /// There is nobody to get the missing entries from.
-    case damagedAlone(String, Journal.Damage)
+    case damagedAlone(String, WAL.Damage)
     /// The state cannot be read, and there is nobody to get another from, or no telling who.
     case damagedState(String, String, Remedy)
     case foreignLog(String)
@@ -126,7 +126,7 @@ extension Opened {
         let found = try refusing { () throws(DirectoryRefusal) in try directory.identity() }
         let own =
             if let found, !isExplicit || directory.foundedAs == founding.cluster { found } else {
-                Journal.Identity(cluster: founding.cluster, member: founding.member.rawValue)
+                WAL.Identity(cluster: founding.cluster, member: founding.member.rawValue)
             }
         if found == nil { try begin(directory, with: founding) }
         try refusing { () throws(DirectoryRefusal) in try directory.claim(own) }
@@ -226,16 +226,16 @@ extension Opened {
     ) throws(StartRefusal) -> Opened {
         let tables = try disk { () throws(DiskFailure) in try engine.tables() }
         let files = try disk { () throws(DiskFailure) in try SegmentFiles(directory.logPath) }
-        let own = Journal.Identity(cluster: identity.cluster, member: identity.member.rawValue)
+        let own = WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
         let recovery = try disk { () throws(DiskFailure) in
-            try Journal.recover(
+            try WAL.recover(
                 identity: own, segments: files.numbers, knownDurable: slots.content.knownDurable,
                 covered: MVCC(tables: tables).mark.index
             ) { (number) throws(DiskFailure) in try files.load(number) }
         }
         let recovered: Recovered
-        var torn: Journal.TornTail?
-        var mended: Journal.Damage?
+        var torn: WAL.TornTail?
+        var mended: WAL.Damage?
         switch recovery {
         case .ready(let journal, let records, let cut):
             torn = cut
@@ -256,13 +256,13 @@ extension Opened {
     /// Makes the best of a damaged log. What is lost for certain is got from the others later; the
     /// damaged files stay until then.
     private static func mend(
-        _ damage: Journal.Damage, _ directory: DataDirectory, _ slots: DualSlots,
+        _ damage: WAL.Damage, _ directory: DataDirectory, _ slots: DualSlots,
         _ files: SegmentFiles, _ tables: LMDBTables, _ identity: Identity
     ) throws(StartRefusal) -> Recovered {
-        let own = Journal.Identity(cluster: identity.cluster, member: identity.member.rawValue)
+        let own = WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
         let covered = MVCC(tables: tables).mark.index
         let salvage = try disk { () throws(DiskFailure) in
-            try Journal.salvage(
+            try WAL.salvage(
                 identity: own, segments: files.numbers, knownDurable: slots.content.knownDurable,
                 covered: covered
             ) { (number) throws(DiskFailure) in try files.load(number) }
@@ -289,7 +289,7 @@ extension Opened {
 
 extension Recovered {
     fileprivate init(
-        _ journal: Journal, _ records: [Journal.Record], _ slots: DualSlots, _ tables: LMDBTables
+        _ journal: WAL, _ records: [WAL.Record], _ slots: DualSlots, _ tables: LMDBTables
     ) {
         let vote = slots.content.vote
         self.init(

@@ -1,9 +1,9 @@
+import Base
 import Daemon
 import Disk
 import EventLoop
 import Raft
 import Store
-import Units
 import Wire
 
 // What the pages of a member say: its metrics, and whether it is well.

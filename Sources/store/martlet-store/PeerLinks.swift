@@ -1,9 +1,9 @@
+import Base
 import EventLoop
 import RPC
 import Raft
 import Store
 import TLS
-import Units
 import Wire
 
 /// Connections to the other members: to each one for small messages and one for bulk. What members

@@ -1,13 +1,13 @@
+import Base
 import Daemon
 import Disk
 import EventLoop
-import Journal
 import MVCC
 import Passwords
 import RPC
 import Raft
 import Store
-import Units
+import WAL
 import Wire
 
 /// One member in the world: the loop gives it events, and what it asks for is done here.
@@ -107,7 +107,7 @@ final class Shell {
         passwords = Worker(on: loop, name: "passwords") {}
         let segments = SegmentScrub(
             opened.directory.logPath,
-            identity: Journal.Identity(
+            identity: WAL.Identity(
                 cluster: opened.identity.cluster, member: opened.identity.member.rawValue))
         scrubber = Worker(on: loop, name: "scrub") { segments }
         timer = Timer(on: loop) { [weak self] _ in self?.tick() }

@@ -1,7 +1,7 @@
+import Base
 import Disk
 import MVCC
 import Store
-import Units
 
 /// What the state's thread owns: the engine's writing side, snapshots being sent, and the one that
 /// comes in.

@@ -1,8 +1,8 @@
+import Base
 import Daemon
 import EventLoop
 import RPC
 import TLS
-import Units
 import Wire
 
 /// Says who was turned away at a door, and why: at most once a second, however many knock.

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Records
 import UnitFiles
-import Units
 import Wire
 
 /// Instances that are down, or about to be, because a leader said so: by `Update=` and `Drain=` only so many

@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 
 /// What goes wrong.
 enum Accident: CaseIterable {

@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 import Wire
 
 /// Keys with one prefix, kept up as the store has them; see `Client.Replica`.

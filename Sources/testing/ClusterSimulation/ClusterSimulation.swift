@@ -1,3 +1,4 @@
+package import Base
 /// A cluster that runs units, in a world where nothing is left to chance and everything goes wrong.
 ///
 /// Picture a flight simulator. The pilots are real: a `Controller` decides which machine runs what, and a
@@ -17,10 +18,9 @@
 ///   stopped only with a cause on record, and only so many of a template at once; each unit that waits has a
 ///   reason; in each zone one machine goes down at a time; without faults all comes to rest.
 ///
-/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Units`, and clock and schedule of `Simulation`.
+/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and clock and schedule of `Simulation`.
 /// Never: sockets, files, clocks, threads.
 package import Simulation
-package import Units
 
 package struct ClusterSimulation {
     /// What to run. What is nil is drawn from the seed.

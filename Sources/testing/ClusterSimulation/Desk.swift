@@ -1,8 +1,8 @@
+import Base
 import Placement
 import Records
 import Simulation
 import UnitFiles
-import Units
 import Wire
 
 /// The machine's side: the real `Reconciler`, between the store and systemd as `MachineDesk` puts it there.

@@ -1,8 +1,8 @@
+import Base
 import Placement
 import Records
 import Simulation
 import UnitFiles
-import Units
 import Wire
 
 /// The cluster's side: the real `Controller`, between elections and transactions as martlet-scheduler's

@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 import Wire
 
 /// Claims on units with `Exclusive=`, and the timers of systemd's that end them when nobody renews a claim; see

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Records
 import UnitFiles
-import Units
 import Wire
 
 /// Whether what a leader decides keeps what was promised, by all that the leader knew.

@@ -1,8 +1,8 @@
+import Base
 import Placement
 import Records
 import Simulation
 import UnitFiles
-import Units
 import Wire
 
 /// The big world: what one leader has to carry when 10,000 machines run 1,000,000 units.

@@ -1,6 +1,6 @@
+import Base
 import Placement
 import Simulation
-import Units
 import Wire
 
 /// A machine: power, a disk, a systemd, and one daemon that may be there or not.

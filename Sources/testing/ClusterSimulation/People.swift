@@ -1,7 +1,7 @@
+import Base
 import Records
 import Simulation
 import UnitFiles
-import Units
 import Wire
 
 /// Those who want units, and change their minds.

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Records
 import UnitFiles
-import Units
 import Wire
 
 /// What a leader was told, kept plainly, to judge what it decides: nobody can be blamed for what has not

@@ -1,6 +1,6 @@
+import Base
 import Placement
 import Simulation
-import Units
 
 /// Mistakes that are made on purpose, to see that somebody notices.
 package enum Planted: String, CaseIterable, Sendable {

@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 import Wire
 
 /// What a machine's two clocks show: the one that nobody can set, and the one on the wall.

@@ -1,7 +1,7 @@
+import Base
 import Placement
 import Records
 import UnitFiles
-import Units
 import Wire
 
 /// Sees what really happens, on all machines at once.

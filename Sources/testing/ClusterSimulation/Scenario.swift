@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 
 /// What kind of world a seed makes: how many machines, how fast, and how badly things go.
 struct Scenario {

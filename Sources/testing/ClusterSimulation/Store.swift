@@ -1,5 +1,5 @@
+import Base
 import Simulation
-import Units
 import Wire
 
 /// The store as its clients see it: keys at revisions, leases, and a place in an election.

@@ -1,6 +1,6 @@
+import Base
 import Placement
 import Simulation
-import Units
 import Wire
 
 /// A machine's systemd, as far as its bus tells of it.

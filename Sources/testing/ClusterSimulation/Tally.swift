@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 extension ClusterSimulation {
     /// What happened, in numbers.

@@ -1,6 +1,6 @@
+import Base
 import Simulation
 import UnitFiles
-import Units
 import Wire
 
 /// The clock, and everybody who goes by it.

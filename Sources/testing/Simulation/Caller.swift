@@ -1,5 +1,5 @@
+import Base
 import Store
-import Units
 import Wire
 
 /// One client, or the operator: who asks, over one connection at a time, and counts what it is sent.

@@ -1,5 +1,5 @@
+import Base
 import Store
-import Units
 
 // A short script, run again and again: each time power fails at another of its effects, until it has
 // failed at each.

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// Every bound of the room.
 enum Limits {

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// One machine's clocks, for one life of its member. The monotonic one starts anywhere, runs a little too
 /// fast or too slow, stands still while the machine is suspended, and never goes back. The one on the

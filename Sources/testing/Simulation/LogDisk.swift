@@ -1,6 +1,6 @@
-import Journal
+import Base
 import Store
-import Units
+import WAL
 
 /// The files of one member's log, with what power cuts and a bad disk leave of them.
 ///
@@ -120,7 +120,7 @@ struct LogDisk {
 
     /// - Parameter fails: whether the first sync does.
     @discardableResult
-    mutating func perform(_ writes: [Journal.Write], fails: Bool = false) -> Failure? {
+    mutating func perform(_ writes: [WAL.Write], fails: Bool = false) -> Failure? {
         for write in writes {
             if isFull, spares.isEmpty, case .prepare = write { return .noSpace }
             if fails, case .sync(let segment) = write { return .broken(segment: segment) }
@@ -129,7 +129,7 @@ struct LogDisk {
         return nil
     }
 
-    private mutating func perform(_ write: Journal.Write) {
+    private mutating func perform(_ write: WAL.Write) {
         switch write {
         case .prepare(let segment, let count): prepare(segment, count)
         case .write(let segment, let offset, let bytes):
@@ -206,7 +206,7 @@ struct LogDisk {
     ///
     /// - Parameter forgets: up to which group the disk may have lied.
     mutating func crash(
-        during writes: [Journal.Write], forgets known: UInt64 = 0, _ chance: inout Chance
+        during writes: [WAL.Write], forgets known: UInt64 = 0, _ chance: inout Chance
     ) {
         let done = chance.draw(0...writes.count)
         if perform(Array(writes.prefix(done))) == nil, done < writes.count {
@@ -269,7 +269,7 @@ struct LogDisk {
     /// A sector in which damage is noticed: where it is, by file and offset.
     private func victim(_ known: UInt64, _ chance: inout Chance) -> (file: Int, offset: Int)? {
         // Between the header and the first group is nothing.
-        let start = Journal.Limits.segmentHeaderBytes
+        let start = WAL.Limits.segmentHeaderBytes
         let places = files.indices.filter { files[$0].reach(of: known) > start }
         guard !places.isEmpty else { return nil }
         let file = chance.pick(places)

@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 
 // What the worlds have made of all that may happen.
 extension Simulation {
@@ -20,7 +20,7 @@ extension Simulation {
     /// The rarest first.
     package static var marks: [Mark] {
         let all =
-            marks(Raft::Rare.self, "raft") + marks(Journal::Rare.self, "journal")
+            marks(Raft::Rare.self, "raft") + marks(WAL::Rare.self, "journal")
             + marks(MVCC::Rare.self, "mvcc") + marks(Store::Rare.self, "store")
         return all.enumerated().sorted {
             ($0.element.count, $0.offset) < ($1.element.count, $1.offset)

@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// A point in the world's own time, which no member can see: nanoseconds since the world began.
 package struct Moment: Comparable, Hashable, Sendable {

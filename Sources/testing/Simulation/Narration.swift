@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 /// What members say to each other, in the words of the Raft transcripts: `1 → 2: matched 4 term 1`.

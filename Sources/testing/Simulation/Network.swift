@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What is between members: it delays, loses, doubles and reorders messages, and is cut now and then.

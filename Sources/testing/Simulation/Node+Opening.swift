@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 
 // How a member begins, from what its disk holds: as `Opened` of martlet-store does it.
 extension Node {
@@ -28,8 +28,8 @@ extension Node {
         var findsRot = false
     }
 
-    var journalIdentity: Journal.Identity {
-        Journal.Identity(cluster: identity.cluster, member: identity.member.rawValue)
+    var journalIdentity: WAL.Identity {
+        WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
     }
 
     func start(
@@ -58,7 +58,7 @@ extension Node {
             throw .damaged("the member's vote and term cannot be read")
         }
         let tables = engine.isDoubted ? engine.standIn : engine.durable
-        let recovery = Journal.recover(
+        let recovery = WAL.recover(
             identity: journalIdentity, segmentBytes: segmentBytes, segments: log.segments,
             knownDurable: slots.durableGroup, covered: MVCC(tables: tables).mark.index
         ) { segment in
@@ -84,14 +84,14 @@ extension Node {
 
     /// Makes the best of a damaged log. The damaged files stay until the others gave what is missing.
     private func mend(
-        _ damage: Journal.Damage, _ slots: Slots, _ tables: MemoryTables, _ trouble: Trouble,
+        _ damage: WAL.Damage, _ slots: Slots, _ tables: MemoryTables, _ trouble: Trouble,
         _ chance: inout Chance
     ) throws(Refusal) -> Recovered {
-        let salvage = Journal.salvage(
+        let salvage = WAL.salvage(
             identity: journalIdentity, segmentBytes: segmentBytes, segments: log.segments,
             knownDurable: slots.durableGroup, covered: MVCC(tables: tables).mark.index
         ) { log.contents(of: $0) }
-        let (recovered, writes, isWhole): (Recovered, [Journal.Write], Bool) =
+        let (recovered, writes, isWhole): (Recovered, [WAL.Write], Bool) =
             switch salvage {
             case .whole(let journal, let records, let drops):
                 (Recovered(journal, records, slots, tables), drops, true)
@@ -115,7 +115,7 @@ extension Node {
 
 extension Recovered {
     fileprivate init(
-        _ journal: Journal, _ records: [Journal.Record], _ slots: Slots, _ tables: MemoryTables
+        _ journal: WAL, _ records: [WAL.Record], _ slots: Slots, _ tables: MemoryTables
     ) {
         self.init(
             journal: journal, records: records, hardState: slots.hardState, tables: tables)

@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 
 /// One machine with a member on it: the real `Store`, a simulated log disk, slots and state engine,
 /// and the two threads that serve them, one job after the other.
@@ -89,7 +89,7 @@ final class Node {
     ///
     /// - Parameter forgets: a disk that lied about its syncs may lose what it said was durable.
     func crash(forgets: Bool = false, _ chance: inout Chance) {
-        let writes: [Journal.Write] =
+        let writes: [WAL.Write] =
             switch logJobs.first {
             case .write(let writes)?, .tidy(let writes)?: writes
             case .save?, nil: []

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// What clients do besides single requests: things that take several steps, or several clients.
 enum Craft: String, CaseIterable {

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 extension Plan {
     /// Which faults there are, and how often. Each is drawn from a stream of its own.

@@ -1,5 +1,5 @@
+import Base
 import Store
-import Units
 
 extension Plan {
     /// How densely things happen.

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 
 /// What kind of world a seed makes: how many, how fast, and how badly things go. Each seed draws which
 /// faults there are and at which rates; one in ten is calm, one in ten brutal.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Holds a recorded history against the model: the same rules as in the simulated world, where the log

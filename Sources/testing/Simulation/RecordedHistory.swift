@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What real clients asked real members and were told, as a driver wrote it down: JSON lines, times in

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What clients may count on of their leases, when nobody saw the log: a lease that a member granted or

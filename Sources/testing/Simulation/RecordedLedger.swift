@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What happened at each revision, as watches of all keys were told, and when that was first known.

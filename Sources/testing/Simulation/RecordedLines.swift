@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What stands in one line of a recorded history: a flat JSON object of whole numbers and of strings

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Whether answers are right, once it is known what happened.

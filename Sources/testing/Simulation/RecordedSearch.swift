@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Who made the revisions that nobody was acknowledged for.

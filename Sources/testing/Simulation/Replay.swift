@@ -1,8 +1,8 @@
-import Journal
+package import Base
 import MVCC
 import Raft
 package import Store
-package import Units
+import WAL
 import Wire
 
 /// A recording of a real member, done again.
@@ -167,10 +167,10 @@ package struct Replay {
         } catch {
             return false
         }
-        var journal = Journal(
-            identity: Journal.Identity(
+        var journal = WAL(
+            identity: WAL.Identity(
                 cluster: head.identity.cluster, member: head.identity.member.rawValue))
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         let first = head.records.first?.index ?? head.lastIndex + 1
         if first > 1 { journal.restart(after: first - 1, into: &writes) }
         if !head.records.isEmpty { journal.append(head.records, into: &writes) }

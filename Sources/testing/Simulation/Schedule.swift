@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// What is to happen, in the order of time. Things at the same time come in an order that the seed
 /// draws, so that nothing can lean on the order in which they were planned.

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// Makes a world that fails smaller, as long as it fails in the same way: a small one can be read.
 ///

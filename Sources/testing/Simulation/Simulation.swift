@@ -1,3 +1,4 @@
+package import Base
 /// A world in which nothing is left to chance, and everything goes wrong.
 ///
 /// Picture a model railway with a box of accidents. The engines are real: every member runs the very
@@ -16,9 +17,8 @@
 /// To make it harsher: another `Fault` and its habit; another way to lose bytes in `LogDisk`; another
 /// `Craft` of clients; another promise in `Checkers`.
 ///
-/// Imports: `Store` and its cores, `Wire`, `Units`. Never: `EventLoop`, files, sockets, clocks, threads.
+/// Imports: `Store` and its cores, `Wire`, `Base`. Never: `EventLoop`, files, sockets, clocks, threads.
 import Store
-package import Units
 
 package struct Simulation {
     /// What to run. What is nil is drawn from the seed.

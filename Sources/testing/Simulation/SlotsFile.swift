@@ -1,5 +1,5 @@
+import Base
 import Store
-import Units
 
 /// The two alternating slots beside the log, each of which holds its value twice. The newest that can be
 /// read counts.

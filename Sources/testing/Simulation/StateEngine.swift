@@ -1,6 +1,6 @@
+import Base
 import MVCC
 import Store
-import Units
 
 /// The state's engine as a model: a checkpoint is there as a whole or not at all, though it may rot
 /// later. What was handed out for reading never changes.

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// What happened, as a number that is the same for the same run, and as lines for people.
 package struct Trace {

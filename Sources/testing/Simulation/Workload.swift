@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What clients ask for, drawn from the seed.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 // Worlds in which rights are asked for: the first client gives and takes them, the others have what

@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 import Wire
 
 // The whole cluster once more, from a backup of one member: a new one founded on it must have
@@ -48,7 +48,7 @@ extension World {
             return
         }
         let tables = node.engine.durable
-        let recovery = Journal.recover(
+        let recovery = WAL.recover(
             identity: node.journalIdentity, segmentBytes: node.segmentBytes,
             segments: node.log.segments, knownDurable: slots.durableGroup,
             covered: MVCC(tables: tables).mark.index

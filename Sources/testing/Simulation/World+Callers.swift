@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 // Clients: they connect, ask, watch, pay for what they are sent, break off, and come again.

@@ -1,5 +1,5 @@
+import Base
 import Store
-import Units
 
 // Clocks that jump, and machines that stand still.
 extension World {

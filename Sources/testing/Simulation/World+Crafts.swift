@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 // Clients that do more than ask once: sessions, locks, many leases, marks of watches.

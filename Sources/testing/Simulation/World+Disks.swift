@@ -1,8 +1,8 @@
-import Journal
+import Base
 import MVCC
 import Raft
 import Store
-import Units
+import WAL
 import Wire
 
 // The threads that serve a member's disk, and what goes wrong with it.
@@ -143,7 +143,7 @@ extension World {
         var voters = memberships.map { $0.count { !$0.isLearner } }.min() ?? 0
         if before > 0 { voters = min(voters, before) }
         let checkpoint = Recovered(
-            journal: Journal(identity: node.journalIdentity), records: [],
+            journal: WAL(identity: node.journalIdentity), records: [],
             hardState: HardState(term: .zero, vote: nil), tables: node.engine.durable)
         guard checkpoint.hasOtherVoters(than: node.identity.member) else { return false }
         return nodes.count { $0 !== node && isHurt($0) } < voters / 2

@@ -1,7 +1,7 @@
+import Base
 import MVCC
 import Raft
 import Store
-import Units
 import Wire
 
 // Events that are rarer than faults: a machine is lost with its disk and another takes its place, a

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 
 // When faults strike, and whom.
 extension World {

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// A stream that tells of something as it changes, besides watches of keys.

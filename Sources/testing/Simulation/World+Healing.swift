@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 /// After the faults: a write that must be committed soon.

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 // Messages between members, and the connections that carry them.

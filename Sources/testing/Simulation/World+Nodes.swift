@@ -1,7 +1,7 @@
+import Base
 import MVCC
 import Raft
 import Store
-import Units
 import Wire
 
 // Members at work: each event is a step, steps end in a turn, and a turn's effects are performed. This

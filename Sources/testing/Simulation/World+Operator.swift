@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 /// The one change that the operator has under way.

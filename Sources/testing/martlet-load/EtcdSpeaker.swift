@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import RPC
-import Units
 import Wire
 
 /// Speaks etcd's API (etcdserverpb, rpc.proto) by gRPC, and costs little itself: headers are made once,

@@ -1,6 +1,6 @@
+import Base
 import EventLoop
 import RPC
-import Units
 import Wire
 
 /// Many leases: granted one by one, all kept alive once, and then left to end together.

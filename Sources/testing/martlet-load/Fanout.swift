@@ -1,5 +1,5 @@
+import Base
 import EventLoop
-import Units
 
 /// Many watches of one key, and one connection that puts it: how fast watches are made, and how long
 /// after its put an event reaches each of them. The value carries when the put was due. Without a rate, the

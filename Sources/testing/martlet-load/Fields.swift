@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// The fields of a message, or of what lies at `range` in it, one after the other and without the rest of

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// Figures by name, as a line of JSON or of words.
 struct Row {

@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import TLS
-import Units
 
 /// As much of HTTP/2 (RFC 9113) as a gRPC client needs that knows its server: no negotiation, headers
 /// that are always the same, and answers whose headers nobody has to read. A unary call that went well

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// Counts of latencies in steps of at most 1 % (128 to each power of two), from 1 ns to hours.
 struct Histogram {

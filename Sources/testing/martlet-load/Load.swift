@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import TLS
-import Units
 import Wire
 
 /// What is asked for, again and again.

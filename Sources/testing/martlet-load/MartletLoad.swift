@@ -1,8 +1,8 @@
 import ArgumentParser
+import Base
 import EventLoop
 import Glibc
 import TLS
-import Units
 
 @main
 struct MartletLoad: ParsableCommand {

@@ -1,7 +1,7 @@
+import Base
 import CLinux
 import EventLoop
 import Glibc
-import Units
 
 /// Tells of each beat at a rate, with the time at which it was due. The loop's own timers count whole
 /// milliseconds, which is more than most calls take.

@@ -1,7 +1,7 @@
+import Base
 import EventLoop
 import RPC
 import TLS
-import Units
 import Wire
 
 /// One thing that a store is asked, in whatever language.

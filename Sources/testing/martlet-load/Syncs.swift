@@ -1,5 +1,5 @@
+import Base
 import EventLoop
-import Units
 
 /// How often members have made their logs durable, by their own metrics. Ours and etcd's have one name for it.
 enum Syncs {

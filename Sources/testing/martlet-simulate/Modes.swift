@@ -1,7 +1,7 @@
 import ArgumentParser
+internal import Base
 import Glibc
 internal import Simulation
-internal import Units
 
 // What it does besides running one world after the other.
 extension Simulate {

@@ -1,8 +1,8 @@
 import ArgumentParser
+internal import Base
 internal import ClusterSimulation
 import Glibc
 internal import Simulation
-internal import Units
 
 /// Worlds of the scheduler, in place of the store's.
 struct SchedulerFlags: ParsableArguments {

@@ -3,12 +3,12 @@
 /// A world's whole fate is its seed: `martlet-simulate --seed 7` does the same thing today, tomorrow
 /// and on another machine, so a failure is reported as the one line that replays it.
 ///
-/// Imports: `Simulation`, `ClusterSimulation`, `Units`, ArgumentParser. Never: the store itself.
+/// Imports: `Simulation`, `ClusterSimulation`, `Base`, ArgumentParser. Never: the store itself.
 import ArgumentParser
+internal import Base
 internal import ClusterSimulation
 import Glibc
 internal import Simulation
-internal import Units
 
 @main
 struct Simulate: ParsableCommand {

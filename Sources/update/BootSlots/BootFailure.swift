@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The last trial boot that failed. It is kept on the state partition, where both releases read it.
 package struct BootFailure: Equatable, Sendable {

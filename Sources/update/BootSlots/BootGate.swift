@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// Decides from rounds of health checks whether a trial boot is confirmed.
 package struct BootGate: Equatable, Sendable {

@@ -10,7 +10,7 @@
 /// - The only confirmed slot is never overwritten.
 /// - The machine reboots by itself only if the other slot is confirmed.
 ///
-/// Imports: `Units`. Never: files, clocks, the bundle format.
+/// Imports: `Base`. Never: files, clocks, the bundle format.
 package enum BootSlot: String, CaseIterable, Sendable {
     case a
     case b

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Everything before the first segment, after verification.
 ///

@@ -6,7 +6,7 @@
 /// - `BundleReader` parses no manifest before its signature is verified, and decompresses no segment
 ///   before its hash is verified. It holds one segment at a time.
 ///
-/// Imports: `CTLS` (SHA-256, Ed25519), `CZstd`, `Units`; the C library for the builder's threads.
+/// Imports: `CTLS` (SHA-256, Ed25519), `CZstd`, `Base`; the C library for the builder's threads.
 /// Never: files, sockets, slots.
 package enum ReleaseBundle {
     package static let magic = Array("MARTLETU".utf8)

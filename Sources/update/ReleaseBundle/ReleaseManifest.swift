@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What a bundle holds. It is stored as JSON, and it is what the signatures cover.
 package struct ReleaseManifest: Equatable, Sendable {

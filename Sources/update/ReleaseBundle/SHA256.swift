@@ -1,5 +1,5 @@
+internal import Base
 internal import CTLS
-internal import Units
 
 /// OpenSSL's SHA-256. Digests are 64 lower-case hexadecimal digits.
 @safe package final class SHA256 {

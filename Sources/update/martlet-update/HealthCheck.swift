@@ -1,8 +1,8 @@
 import ArgumentParser
+import Base
 import Daemon
 import EventLoop
 import Fetch
-import Units
 
 /// A daemon whose `/health` must answer 200 before a boot is confirmed.
 struct HealthCheck: ExpressibleByArgument {

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 enum Limits {
     static let port: UInt16 = 2387

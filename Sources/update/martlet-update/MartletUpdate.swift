@@ -1,9 +1,9 @@
 import ArgumentParser
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import Roff
-import Units
 
 @main
 struct MartletUpdate: DaemonCommand {

@@ -1,8 +1,8 @@
+import Base
 import BootSlots
 import Daemon
 import EventLoop
 import Fetch
-import Units
 
 /// Runs the health checks of an unconfirmed boot, and performs the verdicts of `BootGate`.
 final class TrialBoot {

@@ -1,9 +1,9 @@
+import Base
 import Daemon
 import DaemonMain
 import EventLoop
 import RPC
 import TLS
-import Units
 import Wire
 
 /// Serves proto/update.proto on the unix socket and, with certificates, on the TCP port.

@@ -1,9 +1,9 @@
+import Base
 import BootSlots
 import Daemon
 import DaemonMain
 import EventLoop
 import RPC
-import Units
 import Wire
 
 /// The slots of this machine: admits one change at a time, and reports their state.

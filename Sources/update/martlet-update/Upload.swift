@@ -1,8 +1,8 @@
+import Base
 import BootSlots
 import Daemon
 import EventLoop
 import RPC
-import Units
 import Wire
 
 /// The event loop's side of an installation: takes the parts of one connection in order.

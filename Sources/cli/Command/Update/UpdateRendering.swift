@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 internal import Wire
 
 extension String {

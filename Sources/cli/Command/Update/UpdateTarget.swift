@@ -1,9 +1,9 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import Daemon
 internal import EventLoop
 internal import Fleet
-internal import Units
 internal import Wire
 
 enum UpdateLimits {

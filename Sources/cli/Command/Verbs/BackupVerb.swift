@@ -1,10 +1,10 @@
 internal import Archive
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import Disk
 internal import EventLoop
 internal import Salvage
-internal import Units
 internal import Wire
 
 package struct BackupVerb: Verb {

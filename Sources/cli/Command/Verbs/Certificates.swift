@@ -1,6 +1,6 @@
 package import ArgumentParser
+internal import Base
 internal import TLS
-internal import Units
 
 package struct CertNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {

@@ -1,8 +1,8 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
-internal import Units
 internal import Wire
 
 package struct ClusterTopVerb: Verb {

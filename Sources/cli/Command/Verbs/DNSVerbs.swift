@@ -1,8 +1,8 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import DNS
 internal import EventLoop
-internal import Units
 
 package struct DNSNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {

@@ -1,10 +1,10 @@
 package import ArgumentParser
+internal import Base
 internal import EventLoop
 internal import Fleet
 internal import Placement
 internal import Records
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 package struct MachineDrainVerb: Verb {

@@ -1,6 +1,6 @@
 package import ArgumentParser
+internal import Base
 internal import Client
-internal import Units
 internal import Wire
 
 package struct PutVerb: Verb {

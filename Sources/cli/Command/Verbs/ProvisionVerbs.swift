@@ -1,7 +1,7 @@
 package import ArgumentParser
+internal import Base
 internal import CloudConfig
 internal import Provisioner
-internal import Units
 
 package struct ProvisionNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {

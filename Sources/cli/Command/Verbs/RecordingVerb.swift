@@ -1,7 +1,7 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 package struct RecordingVerb: Verb {

@@ -1,6 +1,6 @@
 package import ArgumentParser
+internal import Base
 internal import ReleaseBundle
-internal import Units
 
 package struct ReleaseNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {

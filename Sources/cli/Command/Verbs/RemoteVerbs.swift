@@ -1,10 +1,10 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
 internal import Tickets
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 package struct UnitJournalVerb: Verb {

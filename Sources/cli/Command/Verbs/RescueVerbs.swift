@@ -1,7 +1,7 @@
 package import ArgumentParser
+internal import Base
 internal import EventLoop
 internal import Salvage
-internal import Units
 
 package struct RestoreVerb: Verb {
     package static let examples = [

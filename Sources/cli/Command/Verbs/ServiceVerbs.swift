@@ -1,9 +1,9 @@
 package import ArgumentParser
+internal import Base
 internal import Catalog
 internal import Client
 internal import Glibc
 internal import Offers
-internal import Units
 internal import Wire
 
 package struct ServiceNoun: ParsableCommand {

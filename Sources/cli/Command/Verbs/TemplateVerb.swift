@@ -1,9 +1,9 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import EventLoop
 internal import TemplateFiles
 internal import Templates
-internal import Units
 
 package struct TemplateNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {

@@ -1,9 +1,9 @@
 package import ArgumentParser
 internal import Balance
+internal import Base
 internal import Catalog
 internal import Client
 internal import EventLoop
-internal import Units
 internal import Wire
 
 package struct TraceVerb: Verb {

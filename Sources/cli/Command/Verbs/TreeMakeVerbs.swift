@@ -1,5 +1,5 @@
 package import ArgumentParser
-internal import Units
+internal import Base
 internal import Wire
 
 /// How long a node stays, and nothing else about it.

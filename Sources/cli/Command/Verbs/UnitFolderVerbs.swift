@@ -1,11 +1,11 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import Daemon
 internal import EventLoop
 internal import Fleet
 internal import Templates
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 /// A unit's file, read and found sound.

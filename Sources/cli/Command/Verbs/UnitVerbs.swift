@@ -1,8 +1,8 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import Fleet
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 package struct UnitNoun: ParsableCommand {

@@ -1,9 +1,9 @@
 package import ArgumentParser
+internal import Base
 internal import Client
 internal import Fleet
 internal import Records
 internal import UnitFiles
-internal import Units
 internal import Wire
 
 extension Session {

@@ -1,8 +1,8 @@
 internal import Archive
 package import ArgumentParser
+internal import Base
 internal import EventLoop
 internal import Salvage
-internal import Units
 
 package struct VerifyVerb: Verb {
     package static let examples = [

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/access.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum PermissionMode: RawRepresentable, Hashable, Sendable {
     case read

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/catalog.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     case tcp

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/coordination.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 /// Begins a session. INVALID_ARGUMENT for a ttl out of range, OVERLOADED when there are 100,000.
 package struct SessionOpenRequest: WireMessage {

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/join.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum JoinRole: RawRepresentable, Hashable, Sendable {
     case roleWorker

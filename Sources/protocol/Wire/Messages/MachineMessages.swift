@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/machine.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 package struct CallTicket: WireMessage {
     /// 32 bytes that nobody can guess.

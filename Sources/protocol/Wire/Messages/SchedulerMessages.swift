@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/scheduler.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 /// What fleet calls a unit's target state.
 public enum UnitTarget: RawRepresentable, Hashable, Sendable {

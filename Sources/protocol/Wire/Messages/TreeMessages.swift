@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/tree.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum TreeAction: RawRepresentable, Hashable, Sendable {
     case get

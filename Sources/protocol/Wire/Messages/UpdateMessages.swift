@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/update.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum SlotState: RawRepresentable, Hashable, Sendable {
     /// no boot entry

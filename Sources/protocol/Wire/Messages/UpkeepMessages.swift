@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/upkeep.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum SlowCause: RawRepresentable, Hashable, Sendable {
     case none

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/wire.proto. Do not edit.
 
+package import Base
 internal import CProtobuf
-package import Units
 
 public enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     /// body: Hello

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 extension Tree {
     /// What changes the tree; what is told of it in events bears the same names.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Changing.
 extension MVCC {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// Keys in `.tree` and `.treeEvents`; see the front door.
 enum TreeLayout {

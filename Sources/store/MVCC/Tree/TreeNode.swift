@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 extension Tree {
     /// A node as it is kept. Record: flags 1, created 8, modified 8, expiry 8, expiration 8, value.

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 extension Tree {
     /// The way from the root to a node: "/" alone, or "/a/b". Names are any bytes but '/'.

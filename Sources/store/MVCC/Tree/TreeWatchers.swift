@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 extension Tree {
     /// Whether who watches `path` is told of `event`: of what happens there; if `recursive` also of

@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 package import Wire
 
 /// Which deeds of clients are told, one line each.

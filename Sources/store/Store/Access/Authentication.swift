@@ -1,6 +1,6 @@
+internal import Base
 internal import MVCC
 internal import Raft
-internal import Units
 internal import Wire
 
 /// Work on passwords, which takes a tenth of a second on purpose and so is done elsewhere.

@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// What one user may do: all permissions of all its roles, put together for looking up.

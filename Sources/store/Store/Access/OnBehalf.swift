@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// A command with the user who gave it, as it travels in the log while rights are asked for. Layout in

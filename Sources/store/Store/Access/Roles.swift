@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// Commands that change roles and what they permit.

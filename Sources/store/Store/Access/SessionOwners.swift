@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// Sessions of clients (proto/coordination.proto) keep answers, which are for those alone who asked.

@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 
 /// Keys in intervals that neither touch nor overlap, in order: what some permissions come to
 /// together.

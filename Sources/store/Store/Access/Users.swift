@@ -1,5 +1,5 @@
+internal import Base
 internal import MVCC
-internal import Units
 internal import Wire
 
 /// Commands that change users: each looks first and writes afterwards.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Who may do what, as it should be, from proto/access.proto.

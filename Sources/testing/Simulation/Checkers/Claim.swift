@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// One thing that somebody must be permitted, for a request to be done.

@@ -1,5 +1,5 @@
+import Base
 import MVCC
-import Units
 import Wire
 
 /// Everything that clients asked and were told, held against the model.

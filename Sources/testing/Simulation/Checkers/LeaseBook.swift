@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// What callers may count on of their leases, by true time.
 struct LeaseBook {

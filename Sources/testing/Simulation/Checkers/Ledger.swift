@@ -1,5 +1,5 @@
+import Base
 import Raft
-import Units
 import Wire
 
 /// The one log that all members must agree on, as it is seen being applied, and what follows from it.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Who was told to have which lock, and whether that was so.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 // Locks and elections, from proto/coordination.proto: a line of keys below each name.

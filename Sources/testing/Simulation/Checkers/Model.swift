@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// The state as it should be: every command of the log carried out once more, in the plainest way that

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What a client asks for.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// How much may be kept, and how much is, from proto/access.proto: what is used is counted anew each

@@ -1,4 +1,4 @@
-import Units
+import Base
 
 /// Linearizability, given an order: in the order in which operations took effect, none may stand
 /// before another that had ended before it began.

@@ -1,6 +1,6 @@
+import Base
 import Raft
 import Store
-import Units
 import Wire
 
 /// Who leads when, and who votes for whom.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// A response message, with headers that hold nothing but the revision, so that answers of different

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// Sessions as they should be, from proto/coordination.proto: each number has one outcome, for good.

@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// The directory tree as it should be, from proto/tree.proto and what etcd's directories do: all nodes

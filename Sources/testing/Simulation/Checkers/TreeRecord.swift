@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What one watch of the tree was told, held against what happened there.

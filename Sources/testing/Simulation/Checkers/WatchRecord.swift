@@ -1,4 +1,4 @@
-import Units
+import Base
 import Wire
 
 /// What one watch was told, held against what happened.

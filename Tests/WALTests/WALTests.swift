@@ -1,13 +1,13 @@
-import Journal
+import Base
 import Testing
-import Units
+import WAL
 
 /// What is appended, replaced and released is what is read back.
-@Suite struct JournalTests {
+@Suite struct WALTests {
     /// The one way to look at a log: read back, it says what was written, and goes on the same.
     func check(_ notebook: Notebook, sourceLocation: SourceLocation = #_sourceLocation) {
         let found = notebook.disk.recover(knownDurable: notebook.journal.lastGroup)
-        let expected = Journal.Recovery.ready(notebook.journal, notebook.records, cut: nil)
+        let expected = WAL.Recovery.ready(notebook.journal, notebook.records, cut: nil)
         #expect(found == expected, sourceLocation: sourceLocation)
     }
 
@@ -31,7 +31,7 @@ import Units
     @Test func oneAppendIsOneWriteAndOneSync() {
         var notebook = Notebook()
         notebook.append(1...1)
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         notebook.journal.append([.sample(2), .sample(3)], into: &writes)
         #expect(writes.count == 2)
         guard case .write(1, let offset, let bytes) = writes[0] else {
@@ -44,8 +44,8 @@ import Units
     }
 
     @Test func appendOfNothingWritesNothing() {
-        var writes: [Journal.Write] = []
-        var journal = Journal(identity: .mine)
+        var writes: [WAL.Write] = []
+        var journal = WAL(identity: .mine)
         journal.append([], into: &writes)
         #expect(writes.isEmpty)
         #expect(journal.lastGroup == 0)
@@ -59,17 +59,17 @@ import Units
     }
 
     @Test func headerIsDurableBeforeTheFirstGroup() {
-        var writes: [Journal.Write] = []
-        var journal = Journal(identity: .mine, segmentBytes: Journal.small)
+        var writes: [WAL.Write] = []
+        var journal = WAL(identity: .mine, segmentBytes: WAL.small)
         journal.append([.sample(1)], into: &writes)
         #expect(writes.count == 5)
-        #expect(writes[0] == .prepare(segment: 1, bytes: Journal.small))
+        #expect(writes[0] == .prepare(segment: 1, bytes: WAL.small))
         #expect(writes[2] == .sync(segment: 1))
     }
 
     @Test func groupThatFillsASegmentToTheLastByte() {
         var notebook = Notebook()
-        let bytes = Journal.small - 4096 - 64 - 24
+        let bytes = WAL.small - 4096 - 64 - 24
         notebook.append(1...2, bytes: bytes)
         #expect(notebook.journal.segments == [1, 2])
         check(notebook)
@@ -87,13 +87,13 @@ import Units
     }
 
     @Test func largestRecord() {
-        var writes: [Journal.Write] = []
-        var journal = Journal(identity: .mine)
-        let record = Journal.Record.sample(1, bytes: Journal.Limits.recordBytes)
+        var writes: [WAL.Write] = []
+        var journal = WAL(identity: .mine)
+        let record = WAL.Record.sample(1, bytes: WAL.Limits.recordBytes)
         journal.append([record], into: &writes)
         var disk = SimulatedDisk(seed: 1)
         disk.perform(writes)
-        let found = Journal.recover(identity: .mine, segments: [1], knownDurable: 1) {
+        let found = WAL.recover(identity: .mine, segments: [1], knownDurable: 1) {
             disk.files[$0]!.seen
         }
         #expect(found == .ready(journal, [record], cut: nil))
@@ -101,17 +101,17 @@ import Units
 
     @Test func tooLargeARecordIsABug() async {
         await #expect(processExitsWith: .failure) {
-            var writes: [Journal.Write] = []
-            var journal = Journal(identity: .init(cluster: 1, member: 1))
-            let payload = [UInt8](repeating: 0, count: Journal.Limits.recordBytes + 1)
+            var writes: [WAL.Write] = []
+            var journal = WAL(identity: .init(cluster: 1, member: 1))
+            let payload = [UInt8](repeating: 0, count: WAL.Limits.recordBytes + 1)
             journal.append([.init(kind: 0, term: 1, index: 1, payload: payload)], into: &writes)
         }
     }
 
     @Test func gapIsABug() async {
         await #expect(processExitsWith: .failure) {
-            var writes: [Journal.Write] = []
-            var journal = Journal(identity: .init(cluster: 1, member: 1))
+            var writes: [WAL.Write] = []
+            var journal = WAL(identity: .init(cluster: 1, member: 1))
             journal.append([.init(kind: 0, term: 1, index: 2, payload: [])], into: &writes)
         }
     }
@@ -200,7 +200,7 @@ import Units
     @Test func loadErrorsPassThrough() {
         struct Unreadable: Error {}
         #expect(throws: Unreadable.self) {
-            try Journal.recover(identity: .mine, segments: [1], knownDurable: 0) {
+            try WAL.recover(identity: .mine, segments: [1], knownDurable: 0) {
                 (_: UInt64) throws(Unreadable) -> [UInt8] in throw Unreadable()
             }
         }

@@ -19,10 +19,10 @@
 ///
 /// Imports: Units. Never: file descriptors, clocks, threads.
 
-internal import Units
+internal import Base
 
 /// The decisions about one member's log; see above.
-package struct Journal: Equatable, Sendable {
+package struct WAL: Equatable, Sendable {
     /// Whose log it is.
     package struct Identity: Equatable, Hashable, Sendable {
         package var cluster: UInt64
@@ -70,7 +70,7 @@ package struct Journal: Equatable, Sendable {
                 && segmentBytes % 4096 == 0, "a segment size that cannot be")
         self.identity = identity
         self.segmentBytes = segmentBytes
-        seed = Journal.seed(of: identity)
+        seed = WAL.seed(of: identity)
     }
 
     /// A number that never falls while the log goes on, and leaps ahead of all before when it had to
@@ -109,7 +109,7 @@ package struct Journal: Equatable, Sendable {
         group.flags = Group.restart
         group.first = index
         group.last = index
-        finish(group, Journal.emptyHeader, into: &writes)
+        finish(group, WAL.emptyHeader, into: &writes)
         forget(through: index)
         precondition(firstIndex > lastIndex, "a log that begins anew holds no records")
         checkInvariants()
@@ -155,7 +155,7 @@ package struct Journal: Equatable, Sendable {
 
 // MARK: - Groups
 
-extension Journal {
+extension WAL {
     /// How many of `records` go into the next group, and how long its payload is.
     private func measure(_ records: ArraySlice<Record>) -> (count: Int, length: Int) {
         precondition(!records.isEmpty, "a group of nothing is not written")
@@ -179,7 +179,7 @@ extension Journal {
         var group = begin(length: length, into: &writes)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Limits.groupHeaderBytes + length)
-        bytes.append(contentsOf: Journal.emptyHeader)
+        bytes.append(contentsOf: WAL.emptyHeader)
         for record in records {
             precondition(record.payload.count <= Limits.recordBytes, "a record over the limit")
             precondition(

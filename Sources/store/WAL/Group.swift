@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// The records of one group commit, written and synced as one and believed or refused as one.
 ///
@@ -23,8 +23,8 @@ struct Group: Equatable {
     /// This group holds no records: the log begins anew after index `last`.
     static let restart: UInt16 = 1
 
-    var end: Int { offset + Journal.Limits.groupHeaderBytes + length }
-    var payload: Range<Int> { offset + Journal.Limits.groupHeaderBytes..<end }
+    var end: Int { offset + WAL.Limits.groupHeaderBytes + length }
+    var payload: Range<Int> { offset + WAL.Limits.groupHeaderBytes..<end }
 }
 
 extension Group {
@@ -32,14 +32,14 @@ extension Group {
     /// offset 4, chain 4, payload crc32c 4, crc32c of all before 4`; sets `checksum`.
     mutating func encode(seed: UInt32) -> [UInt8] {
         precondition(
-            length >= 0 && length % Journal.Limits.alignment == 0, "groups end at the alignment")
+            length >= 0 && length % WAL.Limits.alignment == 0, "groups end at the alignment")
         precondition(
             count > 0 || flags == Group.restart,
             "only a group that begins the log anew holds nothing")
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(Journal.Limits.groupHeaderBytes)
+        bytes.reserveCapacity(WAL.Limits.groupHeaderBytes)
         bytes.append(little: Group.magic)
-        bytes.append(little: UInt16(Journal.Limits.format))
+        bytes.append(little: UInt16(WAL.Limits.format))
         bytes.append(little: flags)
         bytes.append(little: UInt32(length))
         bytes.append(little: UInt32(count))
@@ -48,7 +48,7 @@ extension Group {
         checksum = CRC32C.of(bytes, seed: seed)
         bytes.append(little: checksum)
         precondition(
-            bytes.count == Journal.Limits.groupHeaderBytes, "a group's header has its size")
+            bytes.count == WAL.Limits.groupHeaderBytes, "a group's header has its size")
         return bytes
     }
 
@@ -57,8 +57,8 @@ extension Group {
     static func header(
         in bytes: Bytes, at offset: Int, of segment: UInt64, seed: UInt32
     ) -> Group? {
-        precondition(offset % Journal.Limits.alignment == 0, "groups begin at the alignment")
-        let end = offset + Journal.Limits.groupHeaderBytes
+        precondition(offset % WAL.Limits.alignment == 0, "groups begin at the alignment")
+        let end = offset + WAL.Limits.groupHeaderBytes
         guard end <= bytes.count, bytes.little(UInt32.self, at: offset) == magic else { return nil }
         return header(
             bytes.extracting(offset..<end), at: offset, of: segment, seed: seed, size: bytes.count)
@@ -69,15 +69,15 @@ extension Group {
         _ bytes: Bytes, at offset: Int, of segment: UInt64, seed: UInt32, size: Int
     ) -> Group? {
         precondition(
-            offset >= Journal.Limits.segmentHeaderBytes,
+            offset >= WAL.Limits.segmentHeaderBytes,
             "the segment's header comes before its groups")
-        let length = Journal.Limits.groupHeaderBytes
+        let length = WAL.Limits.groupHeaderBytes
         guard bytes.count == length, bytes.little(UInt32.self, at: 0) == magic,
             bytes.little(UInt64.self, at: 24) == segment
         else { return nil }
         let checksum = CRC32C.of(bytes.extracting(0..<length - 4), seed: seed)
         guard checksum == bytes.little(UInt32.self, at: 60),
-            UInt32(bytes.little(UInt16.self, at: 4)) <= Journal.Limits.format,
+            UInt32(bytes.little(UInt16.self, at: 4)) <= WAL.Limits.format,
             Int(bytes.little(UInt32.self, at: 48)) == offset
         else { return nil }
         let group = Group(
@@ -86,7 +86,7 @@ extension Group {
             segment: segment, first: bytes.little(at: 32), last: bytes.little(at: 40),
             offset: offset, chain: bytes.little(at: 52), payloadChecksum: bytes.little(at: 56),
             checksum: checksum)
-        let fits = group.length % Journal.Limits.alignment == 0 && group.end <= size
+        let fits = group.length % WAL.Limits.alignment == 0 && group.end <= size
         return fits ? group : nil
     }
 
@@ -97,14 +97,14 @@ extension Group {
 
     /// The records, without the payloads of those up to index `after`; nil when the group's payload is
     /// not made of `count` of them.
-    func records(in bytes: Bytes, after: UInt64) -> [Journal.Record]? {
+    func records(in bytes: Bytes, after: UInt64) -> [WAL.Record]? {
         precondition(
             payload.upperBound <= bytes.count, "a group that was found fits into its segment")
         let bytes = bytes.extracting(payload)
-        var records: [Journal.Record] = []
+        var records: [WAL.Record] = []
         var offset = 0
         while offset < bytes.count {
-            guard let (record, next) = Journal.Record.decode(bytes, at: offset, after: after) else {
+            guard let (record, next) = WAL.Record.decode(bytes, at: offset, after: after) else {
                 return nil
             }
             records.append(record)

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Units
+@testable import Base
 
 @Suite struct JSONTests {
     @Test(arguments: [

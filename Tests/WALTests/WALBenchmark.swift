@@ -1,10 +1,10 @@
+import Base
 import Glibc
-import Journal
 import Testing
-import Units
+import WAL
 
 /// What the journal costs by itself: small in every run, larger with `MARTLET_BENCHMARK` set.
-@Suite struct JournalBenchmark {
+@Suite struct WALBenchmark {
     static let scale = getenv("MARTLET_BENCHMARK") == nil ? 1 : 100
 
     /// Processor time of this thread, in nanoseconds.
@@ -21,13 +21,13 @@ import Units
     func append(records: Int) {
         let payload = [UInt8](repeating: 7, count: 300)
         let groups = 2000 * Self.scale / records
-        var journal = Journal(identity: .mine)
-        var writes: [Journal.Write] = []
+        var journal = WAL(identity: .mine)
+        var writes: [WAL.Write] = []
         let spent = Self.time {
             for _ in 0..<groups {
                 let next = journal.lastIndex + 1
                 let batch = (0..<UInt64(records)).map {
-                    Journal.Record(kind: 1, term: 1, index: next + $0, payload: payload)
+                    WAL.Record(kind: 1, term: 1, index: next + $0, payload: payload)
                 }
                 journal.append(batch, into: &writes)
                 writes.removeAll(keepingCapacity: true)
@@ -42,20 +42,20 @@ import Units
     @Test func recover() {
         let payload = [UInt8](repeating: 7, count: 300)
         let size = (1 << 20) * min(Self.scale, 64)
-        var journal = Journal(identity: .mine, segmentBytes: size)
+        var journal = WAL(identity: .mine, segmentBytes: size)
         var file = [UInt8](repeating: 0, count: size)
         let count = UInt64(size / 2 / 400)
         for index in 1...count {
-            var writes: [Journal.Write] = []
+            var writes: [WAL.Write] = []
             journal.append(
-                [Journal.Record(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
+                [WAL.Record(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
             for case .write(_, let offset, let bytes) in writes {
                 file.replaceSubrange(offset..<offset + bytes.count, with: bytes)
             }
         }
-        var found: Journal.Recovery?
+        var found: WAL.Recovery?
         let spent = Self.time {
-            found = Journal.recover(
+            found = WAL.recover(
                 identity: .mine, segmentBytes: size, segments: [1], knownDurable: count,
                 after: count
             ) { _ in file }

@@ -1,5 +1,5 @@
+import Base
 import Testing
-import Units
 
 @Suite struct HistogramTests {
     @Test func theBoundsAreThoseThatPeopleKnow() {

@@ -1,11 +1,11 @@
-import Journal
-import Units
+import Base
+import WAL
 
 /// What must hold for a log on any disk, whatever lies on it. A breach stops the program, so that a
 /// fuzzer sees it. The first byte of the input says what the others are.
-enum JournalProperty {
+enum WALProperty {
     static let segmentBytes = 8192
-    static let identity = Journal.Identity(cluster: 1, member: 2)
+    static let identity = WAL.Identity(cluster: 1, member: 2)
 
     static func check(_ input: [UInt8]) {
         guard let kind = input.first else { return }
@@ -46,8 +46,8 @@ enum JournalProperty {
 
     /// The header that the journal itself gives to segment 1.
     private static func header() -> [UInt8] {
-        var journal = Journal(identity: identity, segmentBytes: segmentBytes)
-        var writes: [Journal.Write] = []
+        var journal = WAL(identity: identity, segmentBytes: segmentBytes)
+        var writes: [WAL.Write] = []
         journal.restart(after: 0, into: &writes)
         guard case .write(_, 0, let bytes) = writes[1] else { preconditionFailure("no header") }
         return bytes
@@ -80,15 +80,15 @@ enum JournalProperty {
     /// log as it was at some time; with one change, as it was before the newest group at the earliest.
     private static func lived(_ input: ArraySlice<UInt8>) {
         var input = input
-        var journal = Journal(identity: identity, segmentBytes: segmentBytes)
+        var journal = WAL(identity: identity, segmentBytes: segmentBytes)
         var files: [UInt64: [UInt8]] = [:]
-        var logs: [[Journal.Record]] = [[]]
+        var logs: [[WAL.Record]] = [[]]
         while let step = input.popFirst(), step != 0, let size = input.popFirst() {
             let back = min(UInt64(step >> 4), journal.lastIndex + 1 - journal.firstIndex)
             let index = journal.lastIndex + 1 - back
             let payload = [UInt8](repeating: size, count: Int(size) * 4)
-            let record = Journal.Record(kind: step, term: 1, index: index, payload: payload)
-            var writes: [Journal.Write] = []
+            let record = WAL.Record(kind: step, term: 1, index: index, payload: payload)
+            var writes: [WAL.Write] = []
             journal.append([record], into: &writes)
             perform(writes, on: &files)
             logs.append(logs.last!.filter { $0.index < index } + [record])
@@ -106,7 +106,7 @@ enum JournalProperty {
         precondition(logs.suffix(oldest).contains(found), "what was written is not read back")
     }
 
-    private static func perform(_ writes: [Journal.Write], on files: inout [UInt64: [UInt8]]) {
+    private static func perform(_ writes: [WAL.Write], on files: inout [UInt64: [UInt8]]) {
         for write in writes {
             switch write {
             case .prepare(let segment, let bytes):
@@ -121,14 +121,14 @@ enum JournalProperty {
 
     /// Reads a log; when it is accepted, it can be written on and read again.
     @discardableResult
-    private static func readBack(_ files: [UInt64: [UInt8]]) -> [Journal.Record]? {
+    private static func readBack(_ files: [UInt64: [UInt8]]) -> [WAL.Record]? {
         var files = files
         guard case .ready(var journal, let records, _) = recover(files) else { return nil }
         let indices = records.map(\.index)
         precondition(indices.elementsEqual(journal.firstIndex..<journal.lastIndex + 1), "a gap")
         guard journal.lastIndex < .max - 1 else { return records }
-        let next = Journal.Record(kind: 1, term: 9, index: journal.lastIndex + 1, payload: [1])
-        var writes: [Journal.Write] = []
+        let next = WAL.Record(kind: 1, term: 9, index: journal.lastIndex + 1, payload: [1])
+        var writes: [WAL.Write] = []
         journal.append([next], into: &writes)
         perform(writes, on: &files)
         // A torn header of the next segment stays until that segment is begun.
@@ -138,8 +138,8 @@ enum JournalProperty {
         return records
     }
 
-    private static func recover(_ files: [UInt64: [UInt8]]) -> Journal.Recovery {
-        Journal.recover(
+    private static func recover(_ files: [UInt64: [UInt8]]) -> WAL.Recovery {
+        WAL.recover(
             identity: identity, segmentBytes: segmentBytes, segments: files.keys.sorted(),
             knownDurable: 0
         ) { files[$0]! }

@@ -1,7 +1,7 @@
+import Base
 import Testing
-import Units
 
-@testable import Journal
+@testable import WAL
 
 /// What is made of a log that is damaged.
 @Suite struct SalvageTests {
@@ -14,9 +14,9 @@ import Units
 
     func salvage(
         _ notebook: Notebook, knownDurable: UInt64 = 0, covered: UInt64 = 0
-    ) -> Journal.Salvage {
-        Journal.salvage(
-            identity: .mine, segmentBytes: Journal.small, segments: notebook.disk.segments,
+    ) -> WAL.Salvage {
+        WAL.salvage(
+            identity: .mine, segmentBytes: WAL.small, segments: notebook.disk.segments,
             knownDurable: knownDurable, covered: covered
         ) { notebook.disk.files[$0]!.seen }
     }
@@ -56,7 +56,7 @@ import Units
         else { return #expect(Bool(false), "entries are lost") }
         #expect(records.map(\.index) == Array(1...4))
         #expect(journal.abandoned == [1, 2, 3, 4] && journal.segments.first == 5)
-        #expect(journal.life >= Journal.Limits.leap && journal.lastIndex == 4)
+        #expect(journal.life >= WAL.Limits.leap && journal.lastIndex == 4)
         // However far the writes came.
         for count in 0...writes.count {
             var disk = notebook.disk
@@ -64,7 +64,7 @@ import Units
             #expect(disk.recover(knownDurable: 13).damage?.segment == 2)
         }
         notebook.disk.perform(writes)
-        var more: [Journal.Write] = []
+        var more: [WAL.Write] = []
         journal.append((5...13).map { .sample($0, term: 2, bytes: 2000) }, into: &more)
         notebook.disk.perform(more)
         #expect(notebook.disk.recover(knownDurable: journal.lastGroup).damage?.segment == 2)
@@ -74,7 +74,7 @@ import Units
         else { return #expect(Bool(false), "entries are lost still") }
         #expect(kept.map(\.index) == Array(1...4) && second.life > journal.life)
         // Complete: the damaged one goes, in whatever part it is gone when power is cut.
-        var drops: [Journal.Write] = []
+        var drops: [WAL.Write] = []
         journal.abandon(into: &drops)
         #expect(drops.count == 4 && journal.abandoned.isEmpty)
         for count in 1..<drops.count {
@@ -117,7 +117,7 @@ import Units
             return #expect(Bool(false), "entry 13 is lost")
         }
         notebook.disk.perform(writes)
-        guard case .part = salvage(notebook, knownDurable: 13 + Journal.Limits.leap, covered: 4)
+        guard case .part = salvage(notebook, knownDurable: 13 + WAL.Limits.leap, covered: 4)
         else { return #expect(Bool(false), "entry 13 is lost still") }
     }
 
@@ -158,7 +158,7 @@ import Units
         for _ in 0..<150 {
             var broken = notebook
             let segment = 1 + chance.below(4)
-            let place = Int(chance.below(UInt64(Journal.small)))
+            let place = Int(chance.below(UInt64(WAL.small)))
             let covered = chance.below(14)
             broken.disk.change(segment) { $0[place] ^= 1 << UInt8(chance.below(8)) }
             guard broken.disk.recover(knownDurable: 13).damage != nil else { continue }
@@ -194,7 +194,7 @@ import Units
         notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
         let found = try #require(notebook.disk.recover(knownDurable: 2).ready)
         #expect(found.records.map(\.index) == [1, 2])
-        #expect(found.cut == Journal.TornTail(segment: 1, offset: start))
+        #expect(found.cut == WAL.TornTail(segment: 1, offset: start))
     }
 
     @Test func aValidGroupLaterMakesItDamage() {

@@ -1,4 +1,4 @@
-extension Journal {
+extension WAL {
     /// Durable records that cannot be read: where, why, and what is lost.
     package struct Damage: Equatable, Sendable {
         package enum Reason: Equatable, Sendable {
@@ -26,7 +26,7 @@ extension Journal {
     }
 }
 
-extension Journal.Damage: CustomStringConvertible {
+extension WAL.Damage: CustomStringConvertible {
     /// One line for people.
     package var description: String {
         let lost =
@@ -38,7 +38,7 @@ extension Journal.Damage: CustomStringConvertible {
     }
 }
 
-extension Journal.Damage.Reason {
+extension WAL.Damage.Reason {
     var rarity: Rare {
         switch self {
         case .badGroup, .badRecord: .groupDamaged

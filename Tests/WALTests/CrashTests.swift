@@ -1,6 +1,6 @@
-import Journal
+import Base
 import Testing
-import Units
+import WAL
 
 /// Power cuts at any step, any number of times: all that was synced is there, nothing is damaged.
 @Suite struct CrashTests {
@@ -24,8 +24,8 @@ import Units
 
         mutating func step() throws {
             let before = notebook
-            var writes: [Journal.Write] = []
-            var added: [Journal.Record] = []
+            var writes: [WAL.Write] = []
+            var added: [WAL.Record] = []
             switch chance.below(20) {
             case 0: notebook.journal.release(through: released(), into: &writes)
             case 1: notebook.journal.restart(after: restartPoint(), into: &writes)
@@ -44,7 +44,7 @@ import Units
         }
 
         /// The log is then as it was before, or as it is after some of the groups.
-        private mutating func crash(_ before: Notebook, _ writes: [Journal.Write]) throws {
+        private mutating func crash(_ before: Notebook, _ writes: [WAL.Write]) throws {
             crashes += 1
             let steps = Int(chance.below(UInt64(writes.count + 1)))
             notebook.disk.perform(writes.prefix(steps))
@@ -72,7 +72,7 @@ import Units
             notebook.journal.lastIndex + chance.below(100)
         }
 
-        private mutating func records() -> [Journal.Record] {
+        private mutating func records() -> [WAL.Record] {
             let journal = notebook.journal
             var index = journal.lastIndex + 1
             if chance.below(5) == 0, index > journal.firstIndex {
@@ -94,7 +94,7 @@ import Units
                 var notebook = Notebook()
                 notebook.disk = SimulatedDisk(seed: seed)
                 notebook.append(1...4, bytes: 2900)
-                var writes: [Journal.Write] = []
+                var writes: [WAL.Write] = []
                 notebook.journal.append([.sample(5, bytes: 2900)], into: &writes)
                 notebook.disk.perform(writes.prefix(steps))
                 notebook.disk.crash()

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// All bytes of a segment, wherever they lie.
 package protocol SegmentContent {
@@ -7,12 +7,12 @@ package protocol SegmentContent {
 
 extension [UInt8]: SegmentContent {}
 
-extension Journal {
+extension WAL {
     /// What the segments of a log say.
     package enum Recovery: Equatable, Sendable {
         /// All is well. The records are those still in force, in order of index, without gaps. A
         /// torn tail was not acknowledged to anybody; the next append goes over it.
-        case ready(Journal, [Record], cut: TornTail?)
+        case ready(WAL, [Record], cut: TornTail?)
         /// Records that were durable cannot be read. Do not write; repair from peers.
         case damaged(Damage)
         /// The log of another cluster or member.
@@ -44,7 +44,7 @@ extension Journal {
     ) throws(Failure) -> Recovery {
         precondition(segmentBytes > Limits.recordHeaderBytes, "a segment has room for records")
         let numbers = segments.sorted()
-        var reading = Reading(Journal(identity: identity, segmentBytes: segmentBytes), after: index)
+        var reading = Reading(WAL(identity: identity, segmentBytes: segmentBytes), after: index)
         for (place, number) in numbers.enumerated() {
             let bytes = try load(number)
             let isNewest = place == numbers.count - 1
@@ -56,15 +56,15 @@ extension Journal {
 
 /// A log that is being read, segment by segment.
 struct Reading {
-    private(set) var journal: Journal
+    private(set) var journal: WAL
     private let after: UInt64
     private let seed: UInt32
-    private(set) var records: [Journal.Record] = []
-    private var cut: Journal.TornTail?
+    private(set) var records: [WAL.Record] = []
+    private var cut: WAL.TornTail?
     /// A group behind the place where the segment that was read last broke off.
     private var stranded: UInt64?
 
-    init(_ journal: Journal, after: UInt64) {
+    init(_ journal: WAL, after: UInt64) {
         precondition(
             journal.live.isEmpty && journal.lastGroup == 0, "a log is read from its beginning")
         self.journal = journal
@@ -75,13 +75,13 @@ struct Reading {
     /// Reads the next segment; says so when reading ends with it.
     mutating func read(
         _ bytes: Bytes, of number: UInt64, isNewest: Bool
-    ) -> Journal.Recovery? {
+    ) -> WAL.Recovery? {
         precondition(cut == nil, "nothing is read behind a torn tail")
         precondition(
             journal.live.isEmpty || journal.live.last!.number <= number,
             "segments are read in order")
         if let last = journal.live.last, number != last.number + 1 {
-            let reason: Journal.Damage.Reason =
+            let reason: WAL.Damage.Reason =
                 number == last.number ? .segmentTwice : .segmentMissing
             return damaged(reason, segment: last.number + (reason == .segmentTwice ? 0 : 1), at: 0)
         }
@@ -101,28 +101,28 @@ struct Reading {
     /// before; there is no group of this segment then.
     private mutating func pass(
         _ bytes: Bytes, of number: UInt64, isNewest: Bool
-    ) -> Journal.Recovery? {
+    ) -> WAL.Recovery? {
         precondition(cut == nil, "only the end of the log can be torn")
         // No header tells where the segment before has ended, so that it has to tell by itself.
         if let stranded {
             return damaged(.badGroup, segment: number - 1, at: journal.offset, before: stranded)
         }
-        let isPlausible = !journal.live.isEmpty || number == Journal.Limits.firstSegment
-        let survivor = search(bytes, of: number, from: Journal.Limits.segmentHeaderBytes)
+        let isPlausible = !journal.live.isEmpty || number == WAL.Limits.firstSegment
+        let survivor = search(bytes, of: number, from: WAL.Limits.segmentHeaderBytes)
         guard isNewest, isPlausible, survivor == nil else {
             return damaged(.badHeader, segment: number, at: 0, before: survivor)
         }
         precondition(
             journal.live.isEmpty || journal.live.last!.number + 1 == number,
             "segments follow one another")
-        cut = Journal.TornTail(segment: number, offset: 0)
+        cut = WAL.TornTail(segment: number, offset: 0)
         Rare.headerTorn.mark()
         return nil
     }
 
     private mutating func read(
         _ bytes: Bytes, _ header: SegmentHeader, isNewest: Bool
-    ) -> Journal.Recovery? {
+    ) -> WAL.Recovery? {
         precondition(header.identity == journal.identity, "only a log of our own is read")
         precondition(
             journal.live.isEmpty || journal.live.last!.number < header.number,
@@ -164,7 +164,7 @@ struct Reading {
     private func next(in bytes: Bytes) -> Group? {
         precondition(!journal.live.isEmpty, "groups lie in a segment")
         precondition(
-            journal.offset >= Journal.Limits.segmentHeaderBytes,
+            journal.offset >= WAL.Limits.segmentHeaderBytes,
             "the segment's header comes before its groups")
         guard
             let group = Group.header(
@@ -194,7 +194,7 @@ struct Reading {
         return true
     }
 
-    private mutating func keep(_ record: Journal.Record) {
+    private mutating func keep(_ record: WAL.Record) {
         precondition(
             record.index <= journal.lastIndex + 1, "records follow one another without gaps")
         if let first = records.first?.index, record.index <= journal.lastIndex {
@@ -216,17 +216,17 @@ struct Reading {
     }
 
     /// Whether the end of the newest segment is a clean end, a torn tail, or damage.
-    private mutating func end(_ bytes: Bytes, of number: UInt64) -> Journal.Recovery? {
+    private mutating func end(_ bytes: Bytes, of number: UInt64) -> WAL.Recovery? {
         precondition(cut == nil, "a log has one end")
         precondition(journal.live.last?.number == number, "the newest segment is read last")
         if let stranded {
             return damaged(.badGroup, segment: number, at: journal.offset, before: stranded)
         }
-        if journal.offset + Journal.Limits.groupHeaderBytes <= bytes.count,
+        if journal.offset + WAL.Limits.groupHeaderBytes <= bytes.count,
             bytes.little(UInt32.self, at: journal.offset) == Group.magic,
             bytes.little(UInt64.self, at: journal.offset + 16) == journal.lastGroup + 1
         {
-            cut = Journal.TornTail(segment: number, offset: journal.offset)
+            cut = WAL.TornTail(segment: number, offset: journal.offset)
             Rare.groupTorn.mark()
         }
         return nil
@@ -235,9 +235,9 @@ struct Reading {
     /// The number of a group that verifies by itself, at `offset` or later. It was written only
     /// after all before it were durable.
     private func search(_ bytes: Bytes, of number: UInt64, from offset: Int) -> UInt64? {
-        precondition(offset % Journal.Limits.alignment == 0, "groups begin at the alignment")
+        precondition(offset % WAL.Limits.alignment == 0, "groups begin at the alignment")
         var offset = offset
-        while offset + Journal.Limits.groupHeaderBytes <= bytes.count {
+        while offset + WAL.Limits.groupHeaderBytes <= bytes.count {
             if bytes.little(UInt32.self, at: offset) == Group.magic,
                 let group = Group.header(in: bytes, at: offset, of: number, seed: seed),
                 group.sequence > journal.lastGroup, group.verifies(in: bytes)
@@ -245,27 +245,27 @@ struct Reading {
                 precondition(group.offset == offset, "a group lies where it says")
                 return group.sequence
             }
-            offset += Journal.Limits.alignment
+            offset += WAL.Limits.alignment
         }
         return nil
     }
 
     /// The oldest files are gone although nobody gave them up.
-    func lostFront(_ covered: UInt64?) -> Journal.Recovery? {
+    func lostFront(_ covered: UInt64?) -> WAL.Recovery? {
         guard let covered, let first = journal.live.first, journal.firstIndex > covered + 1 else {
             return nil
         }
         let group = max(1, first.sequence)
         return .damaged(
-            Journal.Damage(
+            WAL.Damage(
                 segment: first.number - 1, offset: 0, reason: .segmentMissing,
                 groups: group...group, lastIndex: covered))
     }
 
-    consuming func finish(knownDurable: UInt64) -> Journal.Recovery {
+    consuming func finish(knownDurable: UInt64) -> WAL.Recovery {
         if journal.lastGroup > knownDurable { Rare.newerThanKnown.mark() }
         if journal.lastGroup < knownDurable {
-            let segment = journal.live.last?.number ?? Journal.Limits.firstSegment
+            let segment = journal.live.last?.number ?? WAL.Limits.firstSegment
             return damaged(
                 .groupsMissing, segment: segment, at: journal.offset, through: knownDurable)
         }
@@ -274,16 +274,16 @@ struct Reading {
     }
 
     private func damaged(
-        _ reason: Journal.Damage.Reason, segment: UInt64, at offset: Int,
+        _ reason: WAL.Damage.Reason, segment: UInt64, at offset: Int,
         before survivor: UInt64? = nil, through last: UInt64? = nil
-    ) -> Journal.Recovery {
+    ) -> WAL.Recovery {
         precondition(offset >= 0, "damage has a place")
         precondition(survivor ?? .max > journal.lastGroup, "only a later group tells of damage")
         reason.rarity.mark()
         let first = journal.lastGroup + 1
         let last = last ?? survivor.map { $0 - 1 } ?? first
         return .damaged(
-            Journal.Damage(
+            WAL.Damage(
                 segment: segment, offset: offset, reason: reason,
                 groups: first...max(first, last), lastIndex: journal.lastIndex))
     }

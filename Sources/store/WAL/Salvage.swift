@@ -1,6 +1,6 @@
-internal import Units
+internal import Base
 
-extension Journal {
+extension WAL {
     /// What can be made of a damaged log.
     ///
     /// Picture a minute book that lost a page. If everything on and before that page was copied into
@@ -10,10 +10,10 @@ extension Journal {
     /// it tells whoever opens the drawer that something is missing.
     package enum Salvage: Equatable, Sendable {
         /// The damage lies in what the checkpoint holds. `drops` takes those segments away.
-        case whole(Journal, [Record], drops: [Write])
+        case whole(WAL, [Record], drops: [Write])
         /// Entries may be missing. `writes` begin a new log with what is left, beside the damaged
         /// one; when all that may be missing is there again, `abandon` takes the damaged one away.
-        case part(Journal, [Record], writes: [Write])
+        case part(WAL, [Record], writes: [Write])
     }
 
     /// Looks through a log that `recover` called damaged. The parameters are those of `recover`.
@@ -25,7 +25,7 @@ extension Journal {
         load: (_ segment: UInt64) throws(Failure) -> Content
     ) throws(Failure) -> Salvage {
         let numbers = segments.sorted()
-        var reading = Reading(Journal(identity: identity, segmentBytes: segmentBytes), after: 0)
+        var reading = Reading(WAL(identity: identity, segmentBytes: segmentBytes), after: 0)
         var damaged = numbers.count
         for (place, number) in numbers.enumerated() {
             let bytes = try load(number)
@@ -68,31 +68,31 @@ extension Journal {
 extension Reading {
     /// Whether a log that begins in a later segment has all that the checkpoint has not. One that
     /// was begun anew beside a damaged one has not: its groups are numbered far ahead.
-    func isContinued(by later: Journal, covered: UInt64) -> Bool {
+    func isContinued(by later: WAL, covered: UInt64) -> Bool {
         guard let first = later.live.first else { return false }
         precondition(
             first.sequence <= later.lastGroup, "a segment begins after the groups before it")
         return later.firstIndex <= covered + 1 && first.sequence >= journal.lastGroup
-            && first.sequence - journal.lastGroup < Journal.Limits.leap
+            && first.sequence - journal.lastGroup < WAL.Limits.leap
     }
 
     /// A new log with the records that were read so far, if they reach to the checkpoint.
     func rebuilt(
         beside numbers: [UInt64], knownDurable: UInt64, covered: UInt64
-    ) -> Journal.Salvage {
+    ) -> WAL.Salvage {
         let reaches = (records.last?.index ?? 0) >= covered
         let kept = reaches && (records.first?.index ?? .max) <= covered + 1 ? records : []
         Rare.logRebuilt.mark()
-        var fresh = Journal(identity: journal.identity, segmentBytes: journal.segmentBytes)
-        var writes: [Journal.Write] = []
+        var fresh = WAL(identity: journal.identity, segmentBytes: journal.segmentBytes)
+        var writes: [WAL.Write] = []
         var numbers = numbers
         if numbers.isEmpty {
             // Where no file is left, an empty one tells the next start that something is missing.
-            numbers = [Journal.Limits.firstSegment]
+            numbers = [WAL.Limits.firstSegment]
             writes.append(.prepare(segment: numbers[0], bytes: journal.segmentBytes))
         }
         fresh.nextSegment = numbers[numbers.count - 1] + 1
-        fresh.lastGroup = max(knownDurable, journal.lastGroup) + Journal.Limits.leap
+        fresh.lastGroup = max(knownDurable, journal.lastGroup) + WAL.Limits.leap
         fresh.abandoned = numbers
         fresh.restart(after: kept.first.map { $0.index - 1 } ?? covered, into: &writes)
         fresh.append(kept, into: &writes)

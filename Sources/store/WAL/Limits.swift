@@ -1,4 +1,4 @@
-extension Journal {
+extension WAL {
     /// Every bound of this room.
     package enum Limits {
         /// The size of a segment unless the caller says otherwise.

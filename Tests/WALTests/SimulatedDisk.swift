@@ -1,5 +1,5 @@
-import Journal
-import Units
+import Base
+import WAL
 
 /// Files whose writes stay in a volatile cache, sector by sector, until they are synced.
 struct SimulatedDisk {
@@ -21,11 +21,11 @@ struct SimulatedDisk {
         chance = Chance(seed: seed, name: "disk")
     }
 
-    mutating func perform(_ writes: some Sequence<Journal.Write>) {
+    mutating func perform(_ writes: some Sequence<WAL.Write>) {
         for write in writes { perform(write) }
     }
 
-    private mutating func perform(_ write: Journal.Write) {
+    private mutating func perform(_ write: WAL.Write) {
         switch write {
         case .prepare(let segment, let bytes):
             var content = [UInt8](repeating: 0, count: bytes)
@@ -70,51 +70,51 @@ struct SimulatedDisk {
     var segments: [UInt64] { files.keys.sorted() }
 
     func recover(
-        _ identity: Journal.Identity = .mine, knownDurable: UInt64 = 0, after: UInt64 = 0
-    ) -> Journal.Recovery {
-        Journal.recover(
-            identity: identity, segmentBytes: Journal.small, segments: segments,
+        _ identity: WAL.Identity = .mine, knownDurable: UInt64 = 0, after: UInt64 = 0
+    ) -> WAL.Recovery {
+        WAL.recover(
+            identity: identity, segmentBytes: WAL.small, segments: segments,
             knownDurable: knownDurable, after: after
         ) { files[$0]!.seen }
     }
 }
 
-extension Journal.Identity {
-    static let mine = Journal.Identity(cluster: 0xC0FFEE, member: 7)
+extension WAL.Identity {
+    static let mine = WAL.Identity(cluster: 0xC0FFEE, member: 7)
 }
 
-extension Journal {
+extension WAL {
     static let small = 16384
 }
 
 /// A log and its disk, as one thing that can be written to and read back.
 struct Notebook {
-    var journal = Journal(identity: .mine, segmentBytes: Journal.small)
+    var journal = WAL(identity: .mine, segmentBytes: WAL.small)
     var disk = SimulatedDisk(seed: 1)
     /// What a reader has to find.
-    var records: [Journal.Record] = []
+    var records: [WAL.Record] = []
 
     mutating func append(_ range: ClosedRange<UInt64>, term: UInt64 = 1, bytes: Int = 100) {
         append(range.map { .sample($0, term: term, bytes: bytes) })
     }
 
-    mutating func append(_ added: [Journal.Record]) {
-        var writes: [Journal.Write] = []
+    mutating func append(_ added: [WAL.Record]) {
+        var writes: [WAL.Write] = []
         journal.append(added, into: &writes)
         disk.perform(writes)
         for record in added { records.follow(record) }
     }
 
     mutating func restart(after index: UInt64) {
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         journal.restart(after: index, into: &writes)
         disk.perform(writes)
         records = []
     }
 
     @discardableResult
-    mutating func release(through index: UInt64) -> [Journal.Write] {
-        var writes: [Journal.Write] = []
+    mutating func release(through index: UInt64) -> [WAL.Write] {
+        var writes: [WAL.Write] = []
         journal.release(through: index, into: &writes)
         disk.perform(writes)
         records.removeAll { $0.index < journal.firstIndex }
@@ -122,29 +122,29 @@ struct Notebook {
     }
 }
 
-extension [Journal.Record] {
+extension [WAL.Record] {
     /// The log after one more record.
-    mutating func follow(_ record: Journal.Record) {
+    mutating func follow(_ record: WAL.Record) {
         while let last, last.index >= record.index { removeLast() }
         append(record)
     }
 }
 
-extension Journal.Record {
-    static func sample(_ index: UInt64, term: UInt64 = 1, bytes: Int = 100) -> Journal.Record {
-        Journal.Record(
+extension WAL.Record {
+    static func sample(_ index: UInt64, term: UInt64 = 1, bytes: Int = 100) -> WAL.Record {
+        WAL.Record(
             kind: UInt8(index % 3), term: term, index: index,
             payload: (0..<bytes).map { UInt8(truncatingIfNeeded: index &* 31 &+ UInt64($0)) })
     }
 }
 
-extension Journal.Recovery {
-    var ready: (journal: Journal, records: [Journal.Record], cut: Journal.TornTail?)? {
+extension WAL.Recovery {
+    var ready: (journal: WAL, records: [WAL.Record], cut: WAL.TornTail?)? {
         guard case .ready(let journal, let records, let cut) = self else { return nil }
         return (journal, records, cut)
     }
 
-    var damage: Journal.Damage? {
+    var damage: WAL.Damage? {
         guard case .damaged(let damage) = self else { return nil }
         return damage
     }

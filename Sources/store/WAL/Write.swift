@@ -1,6 +1,6 @@
-internal import Units
+internal import Base
 
-extension Journal {
+extension WAL {
     /// What the holder of the files has to do, strictly in this order. Every step may be repeated:
     /// a list that stopped half-way (no space) may be performed again from its start.
     package enum Write: Equatable, Sendable {
@@ -19,10 +19,10 @@ extension Journal {
     }
 }
 
-extension Journal.Write {
+extension WAL.Write {
     /// The number of the group that it writes; nil when it writes none.
     package var group: UInt64? {
-        guard case .write(_, _, let bytes) = self, bytes.count >= Journal.Limits.groupHeaderBytes,
+        guard case .write(_, _, let bytes) = self, bytes.count >= WAL.Limits.groupHeaderBytes,
             bytes.span.little(UInt32.self, at: 0) == Group.magic
         else { return nil }
         return bytes.span.little(at: 16)

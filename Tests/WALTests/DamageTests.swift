@@ -1,6 +1,6 @@
-import Journal
+import Base
 import Testing
-import Units
+import WAL
 
 /// What recovery makes of files that are not as they were left.
 @Suite struct DamageTests {
@@ -12,7 +12,7 @@ import Units
     }
 
     func check(
-        _ notebook: Notebook, _ reason: Journal.Damage.Reason, segment: UInt64,
+        _ notebook: Notebook, _ reason: WAL.Damage.Reason, segment: UInt64,
         groups: ClosedRange<UInt64>, knownDurable: UInt64 = 0,
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
@@ -40,9 +40,9 @@ import Units
     @Test func oldestSegmentMissing() {
         var notebook = notebook()
         notebook.disk.lose(1)
-        func recover(covered: UInt64) -> Journal.Recovery {
-            Journal.recover(
-                identity: .mine, segmentBytes: Journal.small, segments: [2, 3, 4],
+        func recover(covered: UInt64) -> WAL.Recovery {
+            WAL.recover(
+                identity: .mine, segmentBytes: WAL.small, segments: [2, 3, 4],
                 knownDurable: 13, covered: covered
             ) { notebook.disk.files[$0]!.seen }
         }
@@ -60,8 +60,8 @@ import Units
 
     @Test func segmentTwice() {
         let notebook = notebook()
-        let found = Journal.recover(
-            identity: .mine, segmentBytes: Journal.small, segments: [1, 2, 2, 3, 4],
+        let found = WAL.recover(
+            identity: .mine, segmentBytes: WAL.small, segments: [1, 2, 2, 3, 4],
             knownDurable: 0
         ) { notebook.disk.files[$0]!.seen }
         #expect(found.damage?.reason == .segmentTwice)
@@ -79,7 +79,7 @@ import Units
         var notebook = Notebook()
         notebook.append(1...4, bytes: 2900)
         var journal = notebook.journal
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         journal.append([.sample(5, bytes: 2900)], into: &writes)
         #expect(writes.count == 5)
         for steps in 1...3 {
@@ -99,8 +99,8 @@ import Units
         notebook.append(1...1)
         notebook.disk.change(1) { $0 = [UInt8](repeating: 0, count: $0.count) }
         let found = try #require(notebook.disk.recover().ready)
-        #expect(found.journal == Journal(identity: .mine, segmentBytes: Journal.small))
-        #expect(found.cut == Journal.TornTail(segment: 1, offset: 0))
+        #expect(found.journal == WAL(identity: .mine, segmentBytes: WAL.small))
+        #expect(found.cut == WAL.TornTail(segment: 1, offset: 0))
         check(notebook, .groupsMissing, segment: 1, groups: 1...1, knownDurable: 1)
     }
 
@@ -126,7 +126,7 @@ import Units
     @Test func foreignClusterOrMember() {
         let notebook = notebook()
         for identity in [
-            Journal.Identity(cluster: 1, member: 7), Journal.Identity(cluster: 0xC0FFEE, member: 8),
+            WAL.Identity(cluster: 1, member: 7), WAL.Identity(cluster: 0xC0FFEE, member: 8),
         ] {
             #expect(notebook.disk.recover(identity) == .foreign(.mine))
         }
@@ -165,7 +165,7 @@ import Units
         notebook.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
         let found = try #require(notebook.disk.recover(knownDurable: 12).ready)
         #expect(found.records == notebook.records.dropLast())
-        #expect(found.cut == Journal.TornTail(segment: 4, offset: 4096))
+        #expect(found.cut == WAL.TornTail(segment: 4, offset: 4096))
         check(notebook, .groupsMissing, segment: 4, groups: 13...13, knownDurable: 13)
     }
 
@@ -173,7 +173,7 @@ import Units
         var notebook = notebook()
         let old = notebook.disk.files[2]!.seen
         notebook.release(through: 8)
-        var writes: [Journal.Write] = []
+        var writes: [WAL.Write] = []
         for index in UInt64(14)...17 {
             notebook.journal.append([.sample(index, bytes: 2900)], into: &writes)
         }
@@ -217,7 +217,7 @@ import Units
         for _ in 0..<400 {
             var broken = notebook
             let segment = 1 + chance.below(4)
-            let place = Int(chance.below(UInt64(Journal.small)))
+            let place = Int(chance.below(UInt64(WAL.small)))
             broken.disk.change(segment) { $0[place] ^= 1 << UInt8(chance.below(8)) }
             for known in [UInt64(0), 13] {
                 switch broken.disk.recover(knownDurable: known) {

@@ -1,4 +1,4 @@
-internal import Units
+internal import Base
 
 /// What seldom happens to a log's files; see `Marks`.
 package enum Rare: String, Situation {

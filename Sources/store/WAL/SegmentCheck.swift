@@ -1,4 +1,4 @@
-package import Units
+package import Base
 
 /// How far the groups of a segment were checked.
 package struct SegmentPlace: Equatable, Sendable {
@@ -19,7 +19,7 @@ package struct SegmentCheck: Equatable, Sendable {
         case damaged(at: Int)
     }
 
-    private let identity: Journal.Identity
+    private let identity: WAL.Identity
     private let segment: UInt64
     private let last: UInt64
     private let seed: UInt32
@@ -36,19 +36,19 @@ package struct SegmentCheck: Equatable, Sendable {
 
     /// - Parameter last: the number of the newest group that must be there.
     package init(
-        identity: Journal.Identity, segment: UInt64, through last: UInt64,
+        identity: WAL.Identity, segment: UInt64, through last: UInt64,
         from place: SegmentPlace? = nil
     ) {
         precondition(
-            (place?.offset ?? .max) >= Journal.Limits.segmentHeaderBytes,
+            (place?.offset ?? .max) >= WAL.Limits.segmentHeaderBytes,
             "the segment's header comes before its groups")
         self.identity = identity
         self.segment = segment
         self.last = last
         self.place = place
-        seed = Journal.seed(of: identity)
+        seed = WAL.seed(of: identity)
         wants = .nothing
-        wants = place == nil ? .read(0..<Journal.Limits.segmentHeaderBytes) : nextGroup()
+        wants = place == nil ? .read(0..<WAL.Limits.segmentHeaderBytes) : nextGroup()
         precondition(group == nil && groups == 0, "nothing was checked yet")
         checkInvariants()
     }
@@ -80,7 +80,7 @@ package struct SegmentCheck: Equatable, Sendable {
             return
         }
         place = SegmentPlace(
-            offset: Journal.Limits.segmentHeaderBytes, sequence: header.sequence,
+            offset: WAL.Limits.segmentHeaderBytes, sequence: header.sequence,
             chain: header.chain, size: header.size)
         wants = nextGroup()
         checkInvariants()
@@ -101,7 +101,7 @@ package struct SegmentCheck: Equatable, Sendable {
             self.place = nil
             return .nothing
         }
-        return .read(place.offset..<place.offset + Journal.Limits.groupHeaderBytes)
+        return .read(place.offset..<place.offset + WAL.Limits.groupHeaderBytes)
     }
 
     private mutating func open(_ bytes: Bytes, at offset: Int) {
@@ -121,7 +121,7 @@ package struct SegmentCheck: Equatable, Sendable {
         guard let group else { return }
         precondition(offset <= group.end, "nothing behind a group is read for it")
         guard offset >= group.end else {
-            wants = .read(offset..<min(group.end, offset + Journal.Limits.checkBytes))
+            wants = .read(offset..<min(group.end, offset + WAL.Limits.checkBytes))
             return
         }
         guard sum == group.payloadChecksum else {

@@ -1,5 +1,5 @@
+import Base
 import Testing
-import Units
 
 struct QuickKeyTests {
     /// A dictionary takes the lowest bits. By chance alone, 63 % of as many places as there are keys are taken.

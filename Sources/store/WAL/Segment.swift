@@ -1,9 +1,9 @@
-internal import Units
+internal import Base
 
 /// The first sector of a segment: whose it is, and where the log stood when it was begun. Durable
 /// before the segment's first group is written.
 struct SegmentHeader: Equatable {
-    var identity: Journal.Identity
+    var identity: WAL.Identity
     var number: UInt64
     var size: Int
     /// The newest group before this segment, its checksum, and the last index after it.
@@ -27,7 +27,7 @@ struct SegmentHeader: Equatable {
     var encoded: [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(little: SegmentHeader.magic)
-        bytes.append(little: UInt64(Journal.Limits.format))
+        bytes.append(little: UInt64(WAL.Limits.format))
         bytes.append(little: identity.cluster)
         bytes.append(little: identity.member)
         bytes.append(little: number)
@@ -37,7 +37,7 @@ struct SegmentHeader: Equatable {
         bytes.append(little: chain)
         bytes.append(little: CRC32C.of(bytes))
         precondition(bytes.count == SegmentHeader.bytes, "a segment's header has its size")
-        precondition(size >= Journal.Limits.smallestSegmentBytes, "a segment has room for groups")
+        precondition(size >= WAL.Limits.smallestSegmentBytes, "a segment has room for groups")
         return bytes
     }
 
@@ -47,11 +47,11 @@ struct SegmentHeader: Equatable {
             CRC32C.of(bytes.extracting(0..<68)) == bytes.little(UInt32.self, at: 68)
         else { return .unreadable }
         let format = bytes.little(UInt32.self, at: 8)
-        guard format <= Journal.Limits.format else { return .newerFormat(format) }
-        let identity = Journal.Identity(
+        guard format <= WAL.Limits.format else { return .newerFormat(format) }
+        let identity = WAL.Identity(
             cluster: bytes.little(at: 16), member: bytes.little(at: 24))
         let size = bytes.little(UInt64.self, at: 40)
-        guard size >= UInt64(Journal.Limits.smallestSegmentBytes), size <= UInt64(UInt32.max) else {
+        guard size >= UInt64(WAL.Limits.smallestSegmentBytes), size <= UInt64(UInt32.max) else {
             return .unreadable
         }
         return .header(
