@@ -154,7 +154,7 @@ def test_a_destroyed_unit_leaves_no_container():
     martlet("unit", "destroy", "--yes", EXAMPLE.name)
     for name in (roles["member"], WORKER):
         until(f"'{name}' has none", lambda name=name: node(name, "podman", "ps", "--all", "--quiet").stdout == "")
-    assert resolved(roles["client"]) == set()
+    until("the service has left DNS", lambda: resolved(roles["client"]) == set())
 
 
 with cleanup:

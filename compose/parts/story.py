@@ -22,6 +22,7 @@ from story_traffic import requests_from
 
 REGISTRY = "10.99.0.254:5000"
 WORKER = "n4"
+SCHEDULER_HEALTH = "http://127.0.0.1:4405/health"
 KEYS = {f"story/{number}": f"value {number}" for number in range(3)}
 
 
@@ -160,6 +161,11 @@ class Story:
 
     def expect_version_2(self, name: str, other: str) -> None:
         """Also waits until the cluster and the service have recovered from the reboot."""
+        # The store keeps the record of the previous boot until its lease expires, so a count of
+        # the machines does not show that this one is back. Its scheduler's health does.
+        self.machines.until(
+            f"{name} is registered", lambda: self.machines.on(name, "curl", "-fsS", SCHEDULER_HEALTH)
+        )
         self.await_health(len(self.members) + self.is_cluster)
         slots = self.machines.query("update", "status", "--machine", name)["slots"]
         states = [(slot["state"], slot["running"], slot["next"]) for slot in slots]
