@@ -34,6 +34,8 @@ class Story:
         self.is_cluster = members > 1
         self.cleanup = cleanup
         self.images: dict[str, pathlib.Path] = {}
+        # The broken image differs by backend, and compose/check runs both backends at once.
+        self.broken = "3" if machines.is_virtual else "3.1"
 
     def steps(self) -> list[tuple[str, Callable[[], str]]]:
         """Each step returns what it saw. One machine alone has no worker and no container."""
@@ -60,7 +62,7 @@ class Story:
         }.items():
             (overlay / path).parent.mkdir(parents=True, exist_ok=True)
             (overlay / path).write_text(text)
-        for version, options in {"1": [], "2": [], "3": ["--overlay", str(overlay)]}.items():
+        for version, options in {"1": [], "2": [], self.broken: ["--overlay", str(overlay)]}.items():
             command = [str(ROOT / "compose" / "parts" / "test-image"), version, *options]
             built = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
             expect(built.returncode == 0, f"cannot build version {version}")
@@ -183,14 +185,14 @@ class Story:
         with contextlib.ExitStack() as traffic:
             if self.is_cluster:
                 traffic.enter_context(requests_from(self.machines, WORKER, collections.Counter()))
-            self.install("3", name)
+            self.install(self.broken, name)
             reboot = ["update", "reboot", "--machine", name, "--wait", "--yes"]
             done = self.machines.martlet(*reboot, check=False)
             expect(done.returncode == 1 and "fell back" in done.stderr, done.stdout + done.stderr)
             self.expect_version_2(name, other="bad")
         status = self.machines.query("update", "status", "--machine", name)
         expect(
-            status["failed_version"] == "3" and "martlet-store" in status["failure"],
+            status["failed_version"] == self.broken and "martlet-store" in status["failure"],
             f"the failure is not recorded: {status}",
         )
         return f"{name} is back on version 2: {status['failure']}"
