@@ -19,7 +19,7 @@ final class FakeStore {
         MemberInfo(id: 0xB, name: "b", peerAddress: "10.0.0.2:2380", learner: true),
     ]
     var leader: UInt64 = 0xA
-    /// What those who follow the members are told, one after the other.
+    /// The responses to successive member watches.
     var rosters: [MemberListResponse] = []
     var alarms: [Alarm] = []
     /// What is refused, and how: looked at first.

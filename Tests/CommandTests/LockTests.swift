@@ -65,7 +65,7 @@ import Wire
         stage.store.onLocked = { stage.loop.nextTurn { stage.store.take("door/10") } }
         let code = run(stage, "store lock door -- /bin/sh -c 'while :; do sleep 0.02; done'")
         #expect(code == 1)
-        #expect(stage.err.contains("its key was deleted. The command was ended"))
+        #expect(stage.err.contains("its key was deleted. The command was terminated"))
     }
 
     @Test func waitsForItsTurn() {
@@ -80,7 +80,7 @@ import Wire
         stage.store.hold("door/99")
         stage.store.onWaiting = { stage.loop.nextTurn { stage.interrupt() } }
         #expect(run(stage, "store lock door -- /bin/true") == 1)
-        #expect(stage.err.contains("interrupted while it waited"))
+        #expect(stage.err.contains("interrupted while waiting"))
         stage.store.take("door/99")
         #expect(stage.store.isFree("door"))
     }
@@ -89,7 +89,7 @@ import Wire
         let stage = stage()
         stage.store.hold("door/99")
         #expect(run(stage, "store lock door --no-wait -- /bin/true") == 1)
-        #expect(stage.err.contains("cannot lock 'door'"))
+        #expect(stage.err.contains("cannot acquire lock 'door'"))
     }
 
     @Test func electsAndListens() {
@@ -117,9 +117,9 @@ import Wire
     @Test func aWriteIsMadeOnceThoughItsAnswerIsLost() {
         let stage = stage()
         stage.store.dropsOnce = 1
-        #expect(run(stage, "store put greeting hello --once") == 0)
+        #expect(run(stage, "store put greeting hello --exactly-once") == 0)
         #expect(stage.out.contains("2") && stage.store.revision == 2)
-        #expect(run(stage, "store delete greeting --once") == 0)
+        #expect(run(stage, "store delete greeting --exactly-once") == 0)
         #expect(stage.store.revision == 3)
     }
 

@@ -43,7 +43,7 @@ import Wire
             self.alarm?.close()
             self.alarm = alarm
             stage.onLine = { [unowned self] line in
-                guard line.contains("following"), !hasBegun else { return }
+                guard line.contains("watching from"), !hasBegun else { return }
                 hasBegun = true
                 stage.loop.nextTurn { change() }
             }
@@ -67,12 +67,12 @@ import Wire
         #expect(
             pair.stage.err == """
                 martlet: copied 3 keys at revision 4
-                martlet: following from revision 5
+                martlet: watching from revision 5
 
                 """)
         #expect(
-            pair.stage.out == "mirrored up to revision 7: 3 keys copied, 2 puts, 1 deletion. "
-                + "Go on with --from-revision 8\n")
+            pair.stage.out == "mirrored up to revision 7: 3 keys copied, 2 puts, 1 delete. "
+                + "Resume with --from-revision 8\n")
     }
 
     @Test func aLongCopyComesInPages() {
@@ -156,8 +156,8 @@ import Wire
                 pair.source.write("b", "2")
             }, until: ["never"])
         #expect(pair.mirror() == 1)
-        #expect(pair.stage.err.contains("cannot write to the cluster of --to: not you"))
-        #expect(pair.stage.err.hasSuffix("go on with --from-revision 3\n"))
+        #expect(pair.stage.err.contains("cannot write to the destination cluster: not you"))
+        #expect(pair.stage.err.hasSuffix("resume with --from-revision 3\n"))
     }
 
     @Test func itGoesOnFromARevision() {
@@ -165,7 +165,7 @@ import Wire
         for number in 1...3 { pair.source.write("k\(number)", "v") }
         pair.follow({}, until: ["k3=v"])
         #expect(pair.mirror("--from-revision 4") == 0)
-        #expect(pair.stage.err == "martlet: following from revision 4\n")
+        #expect(pair.stage.err == "martlet: watching from revision 4\n")
         #expect(pair.stage.out.hasPrefix("mirrored up to revision 4: 0 keys copied, 1 put,"))
         #expect(pair.mirror("--from-revision 4 --once") == 2)
         #expect(pair.mirror("--from-revision 0") == 2)
@@ -179,12 +179,12 @@ import Wire
         #expect(pair.stage.contents("out") == "2\n")
         pair.follow({ pair.source.remove("a") }, until: [])
         #expect(pair.mirror("--state \(path)") == 0)
-        #expect(pair.stage.err == "martlet: following from revision 3\n")
+        #expect(pair.stage.err == "martlet: watching from revision 3\n")
         #expect(pair.stage.contents("out") == "3\n")
         #expect(pair.target.contents == [])
         _ = pair.stage.file("out", Array("soon\n".utf8))
         #expect(pair.mirror("--state \(path)") == 1)
-        #expect(pair.stage.err.contains("does not say how far an earlier mirror came"))
+        #expect(pair.stage.err.contains("invalid state file"))
     }
 
     @Test func whatIsCompactedCannotBeFollowed() {
@@ -193,14 +193,14 @@ import Wire
         pair.stage.run("store compact 5 --yes")
         #expect(pair.mirror("--from-revision 2") == 1)
         #expect(
-            pair.stage.err.contains("cannot follow from revision 2: what was before revision 5"))
+            pair.stage.err.contains("cannot watch from revision 2: revisions before 5"))
         pair.source.refusal = { method, body in
             let request = try? RangeRequest(decoding: body.span)
             guard method == .range, request?.limit != 1 else { return nil }
             return WireError(code: .compacted, message: "gone", revision: 5)
         }
         #expect(pair.mirror() == 1)
-        #expect(pair.stage.err.contains("was compacted while it was copied; run it again"))
+        #expect(pair.stage.err.contains("was compacted during the initial copy"))
     }
 
     @Test func aClusterIsNotMirroredIntoItself() {
@@ -208,7 +208,7 @@ import Wire
         pair.target.cluster = 0xC1
         for options in ["", "--prefix a/", "--prefix a/ --dest-prefix a/b/", "--dest-prefix x/"] {
             #expect(pair.mirror(options) == 2, "\(options)")
-            #expect(pair.stage.err.contains("both ends are the same cluster"))
+            #expect(pair.stage.err.contains("are the same cluster"))
         }
         #expect(pair.mirror("--prefix a/ --dest-prefix b/ --once") == 0)
     }
@@ -226,8 +226,8 @@ import Wire
         let stage = Stage()
         stage.store.write("own", "1")
         #expect(stage.run("store check perf --duration 100ms --yes") == 0)
-        #expect(stage.out.contains("pass  throughput") && stage.out.hasSuffix("\npass\n"))
-        #expect(stage.err.contains("15 puts in ") && stage.err.contains("15 keys removed"))
+        #expect(stage.out.contains("PASS    throughput") && stage.out.hasSuffix("\nPASS\n"))
+        #expect(stage.err.contains("15 puts in ") && stage.err.contains("15 keys deleted"))
         #expect(stage.store.contents == ["own=1"])
         let keys = stage.store.puts.map { String(decoding: $0.key, as: UTF8.self) }
         #expect(keys.allSatisfy { $0.hasPrefix("martlet-check/") })
@@ -264,7 +264,7 @@ import Wire
         timer.start(after: .milliseconds(600))
         #expect(stage.run("store check perf --duration 1s --yes") == 1)
         timer.close()
-        #expect(stage.out.contains("FAIL  slowest put"))
+        #expect(stage.out.contains("FAIL    slowest put"))
     }
 
     @Test func interruptedItCleansUp() {
@@ -273,18 +273,18 @@ import Wire
             if stage.store.puts.count == 5 { stage.loop.nextTurn { stage.interrupt() } }
         }
         #expect(stage.run("store check perf --duration 60s --yes") == 1)
-        #expect(stage.err.contains("the check was interrupted; its"))
+        #expect(stage.err.contains("the check was interrupted; deleted"))
         #expect(stage.store.contents == [])
     }
 
     @Test func datascaleJudgesMemory() {
         let stage = Stage()
         #expect(stage.run("store check datascale --yes") == 0)
-        #expect(stage.out.contains("pass  leader's memory") && stage.store.contents == [])
+        #expect(stage.out.contains("PASS    leader's memory") && stage.store.contents == [])
         stage.store.onWrite = { stage.store.residentBytes = 900_000_000 }
         stage.store.residentBytes = 1_000
         #expect(stage.run("store check datascale --yes") == 1)
-        #expect(stage.out.contains("FAIL  leader's memory"))
+        #expect(stage.out.contains("FAIL    leader's memory"))
         #expect(stage.store.contents == [])
     }
 }

@@ -101,11 +101,11 @@ import Wire
 
     @Test func onceAndAsJSON() {
         let stage = Stage()
-        #expect(stage.run("store top --once --every 1ms --json") == 0)
+        #expect(stage.run("store top --once --interval 1ms --json") == 0)
         #expect(stage.out.hasPrefix("{\"seconds\":"))
         #expect(stage.out.split(separator: "\n").count == 1)
-        #expect(stage.run("store top --once --every 1ms") == 0)
-        #expect(stage.out.contains("'a' leads in term 3"))
+        #expect(stage.run("store top --once --interval 1ms") == 0)
+        #expect(stage.out.contains("leader 'a', term 3"))
     }
 
     /// On a terminal it draws over the screen until 'q' is typed.
@@ -119,7 +119,7 @@ import Wire
                 if stage.out.contains("q quits") { typed.append(UInt8(ascii: "q")) }
                 return typed.isEmpty ? nil : typed.removeFirst()
             }, end: {})
-        #expect(stage.run("store top --every 1ms") == 0)
+        #expect(stage.run("store top --interval 1ms") == 0)
         #expect(stage.out.hasPrefix("\u{1B}[?1049h\u{1B}[?25l"))
         #expect(stage.out.hasSuffix("\u{1B}[?25h\u{1B}[?1049l"))
         #expect(stage.out.contains("alarms: none"))

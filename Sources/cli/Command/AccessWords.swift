@@ -4,26 +4,28 @@ internal import Client
 internal import Fleet
 package import Wire
 
-/// Where a new password comes from.
+/// The options that specify a new password.
 package struct NewPassword: ParsableArguments {
-    @Flag(name: .customLong("no-password"), help: "Without: by certificate or unix socket only.")
+    @Flag(
+        name: .customLong("no-password"),
+        help: "Set no password; authenticate by certificate or Unix socket only.")
     package var none = false
 
     @Option(
         name: .customLong("new-password-file"),
-        help: ArgumentHelp("The password is the first line of this file.", valueName: "file"))
+        help: ArgumentHelp("Read the password from the first line of this file.", valueName: "file")
+    )
     package var file: String?
 
     package init() {}
 
-    /// Nil for none.
+    /// Returns the password from the options or a prompt, or nil with `--no-password`.
     package func ask(
         _ session: Session, _ name: String, _ given: String?
     ) throws(Complaint) -> String? {
         guard [none, file != nil, given != nil].count(where: { $0 }) <= 1 else {
             throw .misused(
-                "--no-password, --new-password-file and a password after the name exclude one "
-                    + "another: give one of them")
+                "--no-password, --new-password-file and NAME:PASSWORD are mutually exclusive")
         }
         if none { return nil }
         if let given { return given }
@@ -31,76 +33,93 @@ package struct NewPassword: ParsableArguments {
         return try session.newPassword(of: name)
     }
 
-    /// Name and password from `name:password`.
+    /// Splits `name:password` at the first colon.
     package static func split(_ text: String) -> (name: String, password: String?) {
         guard let colon = text.firstIndex(of: ":") else { return (text, nil) }
         return (String(text[..<colon]), String(text[text.index(after: colon)...]))
     }
 }
 
-/// What a role is to permit.
+/// The arguments that describe a permission to grant or revoke.
 package struct PermissionWords: ParsableArguments {
     package enum Mode: String, ExpressibleByArgument, CaseIterable, Sendable {
         case read, write, readwrite
     }
 
     package enum Right: String, ExpressibleByArgument, CaseIterable, Sendable {
-        case inspect, members, upkeep, backups
+        case inspect, members, maintenance, backups
+
+        /// Also accepts `upkeep`, a hidden alias of `maintenance`.
+        package init?(argument: String) {
+            self.init(rawValue: argument == "upkeep" ? "maintenance" : argument)
+        }
     }
 
-    @Argument(help: "read, write or readwrite.")
+    @Argument(help: "The type of access to the keys.")
     package var mode: Mode?
 
     @OptionGroup package var selection: Selection
     @OptionGroup package var notation: Notation
 
-    @Flag(help: "Paths of the directory tree, not keys.")
+    @Flag(help: "Apply to paths of the v2 keys API instead of keys.")
     package var tree = false
 
-    @Option(help: "Instead: a right over the cluster: inspect, members, upkeep or backups.")
+    @Option(help: "A cluster-wide right, instead of a key range.")
     package var right: Right?
 
     @Option(
         help: ArgumentHelp(
-            "Instead: what may be done on machines: journal, exec or shell; 'exec=shop-' for units whose names "
-                + "begin so.", valueName: "what"))
-    package var call: String?
+            "Access to machines, instead of a key range: journal, exec or shell. "
+                + "'exec=shop-' limits it to units whose names start with 'shop-'.",
+            valueName: "kind[=prefix]"))
+    package var machineAccess: String?
+
+    /// A hidden alias of `--machine-access`.
+    @Option(help: .hidden) package var call: String?
 
     package init() {}
 
-    /// Most words ask for one.
+    /// Returns one permission, or several for `--machine-access`.
     package func permissions() throws(Complaint) -> [Permission] {
         let isAlone = mode == nil && selection.key == nil && !selection.all && !tree
-        if let call {
-            guard isAlone, right == nil else { throw .misused("--call stands alone") }
+        if let call = machineAccess ?? call {
+            guard isAlone, right == nil else {
+                throw .misused("--machine-access cannot be combined with --right or a key range")
+            }
             return try PermissionWords.calls(call)
         }
         guard let right else { return [try range()] }
-        guard isAlone else { throw .misused("--right stands alone, without keys") }
+        guard isAlone else { throw .misused("--right cannot be combined with a key range") }
         return [Permission(space: .cluster, right: PermissionWords.right(right))]
     }
 
-    /// To write such tickets, and to see which units and machines there are.
+    /// Returns the permission to write tickets of this kind, followed by those to list units and
+    /// machines.
     private static func calls(_ text: String) throws(Complaint) -> [Permission] {
         let halves = text.split(separator: "=", maxSplits: 1).map(String.init)
         guard let kind = halves.first, ["journal", "exec", "shell"].contains(kind),
             halves.count == 1 || kind != "shell"
         else {
-            throw .misused("--call '\(text)': write journal, exec or shell, or as in 'exec=shop-'")
+            throw .misused(
+                "invalid --machine-access '\(text)': expected journal, exec, shell, "
+                    + "journal=PREFIX or exec=PREFIX"
+            )
         }
         let tickets = SystemKeys.calls + Array("\(kind)/\(halves.dropFirst().first ?? "")".utf8)
         func permission(_ prefix: [UInt8], _ mode: PermissionMode) -> Permission {
             Permission(
                 space: .keys, mode: mode, key: prefix, rangeEnd: SystemKeys.end(of: prefix))
         }
-        // Who deals with one owner's units sees no others.
+        // Access that is limited to one namespace does not reveal the units of others.
         let owner = halves.count > 1 ? halves[1].split(separator: ":").first.map(String.init) : nil
         let seen = UnitBook.sources(of: halves.last!.contains(":") ? owner : nil)
         return [permission(tickets, .write)] + seen.map { permission($0, .read) }
     }
 
     private func range() throws(Complaint) -> Permission {
-        guard let mode else { throw .misused("what may be done? Say read, write or readwrite") }
+        guard let mode else {
+            throw .misused("missing access type: specify read, write or readwrite")
+        }
         let interval = try selection.interval(notation)
         let modes: [Mode: PermissionMode] = [.read: .read, .write: .write, .readwrite: .readWrite]
         return Permission(
@@ -112,7 +131,7 @@ package struct PermissionWords: ParsableArguments {
         switch right {
         case .inspect: .inspect
         case .members: .members
-        case .upkeep: .upkeep
+        case .maintenance: .upkeep
         case .backups: .backups
         }
     }
@@ -124,7 +143,7 @@ enum Password {
     static func line(of path: String) throws(Complaint) -> String {
         let bytes = try Descriptor.readAll(path: path)
         let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }
-        guard !line.isEmpty else { throw .failed("'\(path)' holds no password in its first line") }
+        guard !line.isEmpty else { throw .failed("no password in the first line of '\(path)'") }
         return String(decoding: line, as: UTF8.self)
     }
 }
@@ -134,29 +153,33 @@ extension Session {
     func credentials() throws(Complaint) -> Credentials? {
         guard let text = reach.user ?? variable("MARTLET_USER"), !text.isEmpty else { return nil }
         let (user, given) = NewPassword.split(text)
-        guard !user.isEmpty else { throw .misused("--user has no name before the colon") }
+        guard !user.isEmpty else {
+            throw .misused("invalid --user: the name before the colon is empty")
+        }
         if let given { return Credentials(user: user, password: given) }
         if let file = reach.passwordFile ?? variable("MARTLET_PASSWORD_FILE") {
             return Credentials(user: user, password: try Password.line(of: file))
         }
         guard terminal.canAsk else {
             throw .misused(
-                "which password has user '\(user)'? Give --password-file, or --user "
-                    + "\(user):PASSWORD, or use a terminal")
+                "missing password for user '\(user)': use --password-file or --user "
+                    + "\(user):PASSWORD, or run in a terminal"
+            )
         }
-        return Credentials(user: user, password: terminal.ask(secret: "password of '\(user)': "))
+        return Credentials(user: user, password: terminal.ask(secret: "password for '\(user)': "))
     }
 
     func newPassword(of user: String) throws(Complaint) -> String {
         guard terminal.canAsk else {
             throw .misused(
-                "which password is '\(user)' to have? Give --new-password-file or --no-password, "
-                    + "or use a terminal")
+                "missing new password for user '\(user)': use --new-password-file or "
+                    + "--no-password, or run in a terminal"
+            )
         }
-        let first = terminal.ask(secret: "new password of '\(user)': ")
-        guard !first.isEmpty else { throw .failed("the password is empty: nothing was changed") }
-        guard terminal.ask(secret: "the same again: ") == first else {
-            throw .failed("the two passwords differ: nothing was changed")
+        let first = terminal.ask(secret: "new password for '\(user)': ")
+        guard !first.isEmpty else { throw .failed("the password is empty; nothing was changed") }
+        guard terminal.ask(secret: "retype new password: ") == first else {
+            throw .failed("the passwords do not match; nothing was changed")
         }
         return first
     }
@@ -181,9 +204,12 @@ extension Rendering {
     }
 
     package static func words(_ answer: AuthStatusResponse) -> String {
-        let caller = answer.caller.isEmpty ? "nobody" : "user '\(answer.caller)'"
-        return "access control is \(answer.enabled ? "on" : "off"); you are \(caller); "
-            + "\(Spelling.count(answer.users, "user")), \(Spelling.count(answer.roles, "role"))"
+        let caller =
+            answer.caller.isEmpty ? "not authenticated" : "authenticated as user '\(answer.caller)'"
+        return
+            "authentication is \(answer.enabled ? "enabled" : "disabled"); \(caller); "
+            + "\(Spelling.count(answer.users, "user")), "
+            + "\(Spelling.count(answer.roles, "role"))"
     }
 
     package static func json(_ answer: UserResponse) -> JSON {
@@ -195,7 +221,7 @@ extension Rendering {
 
     package static func words(_ answer: UserResponse) -> String {
         let roles = answer.roles.isEmpty ? "none" : answer.roles.joined(separator: ", ")
-        return "user '\(answer.name)'\(answer.hasPassword ? "" : ", without a password"); "
+        return "user '\(answer.name)'\(answer.hasPassword ? "" : " (no password)"); "
             + "roles: \(roles)"
     }
 
@@ -224,14 +250,18 @@ extension Rendering {
 
     package static func words(_ answer: RoleResponse) -> String {
         let lines = answer.permissions.map { "\n  \(words($0))" }.joined()
-        return "role '\(answer.name)' permits" + (lines.isEmpty ? " nothing" : lines)
+        return "role '\(answer.name)' has "
+            + (lines.isEmpty ? "no permissions" : "these permissions:" + lines)
     }
 
     private static func words(_ permission: Permission) -> String {
-        if permission.space == .cluster { return "\(permission.right)" }
+        if permission.space == .cluster {
+            return permission.right == .upkeep ? "maintenance" : "\(permission.right)"
+        }
         let interval = Interval(key: permission.key, end: permission.rangeEnd).description
         return "\(mode(permission)) "
-            + (permission.space == .keys ? interval : interval.replacing("key", with: "path"))
+            + (permission.space == .keys
+                ? interval : interval.replacing("key", with: "path", maxReplacements: 1))
     }
 
     package static func json(_ answer: QuotaListResponse) -> JSON {
@@ -247,7 +277,7 @@ extension Rendering {
     }
 
     package static func words(_ answer: QuotaListResponse) -> String {
-        if answer.quotas.isEmpty { return "there are no quotas" }
+        if answer.quotas.isEmpty { return "no quotas" }
         return answer.quotas.map(words).joined(separator: "\n")
     }
 
@@ -257,7 +287,8 @@ extension Rendering {
             ? "prefix \(Spelling.quoted(quota.prefix))" : "user '\(quota.user)'"
         let bytes = part(Spelling.size(quota.usedBytes), quota.bytes, Spelling.size(quota.bytes))
         let keys = part(Spelling.count(quota.usedKeys), quota.keys, Spelling.count(quota.keys))
-        return "\(whose): \(bytes), \(keys) keys"
+        let isOne = (quota.keys == 0 ? quota.usedKeys : quota.keys) == 1
+        return "\(whose): \(bytes), \(keys) \(isOne ? "key" : "keys")"
     }
 
     private static func part(_ used: String, _ limit: Int64, _ words: String) -> String {

@@ -3,11 +3,11 @@ internal import Client
 package import EventLoop
 package import Wire
 
-/// Is it well? What every member says, and what follows from that.
+/// The status of every member, and the cluster health that follows from it.
 package struct ClusterReport: Equatable, Sendable {
     package enum Answer: Equatable, Sendable {
         case status(StatusResponse, at: Address)
-        /// Why nothing was heard.
+        /// The member is unreachable, for this reason.
         case silence(String)
     }
 
@@ -27,18 +27,18 @@ package struct ClusterReport: Equatable, Sendable {
 
     package enum Verdict: Equatable, Sendable {
         case well
-        /// It works, but some members do not answer.
+        /// The cluster has a leader, but some members are unreachable.
         case limps
         case leaderless
-        /// Members at the same index hold different data.
+        /// Two members have different data at the same applied index.
         case differs(String, String)
-        /// It works, but something is to be looked after.
+        /// All members are reachable, but an alarm is active.
         case alarmed
         case silent
     }
 
     package var rows: [Row]
-    /// What the cluster says of itself, and the time it goes by.
+    /// The active alarms, and the cluster time that their age is measured against.
     package var alarms: AlarmsResponse
 
     package init(_ rows: [Row], alarms: AlarmsResponse = AlarmsResponse()) {
@@ -53,7 +53,7 @@ package struct ClusterReport: Equatable, Sendable {
         }
     }
 
-    /// The one that says it leads, at the newest term.
+    /// The reachable member that reports itself as leader in the highest term.
     package var leader: StatusResponse? {
         statuses.filter { $0.role == .leader }
             .max { ($0.header?.raftTerm ?? 0) < ($1.header?.raftTerm ?? 0) }
@@ -67,19 +67,19 @@ package struct ClusterReport: Equatable, Sendable {
         return alarms.alarms.isEmpty ? .well : .alarmed
     }
 
-    /// The leader itself does not answer us, but a member hears it.
+    /// The leader is unreachable from here, but a reachable member follows it.
     private var followsSomebodyUnheard: Bool { unheardLeader != nil }
 
-    /// The silent member that those who answer follow, by the newest word.
+    /// The unreachable member that is reported as leader in the highest term.
     private var unheardLeader: Row? {
-        let word = statuses.filter { $0.leaderID != 0 }
+        let newest = statuses.filter { $0.leaderID != 0 }
             .max { ($0.header?.raftTerm ?? 0) < ($1.header?.raftTerm ?? 0) }
         return rows.first { row in
-            if case .silence = row.answer { row.id == word?.leaderID } else { false }
+            if case .silence = row.answer { row.id == newest?.leaderID } else { false }
         }
     }
 
-    /// Who leads, whether it answers us or not.
+    /// The leader, reachable or not.
     private var leading: (id: UInt64, name: String)? {
         if let leader { return (leader.header?.memberID ?? 0, ClusterReport.name(leader)) }
         return unheardLeader.map { ($0.id, $0.name) }
@@ -101,7 +101,7 @@ package struct ClusterReport: Equatable, Sendable {
 
     private var commitIndex: UInt64 { statuses.map(\.commitIndex).max() ?? 0 }
 
-    /// Entries that are committed and that it has not applied yet.
+    /// The number of committed entries that the member has not applied yet.
     package func lag(_ status: StatusResponse) -> UInt64 {
         commitIndex - min(status.appliedIndex, commitIndex)
     }
@@ -109,64 +109,65 @@ package struct ClusterReport: Equatable, Sendable {
     private var clusterID: UInt64? { statuses.first?.header?.clusterID }
 }
 
-// MARK: Words
+// MARK: Text
 
 extension ClusterReport {
     package func words(_ paint: (String, Terminal.Colour) -> String) -> String {
         guard !statuses.isEmpty else {
-            return (["\(paint("no member answers", .red))"] + rows.map(silentLine))
+            return ([headline(paint)] + rows.map(silentLine))
                 .joined(separator: "\n")
         }
         let raised = alarms.alarms.map {
             "  " + paint(Rendering.words($0, at: alarms.clusterTime), .red)
         }
-        let crowded = withoutRoom.map { "  " + paint($0, .yellow) }
-        return ([headline(paint)] + raised + crowded + ["", table, "", tail]).joined(
+        let warnings = withoutRoom.map { "  " + paint($0, .yellow) }
+        return ([headline(paint)] + raised + warnings + ["", table, "", tail]).joined(
             separator: "\n")
     }
 
-    /// Who cannot be brought up to date, by the leader's word.
+    /// A warning for each member that, according to the leader, lacks the space for a snapshot.
     private var withoutRoom: [String] {
         (leader?.withoutRoom ?? []).map { name in
-            "'\(name)' has no room for the snapshot that it needs; free some space there, it is "
-                + "tried again by itself"
+            "member '\(name)' has too little disk space to receive a snapshot; free some "
+                + "space there, and the transfer is retried automatically"
         }
     }
 
-    /// One line: the verdict.
+    /// Summarizes the health in one line.
     package func headline(_ paint: (String, Terminal.Colour) -> String = { text, _ in text })
         -> String
     {
         let cluster = "cluster \(Hex.id(clusterID ?? 0))"
-        let leads = leading.map { ", '\($0.name)' leads" } ?? ""
+        let leads = leading.map { ", leader '\($0.name)'" } ?? ""
         switch verdict {
-        case .well: return "\(cluster) is \(paint("well", .green)): \(count)\(leads)"
-        case .limps: return "\(cluster) \(paint("limps", .yellow)): only \(count)\(leads)"
+        case .well: return "\(cluster) is \(paint("healthy", .green)): \(count)\(leads)"
+        case .limps: return "\(cluster) is \(paint("degraded", .yellow)): \(count)\(leads)"
         case .leaderless:
             return
-                "\(cluster) has \(paint("no leader", .red)): \(count), and nothing can be written"
+                "\(cluster) is \(paint("unavailable", .red)): no leader, so writes fail; \(count)"
         case .differs(let one, let other):
-            return "\(cluster) is \(paint("damaged", .red)): '\(one)' and '\(other)' hold "
-                + "different data. Stop writing and keep both data directories"
+            return
+                "\(cluster) is \(paint("inconsistent", .red)): members '\(one)' and "
+                + "'\(other)' have different data. Stop all writes and keep both data "
+                + "directories"
         case .alarmed:
-            let count = Spelling.count(alarms.alarms.count, "alarm")
-            return "\(cluster) has \(paint(count, .yellow)): \(self.count)\(leads)"
-        case .silent: return paint("no member answers", .red)
+            let count = Spelling.count(alarms.alarms.count, "active alarm")
+            return "\(cluster) is \(paint("degraded", .yellow)): \(count), \(self.count)\(leads)"
+        case .silent: return "cluster is \(paint("unavailable", .red)): no member is reachable"
         }
     }
 
     private var count: String {
-        let verb = rows.count == 1 ? "answers" : "answer"
-        return "\(statuses.count) of \(Spelling.count(rows.count, "member")) \(verb)"
+        "\(statuses.count) of \(Spelling.count(rows.count, "member")) reachable"
     }
 
     private var table: String {
         var table = Table(
-            ["  member", "role", "revision", "lag", "disk", "memory", "up", "address"],
+            ["  MEMBER", "ROLE", "REVISION", "LAG", "DISK", "MEMORY", "UPTIME", "ADDRESS"],
             right: [2, 3, 4, 5])
         for row in rows {
             switch row.answer {
-            case .silence(let why): table.add(["  \(row.name)", "does not answer: \(why)"])
+            case .silence(let why): table.add(["  \(row.name)", "unreachable: \(why)"])
             case .status(let status, let address): table.add(cells(row, status, address))
             }
         }
@@ -175,7 +176,7 @@ extension ClusterReport {
 
     private func cells(_ row: Row, _ status: StatusResponse, _ address: Address) -> [String] {
         [
-            "  \(row.name)", role(row, status), Spelling.count(status.header?.revision ?? 0),
+            "  \(row.name)", role(row, status), String(status.header?.revision ?? 0),
             Spelling.count(Int64(clamping: lag(status))), Spelling.size(status.diskBytes),
             Spelling.size(status.residentBytes), Spelling.time(seconds: status.uptimeSeconds),
             address.description,
@@ -205,14 +206,14 @@ extension ClusterReport {
             Spelling.count(watchers, "watcher"),
         ].joined(separator: ", ")
             + (best.compactedRevision > 0
-                ? "; compacted up to revision \(Spelling.count(best.compactedRevision))" : "")
+                ? "; compacted up to revision \(best.compactedRevision)" : "")
             + alarmWords
     }
 
     private var alarmWords: String {
         let count = statuses.map(\.alarms).max() ?? 0
         guard count > 0 else { return "" }
-        return "; \(Spelling.count(Int(count), "alarm")): 'martlet store alarm list'"
+        return "; \(Spelling.count(Int(count), "alarm")) (see 'martlet store alarm list')"
     }
 }
 

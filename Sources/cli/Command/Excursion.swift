@@ -5,7 +5,8 @@ internal import Fleet
 internal import Tickets
 internal import Wire
 
-/// One thing that is done on a machine: gets a ticket of the store, shows it there, and hands on what comes.
+/// One call to a machine's agent: writes a ticket to the store, presents it to the agent, and
+/// forwards the output.
 final class Excursion {
     typealias Then = (Result<UInt32, ClientFailure>) -> Void
 
@@ -14,38 +15,39 @@ final class Excursion {
     private let onOutput: (MachineOutput) -> Void
     private var then: Then?
     private var lease: Int64 = 0
-    /// There once it has begun.
+    /// Set when the first output arrives.
     private(set) var call: MachineCall?
     private var pending: MachineCall?
     var onBegin: () -> Void = {}
 
-    /// `paper` says how; its secret is made here. `then` hears the command's exit code.
+    /// Starts the call described by `ticket`, whose secret is generated here. `then` receives the
+    /// command's exit code.
     init(
-        _ client: Client, to address: Address, _ errand: Ticket.Errand, on machine: String,
-        _ paper: CallTicket, _ window: Window? = nil,
+        _ client: Client, to address: Address, _ kind: Ticket.Errand, on machine: String,
+        _ ticket: CallTicket, _ window: Window? = nil,
         onOutput: @escaping (MachineOutput) -> Void, then: @escaping Then
     ) {
         self.client = client
         self.onOutput = onOutput
         self.then = then
         line = client.machine(at: address)
-        var paper = paper
-        paper.secret = (0..<4).flatMap { _ in
+        var ticket = ticket
+        ticket.secret = (0..<4).flatMap { _ in
             let word = Loop.seed()
             return (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) }
         }
-        let key = Ticket(errand, on: machine, Loop.seed(), Loop.seed()).key
-        buy(key, paper, MachineCallRequest(key: key, secret: paper.secret, window: window))
+        let key = Ticket(kind, on: machine, Loop.seed(), Loop.seed()).key
+        buy(key, ticket, MachineCallRequest(key: key, secret: ticket.secret, window: window))
     }
 
-    private func buy(_ key: [UInt8], _ paper: CallTicket, _ request: MachineCallRequest) {
+    private func buy(_ key: [UInt8], _ ticket: CallTicket, _ request: MachineCallRequest) {
         let patience = Patience(timeout: Limits.timeout)
         client.grant(LeaseGrantRequest(ttl: Tickets.Limits.life), patience) { [weak self] outcome in
             guard let self, then != nil else { return }
             guard case .success(let granted) = outcome else { return fail(outcome.map { _ in }) }
             lease = granted.id
-            let ticket = PutRequest(key: key, value: paper.encoded, lease: granted.id)
-            client.put(ticket, patience) { [weak self] outcome in
+            let put = PutRequest(key: key, value: ticket.encoded, lease: granted.id)
+            client.put(put, patience) { [weak self] outcome in
                 guard let self, then != nil else { return }
                 guard case .success = outcome else { return fail(outcome.map { _ in }) }
                 go(request)
@@ -72,17 +74,17 @@ final class Excursion {
     }
 
     private func end(_ outcome: Result<UInt32, ClientFailure>) {
-        let told = then.take()
+        let completion = then.take()
         client.loop.nextTurn { [line] in line.close() }
-        told?(outcome)
+        completion?(outcome)
     }
 
-    /// What runs there is hung up.
+    /// Cancels the call, which hangs up the remote command.
     func cancel() {
         guard then != nil else { return }
         then = nil
         pending?.cancel()
-        // The word must leave before the line is closed.
+        // The cancellation must be sent before the connection is closed.
         client.loop.nextTurn { [line] in line.close() }
     }
 }
@@ -91,11 +93,12 @@ extension Session {
     /// Where a machine can be asked.
     func address(of machine: String, _ book: UnitBook) throws(Complaint) -> Address {
         guard let record = book.machines[machine] else {
-            throw .failed("'\(machine)' is not there now. Try 'martlet machine list'")
+            throw .failed("machine '\(machine)' is not online. Try 'martlet machine list'")
         }
         guard let address = try? Address(record.listen) else {
             throw .failed(
-                "'\(machine)' takes no calls: its martlet-scheduler \(record.version) does not listen"
+                "machine '\(machine)' does not accept remote calls: its martlet-scheduler "
+                    + "\(record.version) has no listen address"
             )
         }
         return address
@@ -107,8 +110,9 @@ extension Session {
     {
         if case .unreachable = failure, address.isLoopback {
             return .failed(
-                "cannot \(what): the martlet-scheduler of '\(machine)' is stopped, or answers only itself, at "
-                    + "\(address). Then give it certificates (--cert-file), or an address (--listen)"
+                "cannot \(what): martlet-scheduler on '\(machine)' is stopped, or listens "
+                    + "only on loopback (\(address)). To allow remote calls, start it with "
+                    + "certificates (--cert-file) or an address (--listen)"
             )
         }
         return complaint(what, failure)

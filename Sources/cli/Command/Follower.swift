@@ -3,13 +3,13 @@ internal import Client
 internal import EventLoop
 internal import Wire
 
-/// The second half of a mirror: what happens in the source, written to the target in order.
+/// The second phase of a mirror: watches the source and applies its changes to the target in order.
 final class Follower {
     private struct Step {
         var operation: Operation?
         var key: [UInt8]
         var revision: Int64
-        /// Nothing of its revision comes after it.
+        /// Whether this is the last step of its revision.
         var isLast: Bool
         var size: Int
     }
@@ -32,7 +32,7 @@ final class Follower {
         next = revision + 1
     }
 
-    /// Until it is interrupted, or cannot go on.
+    /// Runs until it is interrupted or fails.
     func run() throws(Complaint) {
         listen()
         while failure == nil, !mirror.interrupt.came {
@@ -47,7 +47,7 @@ final class Follower {
         if let failure { throw failure }
     }
 
-    /// What was sent to the target is waited for, so that it can be told how far it came.
+    /// Waits for the transaction in flight, so that the reported revision includes it.
     private func finishWriting() {
         first = steps.count
         let deadline = session.loop.now + Limits.timeout
@@ -56,7 +56,7 @@ final class Follower {
         }
     }
 
-    // MARK: Hearing
+    // MARK: Watching
 
     private func listen() {
         let interval = mirror.interval
@@ -69,8 +69,8 @@ final class Follower {
 
     private func notice(_ notice: Watch.Notice) {
         switch notice {
-        case .began(let revision): session.note("following from revision \(revision)")
-        case .interrupted(let why): session.note("interrupted, trying on: \(why)")
+        case .began(let revision): session.note("watching from revision \(revision)")
+        case .interrupted(let why): session.note("watch interrupted, retrying: \(why)")
         }
     }
 
@@ -99,7 +99,7 @@ final class Follower {
         if isLast { next = max(next, revision + 1) }
     }
 
-    /// Too much waits for the target: the source is heard again when it is written.
+    /// Cancels the watch when the queue is full; it is resumed once the queue has been written.
     private func holdBack(isWhole: Bool) {
         guard bytes > Limits.mirrorQueue, isWhole else { return }
         watch?.cancel()
@@ -113,16 +113,17 @@ final class Follower {
         }
         fail(
             .failed(
-                "cannot follow from revision \(next): what was before revision "
-                    + "\(error.revision) is compacted. Copy anew: without --from-revision, and "
-                    + "with another --state"))
+                "cannot watch from revision \(next): revisions before \(error.revision) "
+                    + "have been compacted. Start a full copy: omit --from-revision and use a "
+                    + "new --state file"
+            ))
     }
 
     private func fail(_ complaint: Complaint) { failure = failure ?? complaint }
 
     // MARK: Writing
 
-    /// One transaction at a time, so that order is kept.
+    /// Writes one transaction at a time, to preserve the order.
     private func write() {
         guard !isWriting, failure == nil else { return }
         let batch = batch()
@@ -141,7 +142,7 @@ final class Follower {
     }
 
     private func wrote(_ batch: Int, _ taken: ArraySlice<Step>) {
-        if hasTrouble { session.note("writing again") }
+        if hasTrouble { session.note("writes to the destination cluster resumed") }
         hasTrouble = false
         let deletes = taken.count {
             if case .deleteRange = $0.operation?.operation { true } else { false }
@@ -166,7 +167,8 @@ final class Follower {
         write()
     }
 
-    /// How many steps go together: whole revisions, if one fits at all, and no key twice.
+    /// Returns the number of steps for the next transaction: whole revisions if at least one fits,
+    /// and no key twice.
     private func batch() -> Int {
         var keys: Set<[UInt8]> = []
         var size = 0
@@ -185,11 +187,14 @@ final class Follower {
         return whole > 0 ? whole : count
     }
 
-    /// A target that cannot be reached is waited for; one that refuses ends it.
+    /// Retries if the target is unreachable or overloaded; fails if it rejects the write.
     private func troubled(_ failure: ClientFailure) {
         switch failure {
         case .unreachable, .timedOut, .lost, .tooManyCalls:
-            if !hasTrouble { session.note("cannot write, trying on: \(failure.message)") }
+            if !hasTrouble {
+                session.note(
+                    "cannot write to the destination cluster, retrying: \(failure.message)")
+            }
             hasTrouble = true
             let timer = Timer(on: session.loop) { [weak self] timer in
                 timer.close()
@@ -198,7 +203,7 @@ final class Follower {
             }
             timer.start(after: Limits.mirrorRetry)
             retry = timer
-        default: fail(session.complaint("write to the cluster of --to", failure))
+        default: fail(session.complaint("write to the destination cluster", failure))
         }
     }
 }

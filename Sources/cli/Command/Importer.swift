@@ -66,8 +66,8 @@ final class Importer {
         let next = safeLine + 1
         let rest =
             safeLine > 0
-            ? "Lines up to \(Spelling.count(safeLine)) are imported; go on with --from-line \(next)"
-            : "Nothing is sure to be imported; run it again when that is mended"
+            ? "Imported through line \(safeLine); resume with --from-line \(next)"
+            : "No line is confirmed as imported; run the import again from the start"
         guard let failure else { return .failed("import of \(name) was interrupted. \(rest)") }
         return .failed("cannot import line \(failure.line) of \(name): \(failure.why). \(rest)")
     }
@@ -138,11 +138,11 @@ final class Importer {
         do throws(JSON.Fault) {
             json = try JSON(parsing: bytes)
         } catch {
-            throw .failed("it is not JSON: \(error.what), at byte \(error.at)")
+            throw .failed("invalid JSON: \(error.what), at byte \(error.at)")
         }
-        guard let key = try json.bytes("key") else { throw .failed("it has no \"key\"") }
-        guard !key.isEmpty else { throw .failed("its key is empty") }
-        guard let value = try json.bytes("value") else { throw .failed("it has no \"value\"") }
+        guard let key = try json.bytes("key") else { throw .failed("missing \"key\"") }
+        guard !key.isEmpty else { throw .failed("the key is empty") }
+        guard let value = try json.bytes("value") else { throw .failed("missing \"value\"") }
         return PutRequest(key: key, value: value, lease: lease)
     }
 

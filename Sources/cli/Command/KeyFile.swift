@@ -10,8 +10,10 @@ enum KeyFile {
         if secret.last == 0x0D { secret.removeLast() }
         guard secret.count >= Limits.shortestKey else {
             throw .failed(
-                "cannot take '\(path)' as a key: \(Spelling.count(secret.count, "byte")) can be guessed, "
-                    + "and \(Limits.shortestKey) are the least. Try 'head -c 32 /dev/urandom | base64'"
+                "cannot use '\(path)' as an encryption key: it is too short "
+                    + "(\(Spelling.count(secret.count, "byte")); the minimum is "
+                    + "\(Limits.shortestKey)). Generate one with 'head -c 32 /dev/urandom | "
+                    + "base64'"
             )
         }
         return BackupKey(secret)

@@ -2,7 +2,7 @@ internal import Base
 internal import Client
 internal import EventLoop
 
-/// A stream that is printed, until it is interrupted, there is enough of it, or it cannot go on.
+/// Prints a stream until it is interrupted, reaches its limit, or fails.
 final class Listening {
     private let session: Session
     private var failure: ClientFailure?
@@ -10,14 +10,14 @@ final class Listening {
 
     init(_ session: Session) { self.session = session }
 
-    /// `what` follows "cannot".
+    /// Runs the stream that `begin` starts. On failure the message is "cannot `what`: …".
     func run(
         _ what: String, _ begin: (Client, @escaping (ClientFailure) -> Void) -> Errand
     ) throws(Complaint) {
         try run(what) { client, then in begin(client, then).cancel }
     }
 
-    /// `begin` returns what ends it.
+    /// The same, for a `begin` that returns a function to cancel the stream.
     func run(
         _ what: String, _ begin: (Client, @escaping (ClientFailure) -> Void) -> () -> Void
     ) throws(Complaint) {

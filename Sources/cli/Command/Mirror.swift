@@ -54,12 +54,13 @@ final class Mirror {
     func checkThatTheyAreTwo() throws(Complaint) {
         let here = try cluster(source, interval, "read \(interval.description)")
         let there = try cluster(
-            target, Interval(prefix: destination), "read from the cluster of --to")
+            target, Interval(prefix: destination), "read from the destination cluster")
         guard here == there else { return }
         guard prefix.starts(with: destination) || destination.starts(with: prefix) else { return }
         throw .misused(
-            "both ends are the same cluster, and the copies would be copied again: give a "
-                + "--dest-prefix outside of \(Spelling.quoted(prefix))")
+            "the source and destination are the same cluster and their prefixes overlap: "
+                + "use a --dest-prefix outside \(Spelling.quoted(prefix))"
+        )
     }
 
     private func cluster(
@@ -108,8 +109,9 @@ final class Mirror {
         case .success(let answer): return answer
         case .failure(let failure) where failure.code == .compacted:
             throw .failed(
-                "revision \(request.revision) was compacted while it was copied; run it again, "
-                    + "and compact less often meanwhile")
+                "revision \(request.revision) was compacted during the initial copy; run "
+                    + "the mirror again, and compact less often until the copy is complete"
+            )
         case .failure(let failure): throw session.complaint("copy \(interval.description)", failure)
         }
     }
@@ -126,7 +128,7 @@ final class Mirror {
             }
         }
         while open > 0 { _ = session.loop.run(for: .seconds(3600)) { open == 0 } }
-        if let failure { throw session.complaint("write to the cluster of --to", failure) }
+        if let failure { throw session.complaint("write to the destination cluster", failure) }
     }
 
     func put(_ key: [UInt8], _ value: [UInt8]) -> Operation {
@@ -179,7 +181,9 @@ final class Mirror {
             revision > 0
         else {
             throw .failed(
-                "'\(path)' does not say how far an earlier mirror came; remove it to copy anew")
+                "invalid state file '\(path)': it contains no revision. Remove it to "
+                    + "start a full copy"
+            )
         }
         return revision
     }

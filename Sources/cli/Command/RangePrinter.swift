@@ -41,7 +41,8 @@ final class RangePrinter {
             session.terminal.print(String(answer.count))
         } else if answer.more {
             let rest = answer.count - Int64(count)
-            session.note("there are \(Spelling.count(rest)) more; raise --limit to see them")
+            session.note(
+                "\(Spelling.count(rest, "more key")) not shown; increase --limit to see more")
         }
     }
 }

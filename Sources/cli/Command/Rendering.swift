@@ -1,7 +1,7 @@
 package import Base
 package import Wire
 
-/// Answers, as lines for people and as JSON for programs.
+/// Formats responses as text and as JSON.
 package enum Rendering {
     package static func object(_ members: [(String, JSON)]) -> JSON {
         .object(members.map { JSON.Member($0.0, $0.1) })
@@ -47,9 +47,9 @@ package enum Rendering {
     }
 
     package static func words(_ answer: PutResponse) -> String {
-        let done = "written at revision \(Spelling.count(answer.header?.revision ?? 0))"
+        let done = "written at revision \(answer.header?.revision ?? 0)"
         guard let previous = answer.previous else { return done }
-        return done + "; it was \(words(previous, keysOnly: false))"
+        return done + "; previous: \(words(previous, keysOnly: false))"
     }
 
     package static func json(_ answer: DeleteRangeResponse) -> JSON {
@@ -62,9 +62,9 @@ package enum Rendering {
     }
 
     package static func words(_ answer: DeleteRangeResponse) -> String {
-        guard answer.deleted > 0 else { return "nothing to delete: there is no such key" }
+        guard answer.deleted > 0 else { return "deleted 0 keys: no matching key" }
         let count = Spelling.count(answer.deleted, "key")
-        let revision = Spelling.count(answer.header?.revision ?? 0)
+        let revision = answer.header?.revision ?? 0
         let pairs = answer.previous.map { "\n" + words($0, keysOnly: false) }.joined()
         return "deleted \(count) at revision \(revision)" + pairs
     }
@@ -102,14 +102,15 @@ package enum Rendering {
     package static func words(_ answer: TxnResponse) -> String {
         let first =
             answer.succeeded
-            ? "it holds; done at revision \(Spelling.count(answer.header?.revision ?? 0))"
-            : "it does not hold; the other part is done"
+            ? "comparisons succeeded; ran the success operations at revision "
+                + "\(answer.header?.revision ?? 0)"
+            : "comparisons failed; ran the failure operations"
         return ([first] + answer.responses.map(words)).joined(separator: "\n")
     }
 
     private static func words(_ answer: OperationResponse) -> String {
         switch answer.response {
-        case nil: "an answer of a newer kind"
+        case nil: "unknown response type"
         case .put: "written"
         case .deleteRange(let delete): "deleted \(Spelling.count(delete.deleted, "key"))"
         case .range(let range):
@@ -135,7 +136,8 @@ package enum Rendering {
 
     package static func words(_ answer: LeaseTimeToLiveResponse, keys: Bool) -> String {
         let first =
-            "lease \(Hex.id(answer.id)) lives for \(answer.ttl) of \(answer.grantedTtl) s"
+            "lease \(Hex.id(answer.id)) granted with TTL \(answer.grantedTtl)s, "
+            + "\(answer.ttl)s remaining"
         guard keys else { return first }
         return ([first] + answer.keys.map(Spelling.line)).joined(separator: "\n")
     }
@@ -177,13 +179,13 @@ package enum Rendering {
         let newcomer = members.first { $0.id == plan.newID }
         let step =
             switch newcomer?.learner {
-            case nil: "waits to be let in"
-            case true?: "catches up"
-            case false?: "has its seat"
+            case nil: "is waiting to be added"
+            case true?: "is catching up"
+            case false?: "is now a voting member"
             }
         let name = plan.oldName.isEmpty ? Hex.id(plan.oldID) : "'\(plan.oldName)'"
         return "\(name) is being replaced by '\(plan.name)' (\(Hex.id(plan.newID))), which "
-            + (plan.givenUp ? "is given up" : step)
+            + (plan.givenUp ? "is being cancelled" : step)
     }
 
     static func fields(of member: MemberInfo) -> [(String, JSON)] {
@@ -196,9 +198,9 @@ package enum Rendering {
     }
 
     package static func words(_ answer: MemberListResponse) -> String {
-        var table = Table(["member", "id", "seat", "peer", "clients"])
+        var table = Table(["MEMBER", "ID", "ROLE", "PEER ADDRESS", "CLIENT ADDRESSES"])
         for member in answer.members.sorted(by: { ($0.name, $0.id) < ($1.name, $1.id) }) {
-            let learner = member.standing ? "standing learner" : "learner"
+            let learner = member.standing ? "permanent learner" : "learner"
             let seat = member.learner ? learner : "voter"
             table.add([
                 member.name, Hex.id(member.id),

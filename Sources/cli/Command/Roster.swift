@@ -1,32 +1,32 @@
 package import Base
 package import Wire
 
-/// The members and their leader as they were told last, and what another answer makes of them.
+/// Tracks the last known members and leader, and turns each new member list into changes.
 ///
-/// Answers come from any member, and one may lag: what is older than what is known changes nothing.
+/// Responses can come from any member, including one that lags; older information is ignored.
 package struct Roster: Equatable {
     package enum Change: Equatable {
         case joined(MemberInfo)
         case left(MemberInfo)
-        /// A learner got a vote.
+        /// A learner became a voting member.
         case promoted(MemberInfo)
-        /// A voter became a learner.
+        /// A voting member became a learner.
         case demoted(MemberInfo)
         case renamed(MemberInfo, from: String)
-        /// Members or clients reach it elsewhere.
+        /// Its peer address or client addresses changed.
         case moved(MemberInfo)
         case leads(MemberInfo, term: UInt64)
     }
 
     private var members: [MemberInfo] = []
-    /// The entry of the log after which they were that.
+    /// The applied index that `members` corresponds to.
     private var index: UInt64 = 0
     private var leader: UInt64 = 0
     private var term: UInt64 = 0
 
     package init() {}
 
-    /// What has changed since the answers before; nothing at first.
+    /// Returns the changes since the previous responses; the first response yields none.
     package mutating func take(_ answer: MemberListResponse) -> [Change] {
         let isFirst = members.isEmpty
         var changes: [Change] = []
@@ -92,11 +92,13 @@ extension Rendering {
     package static func words(_ change: Roster.Change) -> String {
         switch change {
         case .joined(let member):
-            line("joined", member, member.learner ? "as a learner" : "with a vote", reach(member))
+            line(
+                "joined", member, member.learner ? "as a learner" : "as a voting member",
+                reach(member))
         case .left(let member): line("left", member)
-        case .promoted(let member): line("promoted", member, "has a vote now")
-        case .demoted(let member): line("demoted", member, "is a learner now")
-        case .renamed(let member, let name): line("renamed", member, "was \(name)")
+        case .promoted(let member): line("promoted", member, "to voting member")
+        case .demoted(let member): line("demoted", member, "to learner")
+        case .renamed(let member, let name): line("renamed", member, "from \(name)")
         case .moved(let member): line("moved", member, reach(member))
         case .leads(let member, let term): line("leads", member, "in term \(term)")
         }
@@ -109,6 +111,7 @@ extension Rendering {
 
     private static func reach(_ member: MemberInfo) -> String {
         let clients = member.clientAddresses.joined(separator: ", ")
-        return "at \(member.peerAddress)" + (clients.isEmpty ? "" : ", for clients at \(clients)")
+        return "peer address \(member.peerAddress)"
+            + (clients.isEmpty ? "" : ", client addresses \(clients)")
     }
 }

@@ -4,10 +4,10 @@ internal import EventLoop
 internal import Glibc
 internal import Wire
 
-/// Holding a lock or an office: from the lease over the wait to the end, however that comes.
+/// Holds a lock or the leadership of an election: grants a lease, waits, holds and releases.
 ///
-/// It holds for as long as the lease is certain to live and nobody deletes the key; a command that runs
-/// meanwhile is ended when that is no longer so.
+/// Ownership lasts while the lease is known to be alive and the key is not deleted. When it is
+/// lost, the command that runs under it is terminated.
 final class Tenure {
     struct Place: Equatable {
         var key: [UInt8]
@@ -19,23 +19,27 @@ final class Tenure {
     ) -> Errand
 
     private let session: Session
-    /// As in "cannot lock 'door'".
+    /// The action for error messages, as in "cannot lock 'deploy'".
     private let what: String
+    /// What is held, as in "lost lock 'deploy'".
+    private let subject: String
     private let ttl: Int64
     private var loss: String?
     private var keeper: LeaseKeeper?
     private var watch: Watch?
 
-    init(_ session: Session, _ what: String, ttl: Int64) {
+    init(_ session: Session, _ what: String, subject: String, ttl: Int64) {
         self.session = session
         self.what = what
+        self.subject = subject
         self.ttl = ttl
     }
 
-    /// - Parameter lease: one that is kept alive elsewhere; then it ends when the place is won.
+    /// - Parameter lease: A lease that is kept alive elsewhere. If given, this returns as soon as
+    /// ownership is acquired.
     func hold(_ lease: Int64? = nil, running command: [String], _ ask: Ask) throws(Complaint) {
         guard (1...86_400).contains(ttl) else {
-            throw .misused("--ttl is 1 to 86,400 seconds, not \(ttl)")
+            throw .misused("--ttl must be between 1 and 86400 seconds, got \(ttl)")
         }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
@@ -45,22 +49,22 @@ final class Tenure {
         }
         let own = try grant()
         defer { release(own) }
-        let place = try win(own, interrupt, ask)
-        follow(place)
+        let ownership = try win(own, interrupt, ask)
+        follow(ownership)
         if command.isEmpty {
-            show(place)
+            show(ownership)
             try rest(interrupt)
         } else {
-            try run(command, place, interrupt)
+            try run(command, ownership, interrupt)
         }
     }
 
-    private func show(_ place: Place) {
-        session.print(Rendering.json(place), or: Rendering.words(place))
+    private func show(_ ownership: Place) {
+        session.print(Rendering.json(ownership), or: Rendering.words(ownership))
         session.terminal.flush()
     }
 
-    // MARK: Beginning
+    // MARK: Acquiring
 
     private func grant() throws(Complaint) -> Int64 {
         let asked = session.loop.now
@@ -69,38 +73,38 @@ final class Tenure {
         }
         keeper = LeaseKeeper(
             try session.client(), lease: answer.id, ttl: answer.ttl, granted: asked
-        ) { [weak self] in self?.loss = "its lease could not be kept alive: \($0)" }
+        ) { [weak self] in self?.loss = "its lease could not be renewed: \($0)" }
         return answer.id
     }
 
-    /// Waits as long as `--timeout` says, else for ever.
+    /// Waits for ownership until `--timeout` expires, or indefinitely without it.
     private func win(
         _ lease: Int64, _ interrupt: Interrupt, _ ask: Ask
     ) throws(Complaint) -> Place {
         var outcome: Result<Place, ClientFailure>?
         let patience = Patience(timeout: session.reach.timeout?.span, rounds: nil)
-        let errand = ask(try session.client(), lease, patience) { outcome = $0 }
+        let call = ask(try session.client(), lease, patience) { outcome = $0 }
         while outcome == nil, !interrupt.came, loss == nil {
             _ = session.loop.run(for: .seconds(3_600)) {
                 outcome != nil || interrupt.came || self.loss != nil
             }
         }
         guard let outcome else {
-            errand.cancel()
-            throw .failed("cannot \(what): \(loss ?? "interrupted while it waited")")
+            call.cancel()
+            throw .failed("cannot \(what): \(loss ?? "interrupted while waiting")")
         }
         guard !interrupt.came else { throw .failed("cannot \(what): interrupted") }
         switch outcome {
-        case .success(let place): return place
+        case .success(let ownership): return ownership
         case .failure(let failure): throw session.complaint(what, failure)
         }
     }
 
-    /// Whoever deletes the key takes the place away.
-    private func follow(_ place: Place) {
+    /// Watches the key, because deleting it revokes ownership.
+    private func follow(_ ownership: Place) {
         guard let client = try? session.client() else { return }
         watch = client.watch(
-            WatchRequest(key: place.key, startRevision: place.token + 1, noPut: true),
+            WatchRequest(key: ownership.key, startRevision: ownership.token + 1, noPut: true),
             Patience(timeout: nil, rounds: nil),
             onAnswer: { [weak self] answer in
                 if !answer.events.isEmpty { self?.loss = "its key was deleted" }
@@ -113,14 +117,14 @@ final class Tenure {
         while !interrupt.came, loss == nil {
             _ = session.loop.run(for: .seconds(3_600)) { interrupt.came || self.loss != nil }
         }
-        if let loss { throw .failed("lost what it held, to \(what): \(loss)") }
+        if let loss { throw .failed("lost \(subject): \(loss)") }
     }
 
     private func run(
-        _ command: [String], _ place: Place, _ interrupt: Interrupt
+        _ command: [String], _ ownership: Place, _ interrupt: Interrupt
     ) throws(Complaint) {
         var exit: Child.Exit?
-        let child = try start(command, place) { exit = $0 }
+        let child = try start(command, ownership) { exit = $0 }
         interrupt.onCome = { [unowned interrupt] in child.kill(interrupt.number) }
         while exit == nil, loss == nil {
             _ = session.loop.run(for: .seconds(3_600)) { exit != nil || self.loss != nil }
@@ -130,15 +134,15 @@ final class Tenure {
         _ = session.loop.run(for: Limits.killAfter) { exit != nil }
         child.kill(SIGKILL)
         _ = session.loop.run(for: Limits.killAfter) { exit != nil }
-        throw .failed("lost what it held, to \(what): \(loss). The command was ended")
+        throw .failed("lost \(subject): \(loss). The command was terminated")
     }
 
     private func start(
-        _ command: [String], _ place: Place, _ onExit: @escaping (Child.Exit) -> Void
+        _ command: [String], _ ownership: Place, _ onExit: @escaping (Child.Exit) -> Void
     ) throws(Complaint) -> Child {
         let environment = session.environment(adding: [
-            ("MARTLET_LOCK_KEY", String(decoding: place.key, as: UTF8.self)),
-            ("MARTLET_LOCK_TOKEN", String(place.token)),
+            ("MARTLET_LOCK_KEY", String(decoding: ownership.key, as: UTF8.self)),
+            ("MARTLET_LOCK_TOKEN", String(ownership.token)),
         ])
         let program = Child.Program(
             command[0], Array(command.dropFirst()), environment: environment, input: .ours)
@@ -149,7 +153,7 @@ final class Tenure {
         }
     }
 
-    /// The command's exit code is ours; as shells have it, 128 and the number of a signal.
+    /// Exits with the command's exit code, or with 128 plus the signal number, as shells do.
     private func end(_ exit: Child.Exit) throws(Complaint) {
         let code: Int32 =
             switch exit {
@@ -159,9 +163,9 @@ final class Tenure {
         if code != 0 { throw Complaint(.ended(code), "") }
     }
 
-    // MARK: Ending
+    // MARK: Releasing
 
-    /// The lease's end deletes the key. If that cannot be said, it ends by itself.
+    /// Revokes the lease, which deletes the key. If that fails, the lease expires on its own.
     private func release(_ lease: Int64) {
         keeper?.close()
         watch?.cancel()
@@ -171,7 +175,10 @@ final class Tenure {
             client.revoke(LeaseRevokeRequest(id: lease), patience, then: $0)
         }
         if case .failure(let failure) = outcome, failure.code != .leaseNotFound {
-            session.note("the place is freed within \(ttl) s, not at once: \(failure.message)")
+            session.note(
+                "cannot release \(subject) now: \(failure.message). Its lease expires "
+                    + "within \(ttl)s"
+            )
         }
     }
 }

@@ -165,24 +165,25 @@ extension TopReport {
 
     private var headline: String {
         let count = "\(answering.count) of \(Spelling.count(now.members.count, "member"))"
-        guard let leader else { return "\(count) answer, and none of them leads" }
-        return "\(count) answer, '\(leader.name)' leads in term "
+        guard let leader else { return "\(count) reachable, no leader" }
+        return
+            "\(count) reachable, leader '\(leader.name)', term "
             + "\(leader.status?.header?.raftTerm ?? 0)"
     }
 
     private func memberLines(_ columns: Int) -> [String] {
         let isWide = columns >= 76
         var table = Table(
-            ["member", "role", "revision", "lag"]
-                + (isWide ? ["disk", "memory", "cpu", "clients", "up"] : ["cpu"]),
+            ["MEMBER", "ROLE", "REVISION", "LAG"]
+                + (isWide ? ["DISK", "MEMORY", "CPU", "CLIENTS", "UPTIME"] : ["CPU"]),
             right: isWide ? [2, 3, 4, 5, 6, 7] : [2, 3, 4])
         for member in now.members {
             guard let status = member.status else {
-                table.add([member.name, "does not answer: \(member.why)"])
+                table.add([member.name, "unreachable: \(member.why)"])
                 continue
             }
             let head = [
-                member.name, role(member, status), Spelling.count(status.header?.revision ?? 0),
+                member.name, role(member, status), String(status.header?.revision ?? 0),
                 Spelling.count(Int64(clamping: lag(status))),
             ]
             table.add(
@@ -224,10 +225,10 @@ extension TopReport {
         let (methods, refused) = rates
         let shown = methods.filter { $0.rate >= 0.05 }.prefix(6)
             .map { "\($0.name) \(TopReport.rate($0.rate))" }
-        let calls = shown.isEmpty ? ["no calls"] : shown
-        let when = before == nil ? "calls/s since the start" : "calls/s"
+        let calls = shown.isEmpty ? ["none"] : shown
+        let when = before == nil ? "requests/s since startup" : "requests/s"
         return "\(when): "
-            + (calls + ["refused \(TopReport.rate(refused))"]).joined(separator: ", ")
+            + (calls + ["rejected \(TopReport.rate(refused))"]).joined(separator: ", ")
     }
 
     private static func rate(_ rate: Double) -> String {
@@ -237,7 +238,7 @@ extension TopReport {
     private var stageLines: [String] {
         guard let stages else { return [] }
         var table = Table(
-            ["stages on '\(stages.on)'", "median", "99 %", "times"], right: [1, 2, 3])
+            ["STAGE (\(stages.on))", "P50", "P99", "COUNT"], right: [1, 2, 3])
         for (stage, found) in stages.rows {
             table.add([
                 stage, Spelling.duration(found.quantile(0.5)),
@@ -254,8 +255,8 @@ extension TopReport {
         return "\(Spelling.count(best?.keys ?? 0, "key")), "
             + "\(Spelling.count(best?.leases ?? 0, "lease")), "
             + "\(Spelling.count(watchers, "watcher"))"
-            + (behind > 0 ? " (\(Spelling.count(behind)) behind)" : "")
-            + ", \(Spelling.count(Int64(sum("etcd_server_proposals_pending")), "write")) under way"
+            + (behind > 0 ? " (\(Spelling.count(behind)) lagging)" : "")
+            + ", \(Spelling.count(Int64(sum("etcd_server_proposals_pending")), "pending proposal"))"
     }
 
     private var alarmLine: String {

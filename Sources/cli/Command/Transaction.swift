@@ -24,7 +24,10 @@ package enum Transaction {
         let first = bytes.first { ![0x20, 0x0A, 0x0D, 0x09].contains($0) }
         if first == UInt8(ascii: "{") { return try TransactionJSON.parse(bytes) }
         guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw .misused("the transaction is not UTF-8; write such bytes as \\xNN in quotes")
+            throw .misused(
+                "the transaction is not valid UTF-8; write other bytes as \\xNN inside "
+                    + "double quotes"
+            )
         }
         return try parse(text)
     }
@@ -55,7 +58,9 @@ package enum Transaction {
             case 2: request.failure.append(try operation(text))
             default:
                 throw .misused(
-                    "a transaction has three parts: what must hold, then, else; this is a fourth")
+                    "too many sections: expected comparisons, success operations and "
+                        + "failure operations, separated by single blank lines"
+                )
             }
         } catch {
             throw .misused("line \(line) of the transaction: \(error.message)")
@@ -70,9 +75,10 @@ package enum Transaction {
         guard let target = targets.first(where: { $0.name == name })?.target else {
             let near = Suggestion.nearest(to: name, among: targets.map(\.name))
             throw .misused(
-                "'\(name)' cannot be compared. "
+                "unknown comparison target '\(name)'. "
                     + (near.map { "Did you mean '\($0)'?" }
-                        ?? "Write value, version, create, mod or lease, as in 'version(\"key\") = 0'")
+                        ?? "Expected value, version, create, mod or lease, as in "
+                        + "'version(\"key\") = 0'")
             )
         }
         var compare = Compare(target: target)
@@ -97,7 +103,7 @@ package enum Transaction {
         case "!=": return .notEqual
         case ">": return .greater
         case "<": return .less
-        default: throw .misused("'\(symbol)' does not compare: write =, !=, < or >")
+        default: throw .misused("invalid comparison operator '\(symbol)': expected =, !=, < or >")
         }
     }
 
@@ -122,7 +128,8 @@ package enum Transaction {
         var words: [String] = []
         while !scanner.isAtEnd {
             guard let word = String(validating: try scanner.word(), as: UTF8.self) else {
-                throw .misused("a word is not UTF-8: write it as base64 and add --base64")
+                throw .misused(
+                    "an argument is not valid UTF-8: encode it as base64 and add --base64")
             }
             words.append(word)
         }
@@ -142,8 +149,9 @@ package enum Transaction {
         default:
             let near = Suggestion.nearest(to: verb, among: ["put", "get", "range", "delete"])
             throw .misused(
-                "'\(verb)' is no operation. "
-                    + (near.map { "Did you mean '\($0)'?" } ?? "Write put, get, range or delete"))
+                "unknown operation '\(verb)'. "
+                    + (near.map { "Did you mean '\($0)'?" } ?? "Expected put, get, range or delete")
+            )
         }
     }
 
@@ -158,7 +166,8 @@ package enum Transaction {
     }
 }
 
-/// Words between blanks; in double quotes with escapes, in single quotes as they are.
+/// Splits a transaction line into arguments. Double quotes allow escapes; single quotes are
+/// literal.
 struct WordScanner {
     private let bytes: [UInt8]
     private var at = 0
@@ -177,7 +186,7 @@ struct WordScanner {
         return copy.at == bytes.count
     }
 
-    /// Letters only.
+    /// Reads an unquoted name of letters and hyphens.
     mutating func bare() -> String {
         skipBlanks()
         let start = at
@@ -205,24 +214,26 @@ struct WordScanner {
 
     mutating func expect(_ letter: Unicode.Scalar) throws(Complaint) {
         guard take(letter) else {
-            throw .misused("a '\(letter)' is missing, as in 'version(\"key\") = 0'")
+            throw .misused("expected '\(letter)', as in 'version(\"key\") = 0'")
         }
     }
 
     mutating func end() throws(Complaint) {
-        guard isAtEnd else { throw .misused("there is more than one compare on the line") }
+        guard isAtEnd else {
+            throw .misused("unexpected text after the comparison; write one comparison per line")
+        }
     }
 
     mutating func word() throws(Complaint) -> [UInt8] {
         skipBlanks()
-        guard at < bytes.count else { throw .misused("a word is missing at the end") }
+        guard at < bytes.count else { throw .misused("missing argument at the end of the line") }
         switch bytes[at] {
         case UInt8(ascii: "\""): return try quoted()
         case UInt8(ascii: "'"): return try literal()
         default:
             let start = at
             while at < bytes.count, !" \t\r(),".utf8.contains(bytes[at]) { at += 1 }
-            guard at > start else { throw .misused("a word is missing") }
+            guard at > start else { throw .misused("missing argument") }
             return Array(bytes[start..<at])
         }
     }
@@ -230,7 +241,7 @@ struct WordScanner {
     private mutating func literal() throws(Complaint) -> [UInt8] {
         at += 1
         guard let end = bytes[at...].firstIndex(of: UInt8(ascii: "'")) else {
-            throw .misused("a ' has no partner")
+            throw .misused("unterminated single quote")
         }
         defer { at = end + 1 }
         return Array(bytes[at..<end])
@@ -248,11 +259,13 @@ struct WordScanner {
             default: word.append(byte)
             }
         }
-        throw .misused("a \" has no partner")
+        throw .misused("unterminated double quote")
     }
 
     private mutating func escape() throws(Complaint) -> UInt8 {
-        guard at < bytes.count else { throw .misused("a \\ has nothing after it") }
+        guard at < bytes.count else {
+            throw .misused("incomplete escape sequence at the end of the line")
+        }
         defer { at += 1 }
         switch bytes[at] {
         case UInt8(ascii: "n"): return 0x0A
@@ -262,10 +275,11 @@ struct WordScanner {
         case UInt8(ascii: "x"):
             guard at + 2 < bytes.count, let high = Hex.value(bytes[at + 1]),
                 let low = Hex.value(bytes[at + 2])
-            else { throw .misused("after \\x come two hexadecimal digits") }
+            else { throw .misused("\\x must be followed by two hexadecimal digits") }
             at += 2
             return high << 4 | low
-        default: throw .misused("there is no such escape: write \\n, \\t, \\r, \\\\, \\\" or \\xNN")
+        default:
+            throw .misused("invalid escape sequence: expected \\n, \\t, \\r, \\\\, \\\" or \\xNN")
         }
     }
 }

@@ -15,7 +15,7 @@ enum TransactionJSON {
         do throws(JSON.Fault) {
             json = try JSON(parsing: bytes)
         } catch {
-            throw .misused("the transaction is not JSON: \(error.what), at byte \(error.at)")
+            throw .misused("the transaction is not valid JSON: \(error.what), at byte \(error.at)")
         }
         return try request(json, "the transaction")
     }
@@ -63,7 +63,8 @@ enum TransactionJSON {
 
     private static func operation(_ json: JSON, _ place: String) throws(Complaint) -> Operation {
         guard case .object(let members) = json, members.count == 1 else {
-            throw .misused("\(place) must be an object with just one of put, range, delete, txn")
+            throw .misused(
+                "\(place) must be an object with exactly one of put, range, delete or txn")
         }
         let body = members[0].value
         switch members[0].name {
@@ -72,7 +73,7 @@ enum TransactionJSON {
         case "delete": return Operation(operation: .deleteRange(try delete(body, place)))
         case "txn": return Operation(operation: .txn(try request(body, place)))
         default:
-            throw .misused("\(place): there is no operation '\(members[0].name)'")
+            throw .misused("\(place): unknown operation '\(members[0].name)'")
         }
     }
 
@@ -115,14 +116,14 @@ enum TransactionJSON {
         _ names: [String], in json: JSON, _ place: String
     ) throws(Complaint) {
         guard case .object(let members) = json else {
-            throw .misused("\(place) must be an object in braces")
+            throw .misused("\(place) must be a JSON object")
         }
         for member in members where !names.contains(member.name) {
             let near = Suggestion.nearest(to: member.name, among: names)
             throw .misused(
-                "\(place) has no \"\(member.name)\". "
+                "\(place): unknown field \"\(member.name)\". "
                     + (near.map { "Did you mean \"\($0)\"?" }
-                        ?? "It has \(names.joined(separator: ", "))"))
+                        ?? "Valid fields: \(names.joined(separator: ", "))"))
         }
     }
 
@@ -131,7 +132,7 @@ enum TransactionJSON {
     ) throws(Complaint) -> [JSON] {
         guard let value = json[name] else { return [] }
         guard let items = value.items else {
-            throw .misused("\(place): \"\(name)\" must be a list in brackets")
+            throw .misused("\(place): \"\(name)\" must be an array")
         }
         return items
     }
@@ -155,14 +156,14 @@ enum TransactionJSON {
         _ name: String, _ json: JSON, _ place: String
     ) throws(Complaint) -> Int64 {
         guard case .integer(let number) = json[name] else {
-            throw .misused("\(place): \"\(name)\" must be a whole number")
+            throw .misused("\(place): \"\(name)\" must be an integer")
         }
         return number
     }
 
     private static func lease(_ json: JSON, _ place: String) throws(Complaint) -> Int64 {
         guard let text = json["lease"]?.text, let number = Hex.number(text) else {
-            throw .misused("\(place): \"lease\" must be an id as it is printed, in quotes")
+            throw .misused("\(place): \"lease\" must be a string with a hexadecimal lease ID")
         }
         return Int64(bitPattern: number)
     }
@@ -182,9 +183,9 @@ extension JSON {
     /// The bytes under `name` as text, or under `name` and "64" as base64; nil without either.
     package func bytes(_ name: String) throws(Complaint) -> [UInt8]? {
         if let value = self[name] {
-            guard let text = value.text else { throw .failed("\"\(name)\" must be a text") }
+            guard let text = value.text else { throw .failed("\"\(name)\" must be a string") }
             guard self[name + "64"] == nil else {
-                throw .failed("\"\(name)\" and \"\(name)64\" exclude one another")
+                throw .failed("\"\(name)\" and \"\(name)64\" are mutually exclusive")
             }
             return Array(text.utf8)
         }

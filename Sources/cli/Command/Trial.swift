@@ -3,15 +3,15 @@ internal import Client
 internal import EventLoop
 internal import Wire
 
-/// Many puts, at a steady rate or as fast as they are answered, and what became of them.
+/// Sends many puts, at a fixed rate or as fast as possible, and measures their latency.
 ///
-/// With a rate, each put has a moment when it is due, and its time counts from then: a store that
-/// stalls is not excused by the puts that were held back meanwhile.
+/// With a rate, latency is measured from each put's scheduled time, so a stall also counts against
+/// the puts that it delayed (no coordinated omission).
 final class Trial {
     struct Plan: Equatable {
-        /// Puts under way at the same time.
+        /// The maximum number of puts in flight.
         var clients: Int
-        /// Per second; nil: as fast as it goes.
+        /// Puts per second, or nil for no limit.
         var rate: Int?
         var count: Int
         var valueSize: Int
@@ -22,7 +22,7 @@ final class Trial {
     private let client: Client
     private let plan: Plan
     private var chance: Chance
-    /// What values are cut from.
+    /// Random bytes that values are sliced from.
     private let pool: [UInt8]
     private var started = Instant.zero
     private var ended = Instant.zero
@@ -117,7 +117,7 @@ final class Trial {
         failure = failure ?? why.message
     }
 
-    // MARK: What became of it
+    // MARK: Results
 
     struct Report: Equatable {
         var puts: Int
@@ -141,16 +141,16 @@ final class Trial {
             deviation: max(0, squares / count - mean * mean).squareRoot())
     }
 
-    // MARK: Afterwards
+    // MARK: Cleanup
 
-    /// Removes the keys piece by piece, so that no revision is a large one. Returns how many.
+    /// Deletes the keys in batches, so that no revision is large. Returns the number deleted.
     func clean() throws(Complaint) -> Int64 {
         var removed: Int64 = 0
         for first in stride(from: 0, to: sent, by: Limits.trialClean) {
             let request = DeleteRangeRequest(
                 key: Trial.key(plan.prefix, first),
                 rangeEnd: Trial.key(plan.prefix, first + Limits.trialClean))
-            let answer: DeleteRangeResponse = try session.ask("remove the keys of the check") {
+            let answer: DeleteRangeResponse = try session.ask("delete the test keys") {
                 $0.delete(request, self.patience, then: $1)
             }
             removed += answer.deleted
@@ -159,7 +159,7 @@ final class Trial {
     }
 }
 
-/// What was measured against what was wanted.
+/// The criteria of a check, each with its measured and its required value.
 struct Verdicts {
     struct Line: Equatable {
         var name: String
@@ -176,11 +176,11 @@ struct Verdicts {
     }
 
     func words(_ paint: (String, Terminal.Colour) -> String) -> String {
-        var table = Table(["", "what", "measured", "wanted"])
+        var table = Table(["RESULT", "CHECK", "MEASURED", "REQUIRED"])
         for line in lines {
-            table.add([line.isGood ? "pass" : "FAIL", line.name, line.measured, line.wanted])
+            table.add([line.isGood ? "PASS" : "FAIL", line.name, line.measured, line.wanted])
         }
-        let end = isGood ? paint("pass", .green) : paint("FAIL", .red)
+        let end = isGood ? paint("PASS", .green) : paint("FAIL", .red)
         return table.text + "\n" + end
     }
 

@@ -7,61 +7,63 @@ internal import Wire
 
 package struct AuthEnableVerb: Verb {
     package static let examples = [
-        Example("From now on, ask for rights", "martlet store auth enable --user root:secret")
+        Example("Enable authentication", "martlet store auth enable --user root:secret")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "enable", "Ask for rights from now on.",
-            more: "There must be a user 'root' with the role 'root', and it takes a user with that "
-                + "role to do this, so that nobody is locked out. Nothing is permitted then that "
-                + "was not granted.")
+            "enable", "Enable authentication.",
+            more:
+                "The user 'root' must exist and have the role 'root'. To prevent a "
+                + "lockout, only a user with that role can run this command. Afterwards, "
+                + "every request needs a permission that was explicitly granted."
+        )
     }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: AuthStatusResponse = try session.ask("enable access control") {
+        let answer: AuthStatusResponse = try session.ask("enable authentication") {
             $0.enableAccess(true, session.patience, then: $1)
         }
-        session.print(Rendering.json(answer), or: "access control is on")
+        session.print(Rendering.json(answer), or: "authentication enabled")
     }
 }
 
 package struct AuthDisableVerb: Verb {
     package static let examples = [
-        Example("Let everybody do everything", "martlet store auth disable --user root --yes")
+        Example("Disable authentication", "martlet store auth disable --user root --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("disable", "Let everybody do everything again.")
+        entry("disable", "Disable authentication and allow all requests.")
     }
 
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.confirm(yes, "let everybody do everything")
-        let answer: AuthStatusResponse = try session.ask("disable access control") {
+        try session.confirm(yes, "disable authentication and allow all requests")
+        let answer: AuthStatusResponse = try session.ask("disable authentication") {
             $0.enableAccess(false, session.patience, then: $1)
         }
-        session.print(Rendering.json(answer), or: "access control is off")
+        session.print(Rendering.json(answer), or: "authentication disabled")
     }
 }
 
 package struct AuthStatusVerb: Verb {
     package static let examples = [
-        Example("Is it on, and who am I?", "martlet store auth status")
+        Example("Check whether authentication is enabled", "martlet store auth status")
     ]
     package static var configuration: CommandConfiguration {
-        entry("status", "Show whether rights are asked for, and who you are.")
+        entry("status", "Show the authentication status and the current user.")
     }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: AuthStatusResponse = try session.ask("look at access control") {
+        let answer: AuthStatusResponse = try session.ask("get the authentication status") {
             $0.accessStatus(session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -72,14 +74,20 @@ package struct AuthStatusVerb: Verb {
 
 package struct UserAddVerb: Verb {
     package static let examples = [
-        Example("Asks for the password", "martlet store user add bob"),
-        Example("Comes by certificate or unix socket", "martlet store user add bob --no-password"),
-        Example("For scripts", "martlet store user add bob --new-password-file bob.secret"),
+        Example("Add a user and prompt for the password", "martlet store user add bob"),
+        Example(
+            "Add a user who authenticates by certificate or Unix socket",
+            "martlet store user add bob --no-password"),
+        Example(
+            "Read the password from a file",
+            "martlet store user add bob --new-password-file bob.secret"),
     ]
     package static var configuration: CommandConfiguration { entry("add", "Add a user.") }
 
     @Argument(
-        help: ArgumentHelp("Its name, and its password if you must.", valueName: "name[:password]"))
+        help: ArgumentHelp(
+            "The user name. A password given here is visible in the process list.",
+            valueName: "name[:password]"))
     package var name: String
     @OptionGroup package var secret: NewPassword
     @OptionGroup package var reach: Reach
@@ -95,21 +103,21 @@ package struct UserAddVerb: Verb {
         let answer: UserResponse = try session.ask("add user '\(name)'") {
             $0.addUser(request, session.patience, then: $1)
         }
-        session.print(Rendering.json(answer), or: "user '\(name)' is added")
+        session.print(Rendering.json(answer), or: "user '\(name)' added")
     }
 }
 
 package struct UserPasswordVerb: Verb {
     package static let examples = [
-        Example("Asks for the new password", "martlet store user passwd bob")
+        Example("Prompt for a new password", "martlet store user passwd bob")
     ]
     package static var configuration: CommandConfiguration {
         entry(
             "passwd", "Change a user's password.",
-            more: "What is connected with the old one has to sign in anew.")
+            more: "Clients that authenticated with the old password must authenticate again.")
     }
 
-    @Argument(help: "Its name.") package var name: String
+    @Argument(help: "The user name.") package var name: String
     @OptionGroup package var secret: NewPassword
     @OptionGroup package var reach: Reach
     package init() {}
@@ -121,20 +129,22 @@ package struct UserPasswordVerb: Verb {
         let answer: UserResponse = try session.ask("change the password of user '\(name)'") {
             $0.setPassword(request, session.patience, then: $1)
         }
-        session.print(Rendering.json(answer), or: "the password of user '\(name)' is changed")
+        session.print(Rendering.json(answer), or: "password of user '\(name)' changed")
     }
 }
 
 package struct UserGetVerb: Verb {
-    package static let examples = [Example("Its roles", "martlet store user get bob")]
-    package static var configuration: CommandConfiguration { entry("get", "Show a user.") }
+    package static let examples = [Example("Show the roles of 'bob'", "martlet store user get bob")]
+    package static var configuration: CommandConfiguration {
+        entry("get", "Show a user and their roles.")
+    }
 
-    @Argument(help: "Its name.") package var name: String
+    @Argument(help: "The user name.") package var name: String
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: UserResponse = try session.ask("look at user '\(name)'") {
+        let answer: UserResponse = try session.ask("get user '\(name)'") {
             $0.user(UserGetRequest(name: name), session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -142,14 +152,14 @@ package struct UserGetVerb: Verb {
 }
 
 package struct UserListVerb: Verb {
-    package static let examples = [Example("All users", "martlet store user list")]
-    package static var configuration: CommandConfiguration { entry("list", "List the users.") }
+    package static let examples = [Example("List all users", "martlet store user list")]
+    package static var configuration: CommandConfiguration { entry("list", "List users.") }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: UserListResponse = try session.ask("list the users") {
+        let answer: UserListResponse = try session.ask("list users") {
             $0.users(session.patience, then: $1)
         }
         session.print(names: answer.names, as: "users")
@@ -158,12 +168,12 @@ package struct UserListVerb: Verb {
 
 package struct UserDeleteVerb: Verb {
     package static let examples = [
-        Example("Take it away", "martlet store user delete bob --yes")
+        Example("Delete a user without confirmation", "martlet store user delete bob --yes")
     ]
     package static var configuration: CommandConfiguration { entry("delete", "Delete a user.") }
 
-    @Argument(help: "Its name.") package var name: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Argument(help: "The user name.") package var name: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -173,26 +183,26 @@ package struct UserDeleteVerb: Verb {
             $0.deleteUser(UserDeleteRequest(name: name), session.patience, then: $1)
         }
         session.print(
-            Rendering.object([("deleted", .string(name))]), or: "user '\(name)' is deleted")
+            Rendering.object([("deleted", .string(name))]), or: "user '\(name)' deleted")
     }
 }
 
 package struct UserGrantRoleVerb: Verb {
     package static let examples = [
-        Example("Bob may what the role permits", "martlet store user grant-role bob reader")
+        Example("Grant the role 'reader' to 'bob'", "martlet store user grant-role bob reader")
     ]
     package static var configuration: CommandConfiguration {
-        entry("grant-role", "Give a user a role.")
+        entry("grant-role", "Grant a role to a user.")
     }
 
-    @Argument(help: "The user's name.") package var name: String
-    @Argument(help: "The role's name.") package var role: String
+    @Argument(help: "The user name.") package var name: String
+    @Argument(help: "The role name.") package var role: String
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let request = UserGrantRoleRequest(name: name, role: role)
-        let answer: UserResponse = try session.ask("give user '\(name)' the role '\(role)'") {
+        let answer: UserResponse = try session.ask("grant role '\(role)' to user '\(name)'") {
             $0.grantRole(request, session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -201,20 +211,20 @@ package struct UserGrantRoleVerb: Verb {
 
 package struct UserRevokeRoleVerb: Verb {
     package static let examples = [
-        Example("No longer", "martlet store user revoke-role bob reader")
+        Example("Revoke the role 'reader' from 'bob'", "martlet store user revoke-role bob reader")
     ]
     package static var configuration: CommandConfiguration {
-        entry("revoke-role", "Take a role from a user.")
+        entry("revoke-role", "Revoke a role from a user.")
     }
 
-    @Argument(help: "The user's name.") package var name: String
-    @Argument(help: "The role's name.") package var role: String
+    @Argument(help: "The user name.") package var name: String
+    @Argument(help: "The role name.") package var role: String
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let request = UserRevokeRoleRequest(name: name, role: role)
-        let answer: UserResponse = try session.ask("take the role '\(role)' from user '\(name)'") {
+        let answer: UserResponse = try session.ask("revoke role '\(role)' from user '\(name)'") {
             $0.revokeRole(request, session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))

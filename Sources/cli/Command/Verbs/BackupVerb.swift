@@ -9,53 +9,62 @@ internal import Wire
 
 package struct BackupVerb: Verb {
     package static let examples = [
-        Example("The whole state, to a file", "martlet store backup monday.backup"),
+        Example("Take a full backup", "martlet store backup monday.backup"),
         Example(
-            "What was written since", "martlet store backup tuesday.backup --since monday.backup"),
-        Example("Gently", "martlet store backup monday.backup --rate 10MiB"),
+            "Take an incremental backup",
+            "martlet store backup tuesday.backup --since monday.backup"),
+        Example("Limit the transfer rate", "martlet store backup monday.backup --rate 10MiB"),
         Example(
-            "For a place where others can read it",
+            "Encrypt the backup",
             "martlet store backup monday.backup --encrypt backup.key"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "backup", "Keep the whole state, or what was written since, in a file.",
+            "backup", "Save a full or incremental backup to a file.",
             more: """
-                Keys with their history, leases, users, directories and all else, as of one entry of \
-                the log, while the store goes on serving. What was acknowledged before is in it. The \
-                file gets its name only when all is in it and durable; checksums find whatever is \
-                altered or cut off later ('martlet store verify FILE'). An increment holds the log \
-                since another backup; a full backup and increments that follow one another without a \
-                gap can be restored up to any revision or time among them. The log reaches back some \
-                16 MiB: when that is not enough, the increment holds what changed since instead, \
-                every revision of the keys and all else as it is now, and says so. It can be restored up \
-                to any revision, but of times only up to its end. That works until the revisions since \
-                are compacted: then take a full backup. In place of 'etcdctl snapshot save'.
+                A backup contains the keys with their history, leases, users, the v2 keys tree and \
+                all other state as of one Raft log entry, including every write acknowledged \
+                before it started. The store keeps serving requests. The file gets its final name \
+                only when it is complete and synced to disk; checksums detect later corruption or \
+                truncation ('martlet store verify FILE'). Replaces 'etcdctl snapshot save'.
 
-                ENCRYPTION. With --encrypt nobody can read the file or change it unnoticed who does \
-                not have the key (AES-256-GCM, with a key that scrypt makes of yours for each file). \
-                Draw one with 'head -c 32 /dev/urandom | base64 >backup.key', and keep it elsewhere \
-                than the backups: without it they are lost. A full backup and its increments have the \
-                same key; 'restore' and 'verify' take it with --decrypt.
+                An incremental backup (--since) contains the log entries since an earlier backup. \
+                A full backup and an unbroken chain of incremental backups can be restored to any \
+                revision or time that they cover.
+
+                Members retain about 16 MiB of log. If the entries are gone, the command reports \
+                this and writes a backup of kind 'changes' instead: every key revision since the \
+                earlier backup, plus the current value of all other state. It can be restored to \
+                any revision, but not to a time before its end. Once those revisions have been \
+                compacted, take a full backup.
+
+                With --encrypt, the file cannot be read or modified undetected without the key \
+                (AES-256-GCM, with a per-file key derived by scrypt). Generate a key with 'head -c \
+                32 /dev/urandom | base64 >backup.key' and store it apart from the backups: they \
+                cannot be restored without it. A full backup and its incremental backups must use \
+                the same key. Pass it to 'restore' and 'verify' with --decrypt.
                 """)
     }
 
     @Argument(help: "The file to write.") package var file: String
-    @Option(help: ArgumentHelp("Only what was written since this backup.", valueName: "backup"))
+    @Option(
+        help: ArgumentHelp(
+            "Take an incremental backup of the changes since this backup.", valueName: "backup"))
     package var since: String?
     @Option(
         help: ArgumentHelp(
-            "At most so many bytes a second, as in '500KiB', '10MiB'. Else as fast as can be.",
+            "Maximum bytes per second, such as '500KiB' or '10MiB'. Default: unlimited.",
             valueName: "size"))
     package var rate: Size?
     @Option(
         help: ArgumentHelp(
-            "Encrypt it with the key in this file, with which the one of --since is encrypted, too.",
+            "Encrypt with the key in this file. The --since backup must use the same key.",
             valueName: "key-file"))
     package var encrypt: String?
-    @Flag(help: "Replace a file of that name.") package var force = false
+    @Flag(help: "Overwrite the file if it exists.") package var force = false
     @Flag(
-        help: "What the asked member has, without asking the others: works without a majority.")
+        help:
+            "Back up the contacted member's local state, which may be stale. Works without quorum.")
     package var serializable = false
     @OptionGroup package var reach: Reach
     package init() {}
@@ -82,7 +91,7 @@ package struct BackupVerb: Verb {
         defer { progress.end() }
         // Whatever holds on to the sink: nothing is left of what is not whole.
         defer { sink.discard() }
-        interrupt.onCome = { sink.giveUp("interrupted: there is no backup '\(sink.path)'") }
+        interrupt.onCome = { sink.giveUp("interrupted; backup '\(sink.path)' was not written") }
         try run(request, sink, session)
         progress.end()
         session.print(sink.json, or: sink.words)
@@ -112,7 +121,8 @@ package struct BackupVerb: Verb {
         } catch {
             guard case .sealed(_, .needsKey) = error else { throw .failed(error.description) }
             throw .failed(
-                "cannot go on from '\(path)': it is encrypted. Name the file with its key: --encrypt"
+                "cannot read base backup '\(path)': it is encrypted. Pass its key file "
+                    + "with --encrypt"
             )
         }
     }
@@ -151,7 +161,7 @@ final class BackupSink {
         do throws(ArchiveWriter.Refusal) {
             writer = try ArchiveWriter(path, overwrites: overwrites, key: key)
         } catch {
-            throw .failed("cannot write a backup: \(error)")
+            throw .failed("cannot write the backup: \(error)")
         }
     }
 
@@ -184,8 +194,10 @@ final class BackupSink {
             digest: head.digest, clusterTime: head.clusterTime, wallTime: head.wallTime)
         if let since, since.cluster != label.cluster {
             return giveUp(
-                "cannot go on from that backup: it is of cluster \(Hex.id(since.cluster)), and this "
-                    + "is \(Hex.id(label.cluster)). Take a full backup")
+                "cannot take an incremental backup: the base backup is from cluster "
+                    + "\(Hex.id(since.cluster)), but this is cluster \(Hex.id(label.cluster)). "
+                    + "Take a full backup"
+            )
         }
         self.head = head
         self.label = label
@@ -211,19 +223,18 @@ final class BackupSink {
 
     var words: String {
         guard let label else { return "" }
-        let revision = Spelling.count(label.revision)
+        let revision = label.revision
+        let entries = "log entries \(label.from.index + 1) to \(label.mark.index)"
         let what =
-            switch label.kind {
-            case .full: "the state at revision \(revision)"
-            case .increment:
-                "entries \(label.from.index + 1) to \(label.mark.index), up to revision \(revision)"
-            case .changes:
-                "what changed in entries \(label.from.index + 1) to \(label.mark.index), up to revision "
-                    + "\(revision), as the log no longer reaches back (to be restored up to any "
-                    + "revision, but to no time before its end),"
-            }
-        return "backed up \(what) in '\(writer.path)', \(Spelling.size(size))"
-            + (isEncrypted ? ", encrypted" : "")
+            label.kind == .full
+            ? "full backup at revision \(revision)"
+            : "incremental backup of \(entries), up to revision \(revision),"
+        let details = Spelling.size(size) + (isEncrypted ? ", encrypted" : "")
+        let saved = "saved \(what) to '\(writer.path)' (\(details))"
+        guard label.kind == .changes else { return saved }
+        return saved
+            + ". The log no longer has those entries, so the backup contains their changes: "
+            + "it can be restored to any revision, but not to a time before its end"
     }
 
     var json: JSON {

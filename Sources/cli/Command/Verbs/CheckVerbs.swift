@@ -7,21 +7,21 @@ internal import Wire
 package struct CheckNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "check", "Tries the cluster with keys of its own, and removes them.",
+            "check", "Check cluster performance using temporary keys.",
             [CheckPerfVerb.self, CheckDatascaleVerb.self])
     }
     @OptionGroup package var reach: Reach
     package init() {}
 }
 
-/// How much a check asks of the cluster.
+/// The workload size of a check.
 package enum Load: String, CaseIterable, ExpressibleByArgument, Sendable {
     case small = "s"
     case medium = "m"
     case large = "l"
     case huge = "xl"
 
-    /// Puts per second, and how many wait at the same time.
+    /// Puts per second, and the maximum number in flight.
     var pace: (rate: Int, clients: Int) {
         switch self {
         case .small: (150, 50)
@@ -31,7 +31,7 @@ package enum Load: String, CaseIterable, ExpressibleByArgument, Sendable {
         }
     }
 
-    /// Keys of 1 KiB.
+    /// The number of 1 KiB keys for `check datascale`.
     var keys: Int {
         switch self {
         case .small: 10_000
@@ -44,27 +44,29 @@ package enum Load: String, CaseIterable, ExpressibleByArgument, Sendable {
 
 package struct CheckPerfVerb: Verb {
     package static let examples = [
-        Example("Is it fast enough for a small cluster?", "martlet store check perf --yes"),
-        Example("For a large one", "martlet store check perf --load l"),
+        Example("Check with the small workload", "martlet store check perf --yes"),
+        Example("Check with the large workload", "martlet store check perf --load l"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "perf", "Put keys at a steady rate for a while, and judge how that went.",
+            "perf", "Check write throughput and latency at a fixed rate.",
             more: """
-                Loads are 150 (s), 1,000 (m), 8,000 (l) and 15,000 (xl) puts a second, of 1 KiB \
-                each, with 50, 200, 500 and 1,000 at the same time. It passes when at least 90 % \
-                of the rate is reached, no put takes longer than 500 ms, their deviation is at most \
-                100 ms, and none fails. The time of a put counts from when it was due. The exit \
-                code is 0 when it passes, else 1. The keys stand below 'martlet-check/' and are \
-                removed at the end; their revisions go with the next compaction.
+                The workloads are 150 (s), 1,000 (m), 8,000 (l) and 15,000 (xl) puts per second of \
+                1 KiB each, with up to 50, 200, 500 and 1,000 in flight. The check passes if it \
+                reaches at least 90% of the rate, no put takes longer than 500 ms, the standard \
+                deviation is at most 100 ms, and no put fails. Latency is measured from each put's \
+                scheduled time. Exits with 0 if the check passes and 1 otherwise.
+
+                The keys are written under 'martlet-check/' and deleted afterwards; their \
+                revisions remain until the next compaction.
                 """)
     }
 
-    @Option(help: ArgumentHelp("How much: s, m, l or xl.", valueName: "load"))
+    @Option(help: ArgumentHelp("The workload size.", valueName: "load"))
     package var load = Load.small
-    @Option(help: ArgumentHelp("How long, as in '30s'. Else one minute.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long to run, such as '30s'. Default: 1m.", valueName: "time"))
     package var duration: Length?
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -73,48 +75,52 @@ package struct CheckPerfVerb: Verb {
         let (rate, clients) = load.pace
         let count = max(1, Int(Double(rate) * Double(span.nanoseconds) / 1e9))
         try session.confirm(
-            yes, "put \(Spelling.count(count, "key")) of 1 KiB, \(Spelling.count(rate)) a second")
+            yes,
+            "put \(Spelling.count(count, "key")) of 1 KiB at \(Spelling.count(rate)) per second")
         let plan = Trial.Plan(
             clients: clients, rate: rate, count: count, valueSize: 1_024,
             prefix: Checks.prefix(session))
         let (report, removed) = try Checks.run(plan, session, "perf")
-        var verdicts = Verdicts()
+        var results = Verdicts()
         let least = Double(rate) * 0.9
-        verdicts.add(
+        results.add(
             "throughput", report.perSecond >= least,
             "\(Verdicts.tenths(report.perSecond))/s", "at least \(Verdicts.tenths(least))/s")
-        verdicts.add(
+        results.add(
             "slowest put", report.slowest <= 500, "\(Verdicts.tenths(report.slowest)) ms",
             "at most 500 ms")
-        verdicts.add(
+        results.add(
             "deviation", report.deviation <= 100, "\(Verdicts.tenths(report.deviation)) ms",
             "at most 100 ms")
-        Checks.judge(failures: report, &verdicts)
-        try Checks.tell(verdicts, report, removed, session)
+        Checks.judge(failures: report, &results)
+        try Checks.tell(results, report, removed, session)
     }
 }
 
 package struct CheckDatascaleVerb: Verb {
     package static let examples = [
-        Example("10,000 keys", "martlet store check datascale --yes"),
-        Example("A million", "martlet store check datascale --load l"),
+        Example("Check with 10,000 keys", "martlet store check datascale --yes"),
+        Example("Check with 1,000,000 keys", "martlet store check datascale --load l"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "datascale", "Put many keys as fast as it goes, and judge what they cost.",
+            "datascale", "Check memory usage and latency while writing many keys.",
             more: """
-                Loads are 10,000 (s), 100,000 (m), 1,000,000 (l) and 3,000,000 (xl) keys of 1 KiB. \
-                It passes when the resident memory of the leader, its part of the page cache \
-                included, grows by at most 128 MiB and twice the bytes that were put, no put takes \
-                longer than a second, and none fails. The exit code is 0 when it passes, else 1. The \
-                keys stand below 'martlet-check/' and are removed at the end; their revisions go \
-                with the next compaction, and the disk needs room for all of it.
+                Writes 10,000 (s), 100,000 (m), 1,000,000 (l) or 3,000,000 (xl) keys of 1 KiB as \
+                fast as possible. The check passes if the leader's resident memory, including its \
+                share of the page cache, grows by at most 128 MiB plus twice the bytes written, no \
+                put takes longer than one second, and no put fails. Exits with 0 if the check \
+                passes and 1 otherwise.
+
+                The keys are written under 'martlet-check/' and deleted afterwards; their \
+                revisions remain until the next compaction. The disk must have enough space for \
+                all of them.
                 """)
     }
 
-    @Option(help: ArgumentHelp("How much: s, m, l or xl.", valueName: "load"))
+    @Option(help: ArgumentHelp("The workload size.", valueName: "load"))
     package var load = Load.small
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -124,29 +130,29 @@ package struct CheckDatascaleVerb: Verb {
             prefix: Checks.prefix(session))
         let bytes = Int64(plan.count) * 1_060
         try session.confirm(
-            yes, "put \(Spelling.count(plan.count, "key")), \(Spelling.size(bytes)) in all")
+            yes, "put \(Spelling.count(plan.count, "key")), \(Spelling.size(bytes)) in total")
         let before = try memory(session)
         var after: Int64 = 0
         let (report, removed) = try Checks.run(plan, session, "datascale") { () throws(Complaint) in
             after = try memory(session)
         }
-        var verdicts = Verdicts()
+        var results = Verdicts()
         let limit = 128 << 20 + 2 * Int64(report.puts) * 1_060
-        verdicts.add(
+        results.add(
             "leader's memory", after - before <= limit,
             "\(Spelling.size(before)) → \(Spelling.size(after))",
             "at most \(Spelling.size(limit)) more")
-        verdicts.add(
+        results.add(
             "slowest put", report.slowest <= 1_000, "\(Verdicts.tenths(report.slowest)) ms",
             "at most 1,000 ms")
-        Checks.judge(failures: report, &verdicts)
-        try Checks.tell(verdicts, report, removed, session)
+        Checks.judge(failures: report, &results)
+        try Checks.tell(results, report, removed, session)
     }
 
     private func memory(_ session: Session) throws(Complaint) -> Int64 {
         let report = try Inspector(session, try session.client()).look()
         guard let leader = report.leader else {
-            throw .failed("cannot see the leader's memory: \(report.headline())")
+            throw .failed("cannot read the leader's memory usage: \(report.headline())")
         }
         return leader.residentBytes
     }
@@ -165,43 +171,44 @@ private enum Checks {
         _ plan: Trial.Plan, _ session: Session, _ name: String,
         beforeRemoval: () throws(Complaint) -> Void = {}
     ) throws(Complaint) -> (Trial.Report, Int64) {
-        let trial = Trial(session, try session.client(), plan)
+        let benchmark = Trial(session, try session.client(), plan)
         let progress = Progress(session, "check") {
-            (Int64(trial.done), Int64(plan.count), trial.done)
+            (Int64(benchmark.done), Int64(plan.count), benchmark.done)
         }
-        let report = trial.run()
+        let report = benchmark.run()
         progress.end()
         var complaint: Complaint?
         do throws(Complaint) { try beforeRemoval() } catch { complaint = error }
-        let removed = try trial.clean()
+        let removed = try benchmark.clean()
         if let complaint { throw complaint }
-        guard !trial.isInterrupted else {
+        guard !benchmark.isInterrupted else {
             throw .failed(
-                "the check was interrupted; its \(Spelling.count(removed, "key")) are removed")
+                "the check was interrupted; deleted \(Spelling.count(removed, "test key"))")
         }
         return (report, removed)
     }
 
-    static func judge(failures report: Trial.Report, _ verdicts: inout Verdicts) {
+    static func judge(failures report: Trial.Report, _ results: inout Verdicts) {
         let why = report.failure.map { ": \($0)" } ?? ""
-        verdicts.add(
+        results.add(
             "failures", report.failures == 0, Spelling.count(report.failures) + why, "none")
     }
 
     static func tell(
-        _ verdicts: Verdicts, _ report: Trial.Report, _ removed: Int64, _ session: Session
+        _ results: Verdicts, _ report: Trial.Report, _ removed: Int64, _ session: Session
     ) throws(Complaint) {
         let seconds = Verdicts.tenths(report.milliseconds / 1000)
         session.note(
             "\(Spelling.count(report.puts, "put")) in \(seconds) s, "
-                + "\(Verdicts.tenths(report.perSecond))/s, mean \(Verdicts.tenths(report.mean)) ms; "
-                + "\(Spelling.count(removed, "key")) removed")
+                + "\(Verdicts.tenths(report.perSecond))/s, mean "
+                + "\(Verdicts.tenths(report.mean)) ms; "
+                + "\(Spelling.count(removed, "key")) deleted")
         session.print(
             Rendering.object([
-                ("pass", .bool(verdicts.isGood)), ("puts", .integer(Int64(report.puts))),
+                ("pass", .bool(results.isGood)), ("puts", .integer(Int64(report.puts))),
                 ("milliseconds", .integer(Int64(report.milliseconds))),
-                ("checks", verdicts.json),
-            ]), or: verdicts.words(session.terminal.paint))
-        guard verdicts.isGood else { throw Complaint(.silent, "") }
+                ("checks", results.json),
+            ]), or: results.words(session.terminal.paint))
+        guard results.isGood else { throw Complaint(.silent, "") }
     }
 }

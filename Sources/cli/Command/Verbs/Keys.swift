@@ -6,11 +6,13 @@ internal import Wire
 package struct PutVerb: Verb {
     package static let examples = [
         Example("Write a key", "martlet store put greeting hello"),
-        Example("Write a file as a value", "martlet store put config --file app.conf"),
-        Example("Write what another program prints", "date | martlet store put now -"),
-        Example("Let it vanish with a lease", "martlet store put me here --lease 694d77aa9e38260f"),
+        Example("Read the value from a file", "martlet store put config --file app.conf"),
+        Example("Read the value from standard input", "date | martlet store put now -"),
+        Example("Attach the key to a lease", "martlet store put me here --lease 694d77aa9e38260f"),
     ]
-    package static var configuration: CommandConfiguration { entry("put", "Write a key.") }
+    package static var configuration: CommandConfiguration {
+        entry("put", "Set the value of a key.")
+    }
 
     @OptionGroup package var words: PutWords
     @Option(help: ArgumentHelp("Read the value from this file.", valueName: "path"))
@@ -35,7 +37,7 @@ package struct PutVerb: Verb {
             return try Descriptor.readAll(from: session.terminal.input, name: "standard input")
         }
         guard words.value == nil else {
-            throw .misused("a value and --file exclude one another: give one of them")
+            throw .misused("a value argument and --file are mutually exclusive")
         }
         return try Descriptor.readAll(path: file)
     }
@@ -44,20 +46,22 @@ package struct PutVerb: Verb {
 package struct GetVerb: Verb {
     package static let examples = [
         Example("Read a key", "martlet store get greeting"),
-        Example("Read it as it was", "martlet store get greeting --revision 5"),
-        Example("Read every byte and no more", "martlet store get logo.png --raw > logo.png"),
+        Example("Read a key at an earlier revision", "martlet store get greeting --revision 5"),
+        Example("Save a binary value to a file", "martlet store get logo.png --raw > logo.png"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("get", "Read the value of a key.", more: "A key that does not exist is a failure.")
+        entry("get", "Get the value of a key.", more: "Exits with 1 if the key does not exist.")
     }
 
     @Argument(help: "The key.") package var key: String
     @OptionGroup package var notation: Notation
-    @Option(help: ArgumentHelp("As it was at this revision.", valueName: "revision"))
+    @Option(
+        help: ArgumentHelp(
+            "Read the key at this revision. Default: the latest.", valueName: "revision"))
     package var revision: Int64?
-    @Flag(help: "What the asked member has, without asking the others: faster, may be old.")
+    @Flag(help: "Read from the contacted member without a quorum check; faster, but may be stale.")
     package var serializable = false
-    @Flag(help: "The value alone, without a line end after it.") package var raw = false
+    @Flag(help: "Print the value without a trailing newline.") package var raw = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -70,7 +74,8 @@ package struct GetVerb: Verb {
             $0.range(request, session.patience, then: $1)
         }
         guard let pair = answer.kvs.first else {
-            throw .failed("there is no key \(name) at revision \(answer.header?.revision ?? 0)")
+            let readAt = revision ?? answer.header?.revision ?? 0
+            throw .failed("key \(name) not found at revision \(readAt)")
         }
         if session.isJSON { return session.print(Rendering.json(pair, keysOnly: false)) }
         session.terminal.print(raw ? pair.value : pair.value + [0x0A])
@@ -79,20 +84,21 @@ package struct GetVerb: Verb {
 
 package struct RangeVerb: Verb {
     package static let examples = [
-        Example("Everything below a folder", "martlet store range packages/ --prefix"),
-        Example("Half-open, from 'a' to before 'c'", "martlet store range a c"),
-        Example("How many keys there are", "martlet store range --all --count-only"),
-        Example("The first ten names", "martlet store range --all --keys-only --limit 10"),
+        Example("Read all keys with a prefix", "martlet store range packages/ --prefix"),
+        Example("Read the keys from 'a' up to, but not including, 'c'", "martlet store range a c"),
+        Example("Count all keys", "martlet store range --all --count-only"),
+        Example("List the first ten keys", "martlet store range --all --keys-only --limit 10"),
         Example(
-            "What was written last",
+            "Show the most recently modified key",
             "martlet store range --all --sort-by mod --descending --limit 1"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "range", "Read many keys, in order, all at one revision.",
+            "range", "Get a range of keys at a single revision.",
             more: """
-                Each line is a key, a tab and a value. Line ends, tabs and bytes that are no text \
-                are written as \\n, \\t, \\\\ and \\xNN.
+                Prints one line per key, sorted by key by default: the key, a tab and the value. \
+                Newlines, tabs, backslashes and non-printable bytes are escaped as \\n, \\t, \\\\ \
+                and \\xNN.
                 """)
     }
 
@@ -114,16 +120,16 @@ package struct RangeVerb: Verb {
 package struct DeleteVerb: Verb {
     package static let examples = [
         Example("Delete a key", "martlet store delete greeting"),
-        Example("Delete a folder", "martlet store delete packages/ --prefix --yes"),
+        Example("Delete all keys with a prefix", "martlet store delete packages/ --prefix --yes"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "delete", "Delete a key, or many at one revision.",
-            more: "More than one key is deleted only after a yes.")
+            "delete", "Delete a key or a range of keys.",
+            more: "A range is deleted atomically, at one revision, and requires confirmation.")
     }
 
     @OptionGroup package var words: DeleteWords
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var certainty: Certainty
     @OptionGroup package var reach: Reach
     package init() {}
@@ -148,28 +154,31 @@ package struct DeleteVerb: Verb {
             $0.range(request, session.patience, then: $1)
         }
         try session.confirm(
-            false, "delete \(interval.description), \(Spelling.count(found.count, "key"))")
+            false, "delete \(interval.description) (\(Spelling.count(found.count, "key")))")
     }
 }
 
 package struct CompactVerb: Verb {
     package static let examples = [
-        Example("Forget what was before revision 1000", "martlet store compact 1000 --yes")
+        Example("Discard the history before revision 1000", "martlet store compact 1000 --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "compact", "Forget what was before a revision, except what is still current at it.",
-            more: "Reading and watching from before it is not possible any more.")
+            "compact", "Compact the key history up to a revision.",
+            more:
+                "Discards values that were overwritten or deleted before the revision. "
+                + "Earlier revisions can no longer be read or watched."
+        )
     }
 
     @Argument(help: "The oldest revision to keep.") package var revision: Int64
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard revision > 0 else { throw .misused("the revision must be above 0") }
-        try session.confirm(yes, "forget everything before revision \(revision)")
+        guard revision > 0 else { throw .misused("the revision must be greater than 0") }
+        try session.confirm(yes, "discard the history before revision \(revision)")
         let answer: CompactResponse = try session.ask("compact to revision \(revision)") {
             $0.compact(CompactRequest(revision: revision), session.patience, then: $1)
         }
@@ -177,6 +186,6 @@ package struct CompactVerb: Verb {
             Rendering.object([
                 ("compacted", .integer(revision)),
                 ("revision", .integer(answer.header?.revision ?? 0)),
-            ]), or: "compacted up to revision \(Spelling.count(revision))")
+            ]), or: "compacted up to revision \(revision)")
     }
 }

@@ -6,19 +6,19 @@ internal import Wire
 
 package struct LeaseGrantVerb: Verb {
     package static let examples = [
-        Example("A lease of a minute", "martlet store lease grant 60")
+        Example("Create a lease with a TTL of 60 seconds", "martlet store lease grant 60")
     ]
-    package static var configuration: CommandConfiguration { entry("grant", "Begin a lease.") }
+    package static var configuration: CommandConfiguration { entry("grant", "Create a lease.") }
 
-    @Argument(help: "Seconds that it lives unless it is kept alive.") package var seconds: Int64
-    @Option(help: "The id that it is to have, hexadecimal. Else the store chooses.")
+    @Argument(help: "The time to live (TTL), in seconds.") package var seconds: Int64
+    @Option(help: "The lease ID, in hexadecimal. Default: chosen by the store.")
     package var id: ID?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard (1...9_000_000_000).contains(seconds) else {
-            throw .misused("a lease lives 1 to 9,000,000,000 seconds, not \(seconds)")
+            throw .misused("the TTL must be between 1 and 9000000000 seconds, got \(seconds)")
         }
         let request = LeaseGrantRequest(ttl: seconds, id: id?.signed ?? 0)
         let answer: LeaseGrantResponse = try session.ask("grant a lease") {
@@ -28,28 +28,30 @@ package struct LeaseGrantVerb: Verb {
             Rendering.object([
                 ("lease", .string(Hex.id(answer.id))), ("ttl", .integer(answer.ttl)),
                 ("revision", .integer(answer.header?.revision ?? 0)),
-            ]), or: "lease \(Hex.id(answer.id)) lives for \(answer.ttl) s")
+            ]), or: "lease \(Hex.id(answer.id)) granted with TTL \(answer.ttl)s")
     }
 }
 
 package struct LeaseKeepAliveVerb: Verb {
     package static let examples = [
-        Example("Keep it alive until Ctrl-C", "martlet store lease keep-alive 694d77aa9e38260f"),
-        Example("Once", "martlet store lease keep-alive 694d77aa9e38260f --once"),
-        Example("Several together", "martlet store lease keep-alive 694d77aa9e38260f 1b2c3d4e"),
+        Example(
+            "Renew a lease until interrupted", "martlet store lease keep-alive 694d77aa9e38260f"),
+        Example("Renew a lease once", "martlet store lease keep-alive 694d77aa9e38260f --once"),
+        Example("Renew several leases", "martlet store lease keep-alive 694d77aa9e38260f 1b2c3d4e"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("keep-alive", "Let leases live on, once or until Ctrl-C.")
+        entry("keep-alive", "Keep leases alive by renewing them until interrupted.")
     }
 
-    @Argument(help: "The leases.") package var leases: [ID]
-    @Flag(help: "Once, and be done.") package var once = false
+    @Argument(help: "The lease IDs.") package var leases: [ID]
+    @Flag(help: "Renew once and exit.") package var once = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard leases.count <= Limits.leasesTogether else {
-            throw .misused("name at most \(Limits.leasesTogether) leases, not \(leases.count)")
+            throw .misused(
+                "too many leases: got \(leases.count), the limit is \(Limits.leasesTogether)")
         }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
@@ -74,29 +76,31 @@ package struct LeaseKeepAliveVerb: Verb {
             }
             session.print(
                 Rendering.object([("lease", .string(Hex.id(lease))), ("ttl", .integer(ttl))]),
-                or: "lease \(Hex.id(lease)) lives for \(ttl) s")
+                or: "lease \(Hex.id(lease)) renewed with TTL \(ttl)s")
         }
         session.terminal.flush()
         if session.terminal.brokenBecause != nil { try session.finish() }
         let ended = Set(gone)
         living.removeAll { ended.contains($0) }
-        let names = gone.map { Hex.id($0) }.joined(separator: ", ")
+        let names =
+            (gone.count == 1 ? "lease " : "leases ")
+            + gone.map { Hex.id($0) }.joined(separator: ", ")
         if once || living.isEmpty, !gone.isEmpty {
-            throw .failed("cannot keep alive what has ended: \(names)")
+            throw .failed("cannot renew \(names): expired or revoked")
         }
-        if !gone.isEmpty { session.note("ended: \(names)") }
+        if !gone.isEmpty { session.note("\(names) expired or revoked") }
         return ttls.filter { $0 > 0 }.min() ?? 1
     }
 
     private func one(_ lease: Int64, _ session: Session) throws(Complaint) -> Int64 {
-        let answer: LeaseKeepAliveResponse = try session.ask("keep lease \(Hex.id(lease)) alive") {
+        let answer: LeaseKeepAliveResponse = try session.ask("renew lease \(Hex.id(lease))") {
             $0.keepAlive(LeaseKeepAliveRequest(id: lease), session.patience, then: $1)
         }
         return answer.ttl
     }
 
     private func many(_ leases: [Int64], _ session: Session) throws(Complaint) -> [Int64] {
-        let answer: LeaseKeepAliveManyResponse = try session.ask("keep the leases alive") {
+        let answer: LeaseKeepAliveManyResponse = try session.ask("renew the leases") {
             $0.keepAlive(LeaseKeepAliveManyRequest(ids: leases), session.patience, then: $1)
         }
         return answer.ttls
@@ -105,13 +109,13 @@ package struct LeaseKeepAliveVerb: Verb {
 
 package struct LeaseRevokeVerb: Verb {
     package static let examples = [
-        Example("End it now", "martlet store lease revoke 694d77aa9e38260f")
+        Example("Revoke a lease", "martlet store lease revoke 694d77aa9e38260f")
     ]
     package static var configuration: CommandConfiguration {
-        entry("revoke", "End a lease and delete the keys that are tied to it.")
+        entry("revoke", "Revoke a lease and delete its attached keys.")
     }
 
-    @Argument(help: "The lease.") package var lease: ID
+    @Argument(help: "The lease ID.") package var lease: ID
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -123,28 +127,28 @@ package struct LeaseRevokeVerb: Verb {
         let revision = answer.header?.revision ?? 0
         session.print(
             Rendering.object([("revoked", .string(id)), ("revision", .integer(revision))]),
-            or: "lease \(id) is revoked")
+            or: "lease \(id) revoked")
     }
 }
 
 package struct LeaseTimeToLiveVerb: Verb {
     package static let examples = [
         Example(
-            "What is left, and what hangs on it",
+            "Show the remaining TTL and the attached keys",
             "martlet store lease time-to-live 694d77aa9e38260f --keys")
     ]
     package static var configuration: CommandConfiguration {
-        entry("time-to-live", "Show how long a lease still lives.", aliases: ["ttl"])
+        entry("time-to-live", "Show the remaining TTL of a lease.", aliases: ["ttl"])
     }
 
-    @Argument(help: "The lease.") package var lease: ID
-    @Flag(help: "Also the keys that are tied to it.") package var keys = false
+    @Argument(help: "The lease ID.") package var lease: ID
+    @Flag(help: "Also list the keys attached to the lease.") package var keys = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let id = Hex.id(lease.signed)
-        let answer: LeaseTimeToLiveResponse = try session.ask("look at lease \(id)") {
+        let answer: LeaseTimeToLiveResponse = try session.ask("get lease \(id)") {
             $0.timeToLive(
                 LeaseTimeToLiveRequest(id: lease.signed, keys: keys), session.patience, then: $1)
         }
@@ -154,8 +158,8 @@ package struct LeaseTimeToLiveVerb: Verb {
 }
 
 package struct LeaseListVerb: Verb {
-    package static let examples = [Example("All leases", "martlet store lease list")]
-    package static var configuration: CommandConfiguration { entry("list", "List the leases.") }
+    package static let examples = [Example("List all leases", "martlet store lease list")]
+    package static var configuration: CommandConfiguration { entry("list", "List leases.") }
 
     @OptionGroup package var reach: Reach
     package init() {}
@@ -181,7 +185,7 @@ package struct LeaseListVerb: Verb {
     private func page(
         after last: Int64, _ session: Session
     ) throws(Complaint) -> LeaseListResponse {
-        try session.ask("list the leases") {
+        try session.ask("list leases") {
             $0.leases(LeaseListRequest(after: last), session.patience, then: $1)
         }
     }

@@ -6,34 +6,38 @@ internal import Wire
 
 package struct LockVerb: Verb {
     package static let examples = [
-        Example("Run a command while nobody else does", "martlet store lock nightly -- backup.sh"),
-        Example("Hold it until Ctrl-C", "martlet store lock door"),
-        Example("Only if it is free", "martlet store lock door --no-wait -- deploy.sh"),
+        Example("Run a command while holding a lock", "martlet store lock nightly -- backup.sh"),
+        Example("Hold a lock until interrupted", "martlet store lock deploy"),
+        Example(
+            "Fail if the lock is already held", "martlet store lock deploy --no-wait -- deploy.sh"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "lock", "Hold a lock, while a command runs or until Ctrl-C.",
+            "lock", "Acquire a lock and hold it while a command runs, or until interrupted.",
             more: """
-                It waits for its turn, in the order in which the others came. The command gets the \
-                lock's key in MARTLET_LOCK_KEY and its token in MARTLET_LOCK_TOKEN, and its exit code \
-                is handed on. When the lock is lost, the command is told to end (SIGTERM, and SIGKILL \
-                5 s later). Without a command, key and token are printed.
+                Waiters acquire the lock in arrival order. The command receives the lock key in \
+                MARTLET_LOCK_KEY and the fencing token in MARTLET_LOCK_TOKEN, and martlet exits \
+                with the command's exit code. If the lock is lost, the command receives SIGTERM, \
+                then SIGKILL after 5 seconds. Without a command, the key and the token are \
+                printed.
 
-                WHAT THE TOKEN IS FOR. No lock with a time limit can promise that its holder is alone: \
-                a command that stands still for longer than --ttl (suspended, starved, cut off) has \
-                lost the lock and may not know it yet. But each holder's token is higher than the one \
-                before. So whatever the lock protects must refuse a token lower than one it has seen. \
-                In this store a transaction does that: \
-                'create("KEY") = TOKEN' as its first line, with the lock's key and token, lets it \
-                happen only while the lock is held.
+                A lease-based lock alone cannot guarantee mutual exclusion: a holder that stalls \
+                for longer than --ttl (suspended, starved or partitioned) loses the lock and may \
+                not know it yet. Each holder's fencing token is higher than the previous one, so \
+                the protected resource must reject any token lower than one it has already seen. \
+                To protect keys in this store, start a transaction with the comparison \
+                'create("KEY") = TOKEN', using the lock key and the token; it succeeds only while \
+                the lock is held.
                 """)
     }
 
-    @Argument(help: "The lock.") package var name: String
-    @Option(help: "Seconds after which a holder that is gone loses it.") package var ttl: Int64 = 10
-    @Flag(name: .customLong("no-wait"), help: "Fail at once when another holds it.")
+    @Argument(help: "The lock name.") package var name: String
+    @Option(
+        help: "The lease TTL in seconds; an unresponsive holder loses the lock after this time.")
+    package var ttl: Int64 = 10
+    @Flag(name: .customLong("no-wait"), help: "Fail immediately if the lock is already held.")
     package var noWait = false
-    @Argument(parsing: .postTerminator, help: "What to run, after '--'.")
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'.")
     package var command: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
@@ -41,8 +45,9 @@ package struct LockVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let name = Array(name.utf8)
         let noWait = noWait
-        let tenure = Tenure(session, "lock \(Spelling.quoted(name))", ttl: ttl)
-        try tenure.hold(running: command) { client, lease, patience, then in
+        let lock = "lock \(Spelling.quoted(name))"
+        let holder = Tenure(session, "acquire \(lock)", subject: lock, ttl: ttl)
+        try holder.hold(running: command) { client, lease, patience, then in
             client.lock(LockRequest(name: name, lease: lease, noWait: noWait), patience) {
                 then($0.map { Tenure.Place(key: $0.key, token: $0.token) })
             }
@@ -52,30 +57,38 @@ package struct LockVerb: Verb {
 
 package struct ElectVerb: Verb {
     package static let examples = [
-        Example("Stand for election", "martlet store elect leader 10.0.0.1:8080"),
-        Example("Run a command while leading", "martlet store elect leader m1 -- serve.sh"),
-        Example("Follow who leads", "martlet store elect leader --listen"),
+        Example("Campaign in an election", "martlet store elect leader 10.0.0.1:8080"),
+        Example(
+            "Run a command while being the leader", "martlet store elect leader m1 -- serve.sh"),
+        Example("Observe the current leader", "martlet store elect leader --listen"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "elect", "Stand for election, or follow one.",
+            "elect", "Campaign in or observe a leader election.",
             more: """
-                It waits until it is elected, then leads while the command runs or until Ctrl-C; the \
-                others see VALUE. The command gets MARTLET_LOCK_KEY and MARTLET_LOCK_TOKEN as with \
-                'martlet store lock', where it is said what the token is for. With --lease it stands \
-                with a lease that is kept alive elsewhere, and ends when elected; standing again with \
-                the same lease proclaims another value. --listen prints the leader's key and value \
-                now and at every change, until Ctrl-C.
+                Waits until elected, then remains the leader while the command runs, or until \
+                interrupted. Observers see VALUE. The command receives MARTLET_LOCK_KEY and \
+                MARTLET_LOCK_TOKEN; see 'martlet store lock --help' for how to use the fencing \
+                token.
+
+                With --lease, campaigns with a lease that is kept alive elsewhere and exits once \
+                elected; campaigning again with the same lease proclaims a new value. With \
+                --listen, prints the leader's key and value now and on every change, until \
+                interrupted.
                 """)
     }
 
-    @Argument(help: "The election.") package var name: String
-    @Argument(help: "What the others see.") package var value: String?
-    @Option(help: "Seconds after which a leader that is gone loses it.") package var ttl: Int64 = 10
-    @Option(help: ArgumentHelp("Stand with this lease, and end when elected.", valueName: "lease"))
+    @Argument(help: "The election name.") package var name: String
+    @Argument(help: "The value to publish as the leader.") package var value: String?
+    @Option(
+        help: "The lease TTL in seconds; an unresponsive leader loses leadership after this time.")
+    package var ttl: Int64 = 10
+    @Option(
+        help: ArgumentHelp(
+            "Campaign with this existing lease and exit once elected.", valueName: "lease"))
     package var lease: ID?
-    @Flag(help: "Do not stand; print who leads, until Ctrl-C.") package var listen = false
-    @Argument(parsing: .postTerminator, help: "What to run, after '--'.")
+    @Flag(help: "Observe the election instead of campaigning.") package var listen = false
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'.")
     package var command: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
@@ -84,18 +97,23 @@ package struct ElectVerb: Verb {
         let name = Array(name.utf8)
         guard !listen else {
             guard value == nil, command.isEmpty, lease == nil else {
-                throw .misused("--listen stands alone: no VALUE, no --lease, no command")
+                throw .misused("--listen cannot be combined with a value, --lease or a command")
             }
             return try listen(to: name, session)
         }
         guard let value else {
-            throw .misused("what shall the others see? Write it after the name, or say --listen")
+            throw .misused("missing value: specify it after the election name, or use --listen")
         }
         guard lease == nil || command.isEmpty else {
-            throw .misused("--lease and a command exclude one another: the lease is not kept here")
+            throw .misused(
+                "--lease cannot be combined with a command, because martlet does not "
+                    + "renew that lease"
+            )
         }
-        let tenure = Tenure(session, "lead \(Spelling.quoted(name))", ttl: ttl)
-        try tenure.hold(lease?.signed, running: command) { client, lease, patience, then in
+        let holder = Tenure(
+            session, "campaign in election \(Spelling.quoted(name))",
+            subject: "leadership of election \(Spelling.quoted(name))", ttl: ttl)
+        try holder.hold(lease?.signed, running: command) { client, lease, patience, then in
             let request = CampaignRequest(name: name, lease: lease, value: Array(value.utf8))
             return client.campaign(request, patience) {
                 then($0.map { Tenure.Place(key: $0.key, token: $0.token) })
@@ -104,11 +122,11 @@ package struct ElectVerb: Verb {
     }
 
     private func listen(to name: [UInt8], _ session: Session) throws(Complaint) {
-        let listening = Listening(session)
-        try listening.run("follow the election \(Spelling.quoted(name))") { client, then in
+        let printer = Listening(session)
+        try printer.run("observe election \(Spelling.quoted(name))") { client, then in
             client.observe(
                 ElectionObserveRequest(name: name), session.patience,
-                onAnswer: { listening.show(Rendering.json($0), or: Rendering.words($0)) },
+                onAnswer: { printer.show(Rendering.json($0), or: Rendering.words($0)) },
                 then: then)
         }
     }
@@ -126,15 +144,15 @@ extension Rendering {
     }
 
     static func words(_ answer: ElectionLeaderResponse) -> String {
-        guard let leader = answer.leader else { return "nobody leads" }
+        guard let leader = answer.leader else { return "no leader" }
         return "\(Spelling.line(leader.key))\t\(Spelling.line(leader.value))"
     }
 
-    static func json(_ place: Tenure.Place) -> JSON {
-        object([bytes("key", place.key), ("token", .integer(place.token))])
+    static func json(_ ownership: Tenure.Place) -> JSON {
+        object([bytes("key", ownership.key), ("token", .integer(ownership.token))])
     }
 
-    static func words(_ place: Tenure.Place) -> String {
-        "\(Spelling.line(place.key))\t\(place.token)"
+    static func words(_ ownership: Tenure.Place) -> String {
+        "\(Spelling.line(ownership.key))\t\(ownership.token)"
     }
 }

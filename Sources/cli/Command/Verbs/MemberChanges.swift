@@ -6,31 +6,33 @@ internal import Wire
 
 package struct MemberUpdateVerb: Verb {
     package static let examples = [
-        Example("It moved", "martlet store member update b --peer 10.0.0.9:2380"),
-        Example("It is called otherwise", "martlet store member update b --name berlin"),
+        Example("Change the peer address", "martlet store member update b --peer 10.0.0.9:2380"),
+        Example("Rename a member", "martlet store member update b --name berlin"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "update", "Change a member's name or addresses.",
+            "update", "Update a member's name or addresses.",
             more: """
-                What is not given stays. A member that restarts with other addresses tells the \
-                cluster by itself; this is for one that cannot.
+                Settings that are not specified stay unchanged. A member that restarts with new \
+                addresses updates them automatically; use this command for a member that cannot.
                 """)
     }
 
-    @Argument(help: "Its name or id.") package var member: String
-    @Option(name: .customLong("name"), help: "What it is to be called.")
+    @Argument(help: "The member name or ID.") package var member: String
+    @Option(name: .customLong("name"), help: "The new name.")
     package var newName: String?
-    @Option(help: ArgumentHelp("Where the other members reach it.", valueName: "address"))
+    @Option(
+        help: ArgumentHelp(
+            "The peer address, which other members connect to.", valueName: "address"))
     package var peer: String?
-    @Option(help: ArgumentHelp("Where clients reach it; may be repeated.", valueName: "address"))
+    @Option(help: ArgumentHelp("A client address. Can be repeated.", valueName: "address"))
     package var client: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard newName != nil || peer != nil || !client.isEmpty else {
-            throw .misused("nothing to change: give --name, --peer or --client")
+            throw .misused("nothing to update: specify --name, --peer or --client")
         }
         try check(addresses: [peer].compactMap(\.self) + client)
         let found = try session.member(member)
@@ -41,50 +43,57 @@ package struct MemberUpdateVerb: Verb {
         }
         session.print(
             Rendering.json(answer),
-            or: "member \(Rendering.name(found)) is updated\n" + Rendering.words(answer))
+            or: "member \(Rendering.name(found)) updated\n" + Rendering.words(answer))
     }
 }
 
 package struct MemberReplaceVerb: Verb {
     package static let examples = [
         Example(
-            "Put a new machine in a dead one's place",
+            "Replace a failed member with a new machine",
             "martlet store member replace c d --peer 10.0.0.4:2380 --yes"),
         Example(
-            "The same machine, whose data is lost",
+            "Replace a member that lost its data, on the same machine",
             "martlet store member replace c c --peer 10.0.0.3:2380 --yes"),
-        Example("Think better of it", "martlet store member replace --give-up --yes"),
+        Example(
+            "Cancel the replacement in progress", "martlet store member replace --cancel --yes"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "replace", "Put a new member in the place of a dead one.",
+            "replace", "Replace a failed member with a new one.",
             more: """
-                The new one joins as a learner; start it with --join and an empty data directory. \
-                When it has caught up, it takes the old one's seat in one change that never costs \
-                the quorum. The cluster goes on with it by itself, whoever leads; 'martlet store \
-                member list' shows how far it is.
+                The new member joins as a learner; start it with --join and an empty data \
+                directory. When it has caught up, it replaces the old member in a single \
+                membership change that preserves quorum. The replacement continues automatically, \
+                even across leader changes; 'martlet store member list' shows its progress.
                 """)
     }
 
-    @Argument(help: "The name or id of the one that goes.") package var member: String?
-    @Argument(help: "The name of the new one; may be the same.") package var newName: String?
-    @Option(help: ArgumentHelp("Where the other members reach it.", valueName: "address"))
+    @Argument(help: "The name or ID of the member to replace.") package var member: String?
+    @Argument(help: "The name of the new member, which may equal the old name.") package
+        var newName: String?
+    @Option(
+        help: ArgumentHelp(
+            "The peer address, which other members connect to.", valueName: "address"))
     package var peer: String?
-    @Option(help: ArgumentHelp("Where clients reach it; may be repeated.", valueName: "address"))
+    @Option(help: ArgumentHelp("A client address. Can be repeated.", valueName: "address"))
     package var client: [String] = []
-    @Flag(help: "Give up the replacement that is under way.") package var giveUp = false
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Cancel the replacement in progress.") package var cancel = false
+    /// A hidden alias of `--cancel`.
+    @Flag(help: .hidden) package var giveUp = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        if giveUp { return try withdraw(session) }
+        if cancel || giveUp { return try withdraw(session) }
         guard let member, let newName, let peer else {
-            throw .misused("say who goes and who comes: replace OLD NEW --peer ADDRESS")
+            throw .misused(
+                "missing arguments: expected 'martlet store member replace OLD NEW --peer ADDRESS'")
         }
         try check(addresses: [peer] + client)
         let found = try session.member(member)
-        try session.confirm(yes, "replace member \(Rendering.name(found)) by '\(newName)'")
+        try session.confirm(yes, "replace member \(Rendering.name(found)) with '\(newName)'")
         let request = MemberReplaceRequest(
             oldID: found.id, name: newName, peerAddress: peer, clientAddresses: client)
         let answer: MemberListResponse = try session.ask("replace member '\(member)'") {
@@ -93,16 +102,18 @@ package struct MemberReplaceVerb: Verb {
         session.print(
             Rendering.json(answer),
             or: "member \(Rendering.name(found)) is being replaced by '\(newName)' "
-                + "(\(Hex.id(answer.addedID))); start that one with --join now")
+                + "(\(Hex.id(answer.addedID))); start the new member with --join")
     }
 
     private func withdraw(_ session: Session) throws(Complaint) {
-        guard member == nil else { throw .misused("--give-up takes no member: one is under way") }
-        try session.confirm(yes, "give up the replacement that is under way")
-        let answer: MemberListResponse = try session.ask("give up the replacement") {
+        guard member == nil else {
+            throw .misused("--cancel takes no member name: only one replacement can be in progress")
+        }
+        try session.confirm(yes, "cancel the replacement in progress")
+        let answer: MemberListResponse = try session.ask("cancel the replacement") {
             $0.replaceMember(MemberReplaceRequest(giveUp: true), session.patience, then: $1)
         }
-        session.print(Rendering.json(answer), or: "the replacement is given up")
+        session.print(Rendering.json(answer), or: "replacement cancelled")
     }
 }
 
@@ -110,46 +121,49 @@ package struct MemberReplaceVerb: Verb {
 func check(addresses: [String]) throws(Complaint) {
     for address in addresses {
         do throws(Address.Fault) { _ = try Address(address) } catch {
-            throw .misused("'\(address)': \(error)")
+            throw .misused("invalid address '\(address)': \(error)")
         }
     }
 }
 
 package struct VersionVerb: Verb {
     package static let examples = [
-        Example("Which versions run?", "martlet store version"),
-        Example("Could we go back to 0.1?", "martlet store version --downgrade-to 1"),
+        Example("Show the versions", "martlet store version"),
+        Example(
+            "Check whether a downgrade to 0.1 is possible", "martlet store version --downgrade-to 1"
+        ),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "version", "Show which versions members run and what they agreed upon.",
+            "version", "Show the cluster version and each member's version.",
             more: """
-                To upgrade, stop one member after the other, install the new program and start it \
-                again; old and new work together, and what is new is refused meanwhile. When the \
-                last one has said that it knows the next cluster version, the leader raises it by \
-                itself, and older programs can no longer take part or read the data.
+                To upgrade, stop one member at a time, install the new release and start it again. \
+                Old and new members work together; requests for new features are rejected in the \
+                meantime. When all members support the next cluster version, the leader raises it \
+                automatically. After that, older releases can no longer join or read the data.
 
-                To keep the way back open, start the new programs with --highest-version N (1 for \
-                0.1): as long as one member does, old programs can take part again, member by \
-                member, each with an empty data directory ('martlet store member replace'). Leave \
-                the flag out when you are sure.
+                To keep a downgrade possible, start the new release with --highest-version N (1 \
+                for 0.1). While at least one member has this flag, you can return to the old \
+                release one member at a time, each with an empty data directory ('martlet store \
+                member replace'). Remove the flag to complete the upgrade.
 
-                To go back after that, export the keys ('martlet store export --all'), found a \
-                new cluster with the old programs, and import them there.
+                To downgrade after that, export the keys ('martlet store export --all'), create a \
+                new cluster with the old release, and import them there.
                 """)
     }
 
     @Option(
         help: ArgumentHelp(
-            "Tell whether this cluster version could take over the data; the exit code is 1 when "
-                + "not.", valueName: "n"))
+            "Check whether a downgrade to cluster version 0.N is possible, and exit with "
+                + "1 if not. Changes nothing.",
+            valueName: "n"))
     package var downgradeTo: UInt32?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let request = ClusterVersionRequest(downgradeTo: downgradeTo ?? 0)
-        let answer: ClusterVersionResponse = try session.ask("ask for the version") {
+        let answer: ClusterVersionResponse = try session.ask("get the cluster version") {
             $0.clusterVersion(request, session.patience, then: $1)
         }
         let programs = try programs(session)
@@ -173,7 +187,7 @@ package struct VersionVerb: Verb {
                 }
             }
         }
-        let own: StatusResponse = try session.ask("ask for the status") {
+        let own: StatusResponse = try session.ask("get the member status") {
             $0.status(of: nil, session.patience, then: $1)
         }
         programs[own.header?.memberID ?? 0] = own.version
@@ -209,20 +223,21 @@ extension Rendering {
     fileprivate static func words(
         _ answer: ClusterVersionResponse, _ programs: [UInt64: String], asked: UInt32?
     ) -> String {
-        var table = Table(["member", "program", "knows up to"])
+        var table = Table(["MEMBER", "VERSION", "MAX CLUSTER VERSION"])
         for member in answer.members.sorted(by: { ($0.name, $0.memberID) < ($1.name, $1.memberID) })
         {
             table.add([
                 member.name.isEmpty ? Hex.id(member.memberID) : member.name,
-                programs[member.memberID] ?? "does not answer",
-                member.supported == 0 ? "not heard" : "0.\(member.supported)",
+                programs[member.memberID] ?? "unreachable",
+                member.supported == 0 ? "unknown" : "0.\(member.supported)",
             ])
         }
-        let head = "the cluster is at version 0.\(answer.clusterVersion)\n\n\(table.text)"
+        let head = "cluster version: 0.\(answer.clusterVersion)\n\n\(table.text)"
         guard let asked else { return head }
         let verdict =
             answer.objection.isEmpty
-            ? "version 0.\(asked) can take over" : "no way back to 0.\(asked): \(answer.objection)"
+            ? "a downgrade to 0.\(asked) is possible"
+            : "cannot downgrade to 0.\(asked): \(answer.objection)"
         return "\(head)\n\n\(verdict)"
     }
 }

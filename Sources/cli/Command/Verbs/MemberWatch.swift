@@ -5,43 +5,43 @@ internal import Wire
 
 package struct MemberWatchVerb: Verb {
     package static let examples = [
-        Example("Who comes, who goes, who leads", "martlet store member watch"),
-        Example("Wait until another leads", "martlet store member watch --limit 1 --json"),
+        Example("Watch membership and leader changes", "martlet store member watch"),
+        Example("Wait for the next change", "martlet store member watch --limit 1 --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "watch", "Print what changes among the members, until Ctrl-C.",
+            "watch", "Watch membership and leader changes until interrupted.",
             more: """
-                Each line has what happened, to whom, and more of it, with tabs between: 'joined', \
-                'left', 'promoted' (it has a vote now), 'demoted', 'renamed', 'moved' (it is reached \
-                elsewhere) or 'leads'. It goes on over lost connections and asks other members; what \
-                changed meanwhile is printed then, but not what came and went. With --json the first \
-                line has the type 'present' and all members as they are.
+                Prints one tab-separated line per change: the event, the member and details. The \
+                events are 'joined', 'left', 'promoted' (to voting member), 'demoted', 'renamed', \
+                'moved' (new addresses) and 'leads' (became the leader). If the connection is \
+                lost, the watch reconnects to any member and prints the net changes since then. \
+                With --json, the first line has the type 'present' and lists the current members.
                 """)
     }
 
-    @Option(help: ArgumentHelp("End after so many changes.", valueName: "count"))
+    @Option(help: ArgumentHelp("Exit after this many changes.", valueName: "count"))
     package var limit: Int?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard limit ?? 1 > 0 else { throw .misused("--limit must be above 0") }
-        let listening = Listening(session)
-        var roster: Roster?
+        guard limit ?? 1 > 0 else { throw .misused("--limit must be greater than 0") }
+        let printer = Listening(session)
+        var tracker: Roster?
         var rest = limit ?? .max
-        try listening.run("follow the members") { client, then in
+        try printer.run("watch members") { client, then in
             client.watchMembers(
                 session.patience,
                 onAnswer: { answer in
-                    if roster == nil { present(answer, session) }
-                    var known = roster ?? Roster()
+                    if tracker == nil { present(answer, session) }
+                    var known = tracker ?? Roster()
                     for change in known.take(answer) where rest > 0 {
-                        listening.show(Rendering.json(change), or: Rendering.words(change))
+                        printer.show(Rendering.json(change), or: Rendering.words(change))
                         rest -= 1
                     }
-                    roster = known
-                    listening.hasEnough = rest == 0
+                    tracker = known
+                    printer.hasEnough = rest == 0
                 }, then: then)
         }
     }
@@ -49,8 +49,9 @@ package struct MemberWatchVerb: Verb {
     private func present(_ answer: MemberListResponse, _ session: Session) {
         let leader = answer.members.first { $0.id == answer.leaderID }
         session.note(
-            "following \(Spelling.count(answer.members.count, "member")), of which "
-                + "\(leader.map(Rendering.name) ?? Hex.id(answer.leaderID)) leads")
+            "watching \(Spelling.count(answer.members.count, "member")); the leader is "
+                + "\(leader.map(Rendering.name) ?? Hex.id(answer.leaderID))"
+        )
         guard session.isJSON else { return }
         session.print(Rendering.present(answer))
         session.terminal.flush()

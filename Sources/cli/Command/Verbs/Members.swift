@@ -4,9 +4,9 @@ internal import Client
 internal import Wire
 
 package struct MemberListVerb: Verb {
-    package static let examples = [Example("All members", "martlet store member list")]
+    package static let examples = [Example("List all members", "martlet store member list")]
     package static var configuration: CommandConfiguration {
-        entry("list", "List the members.")
+        entry("list", "List members.")
     }
 
     @OptionGroup package var reach: Reach
@@ -21,22 +21,29 @@ package struct MemberListVerb: Verb {
 package struct MemberAddVerb: Verb {
     package static let examples = [
         Example(
-            "Let a fourth join",
+            "Add a fourth member",
             "martlet store member add d --peer 10.0.0.4:4402 --client 10.0.0.4:4401")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "add", "Let a new member join, as a learner.",
-            more: "It gets a vote by itself when it has caught up, unless --learner is given.")
+            "add", "Add a member to the cluster as a learner.",
+            more:
+                "The learner is promoted to a voting member automatically when it has "
+                + "caught up, unless --learner is given."
+        )
     }
 
-    @Argument(help: "Its name.") package var name: String
-    @Option(help: ArgumentHelp("Where the other members reach it.", valueName: "address"))
+    @Argument(help: "The member name.") package var name: String
+    @Option(
+        help: ArgumentHelp(
+            "The peer address, which other members connect to.", valueName: "address"))
     package var peer: String
-    @Option(help: ArgumentHelp("Where clients reach it; may be repeated.", valueName: "address"))
+    @Option(help: ArgumentHelp("A client address. Can be repeated.", valueName: "address"))
     package var client: [String] = []
-    @Flag(help: "It stays a learner until it is promoted by hand.") package var learner = false
-    @Option(help: "The id that it has, hexadecimal. Else the store chooses.") package var id: ID?
+    @Flag(help: "Keep the member a learner until it is promoted manually.") package var learner =
+        false
+    @Option(help: "The member ID, in hexadecimal. Default: chosen by the store.") package var id:
+        ID?
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -50,10 +57,10 @@ package struct MemberAddVerb: Verb {
         }
         let added = answer.members.last { $0.name == name }
         let words = added.map {
-            "member \(Hex.id($0.id)) '\(name)' joins as a learner; "
+            "member '\(name)' (\(Hex.id($0.id))) added as a learner; "
                 + (learner
-                    ? "to give it a vote later: martlet store member promote \(name)"
-                    : "it gets a vote by itself when it has caught up")
+                    ? "promote it with 'martlet store member promote \(name)'"
+                    : "it will be promoted automatically when it has caught up")
         }
         session.print(Rendering.json(answer), or: words ?? Rendering.words(answer))
     }
@@ -61,13 +68,13 @@ package struct MemberAddVerb: Verb {
 
 package struct MemberPromoteVerb: Verb {
     package static let examples = [
-        Example("Give it a vote", "martlet store member promote d")
+        Example("Promote the learner 'd'", "martlet store member promote d")
     ]
     package static var configuration: CommandConfiguration {
-        entry("promote", "Give a learner a vote.")
+        entry("promote", "Promote a learner to a voting member.")
     }
 
-    @Argument(help: "Its name or id.") package var member: String
+    @Argument(help: "The member name or ID.") package var member: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -78,29 +85,34 @@ package struct MemberPromoteVerb: Verb {
             $0.promoteMember(request, session.patience, then: $1)
         }
         session.print(
-            Rendering.json(answer), or: "member \(Rendering.name(found)) has a vote now")
+            Rendering.json(answer), or: "member \(Rendering.name(found)) promoted to voting member")
     }
 }
 
 package struct MemberRemoveVerb: Verb {
     package static let examples = [
-        Example("Remove one for good", "martlet store member remove d --yes")
+        Example("Remove a member without confirmation", "martlet store member remove d --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "remove", "Remove a member for good.",
-            more: "It cannot come back with its old data; a new one can join in its place.")
+            "remove", "Remove a member from the cluster permanently.",
+            more:
+                "A removed member cannot rejoin with its old data, but it can be added "
+                + "again with an empty data directory."
+        )
     }
 
-    @Argument(help: "Its name or id.") package var member: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Argument(help: "The member name or ID.") package var member: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        if !yes, !session.terminal.canAsk { try session.confirm(false, "remove '\(member)'") }
+        if !yes, !session.terminal.canAsk {
+            try session.confirm(false, "remove member '\(member)'")
+        }
         let found = try session.member(member)
-        try session.confirm(yes, "remove member \(Rendering.name(found)) for good")
+        try session.confirm(yes, "permanently remove member \(Rendering.name(found))")
         let request = MemberRemoveRequest(id: found.id)
         let answer: MemberListResponse = try session.ask("remove member '\(member)'") {
             $0.removeMember(request, session.patience, then: $1)
@@ -108,13 +120,15 @@ package struct MemberRemoveVerb: Verb {
         let left = Spelling.count(answer.members.count, "member")
         session.print(
             Rendering.json(answer),
-            or: "member \(Rendering.name(found)) is removed; \(left) left")
+            or: "member \(Rendering.name(found)) removed; \(left) remaining")
     }
 }
 
 package struct LeaderShowVerb: Verb {
-    package static let examples = [Example("Who leads?", "martlet store leader show")]
-    package static var configuration: CommandConfiguration { entry("show", "Show who leads.") }
+    package static let examples = [Example("Show the leader", "martlet store leader show")]
+    package static var configuration: CommandConfiguration {
+        entry("show", "Show the current leader.")
+    }
 
     @OptionGroup package var reach: Reach
     package init() {}
@@ -122,9 +136,10 @@ package struct LeaderShowVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let answer = try session.members()
         guard let leader = answer.members.first(where: { $0.id == answer.leaderID }) else {
-            throw .failed("nobody leads right now. Try 'martlet status'")
+            throw .failed("the cluster has no leader. Try 'martlet status'")
         }
-        let words = "\(Rendering.name(leader)) leads, at term \(answer.header?.raftTerm ?? 0)"
+        let words =
+            "\(Rendering.name(leader)) is the leader in term \(answer.header?.raftTerm ?? 0)"
         session.print(
             Rendering.object([
                 ("leader", .string(Hex.id(leader.id))), ("name", .string(leader.name)),
@@ -135,14 +150,16 @@ package struct LeaderShowVerb: Verb {
 
 package struct LeaderMoveVerb: Verb {
     package static let examples = [
-        Example("Let the best follower lead", "martlet store leader move"),
-        Example("Let 'b' lead", "martlet store leader move b"),
+        Example("Let the leader choose its successor", "martlet store leader move"),
+        Example("Transfer leadership to 'b'", "martlet store leader move b"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("move", "Let another member lead.", more: "Nothing is lost and nothing stops.")
+        entry(
+            "move", "Transfer leadership to another member.",
+            more: "No data is lost, and the cluster stays available.")
     }
 
-    @Argument(help: "The name or id of the one that is to lead. Else the leader chooses.")
+    @Argument(help: "The name or ID of the new leader. Default: chosen by the current leader.")
     package var member: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -151,18 +168,19 @@ package struct LeaderMoveVerb: Verb {
         var target: UInt64 = 0
         if let member { target = try session.member(member).id }
         let request = MoveLeaderRequest(targetID: target)
-        let answer: MoveLeaderResponse = try session.ask("move the leader") {
+        let answer: MoveLeaderResponse = try session.ask("transfer leadership") {
             $0.moveLeader(request, session.patience, then: $1)
         }
         let id = Hex.id(answer.leaderID)
         session.print(
-            Rendering.object([("leader", .string(id))]), or: "member \(id) leads now")
+            Rendering.object([("leader", .string(id))]),
+            or: "leadership transferred to member \(id)")
     }
 }
 
 extension Session {
     func members() throws(Complaint) -> MemberListResponse {
-        try ask("list the members") { $0.members(self.patience, then: $1) }
+        try ask("list members") { $0.members(self.patience, then: $1) }
     }
 
     /// The member of this name, or of this id. Names go first.
@@ -174,11 +192,11 @@ extension Session {
             return found
         }
         guard named.isEmpty else {
-            throw .failed("several members are called '\(word)': name one by its id")
+            throw .failed("several members are named '\(word)': use the member ID instead")
         }
         let near = Suggestion.nearest(to: word, among: members.map(\.name))
         throw .failed(
-            "there is no member '\(word)'. "
+            "member '\(word)' not found. "
                 + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet store member list'"))
     }
 }

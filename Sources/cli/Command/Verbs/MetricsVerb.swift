@@ -6,29 +6,30 @@ internal import Wire
 
 package struct MetricsVerb: Verb {
     package static let examples = [
-        Example("What a member counts and times", "martlet store metrics"),
-        Example("Only what is about disks", "martlet store metrics --match disk"),
-        Example("As Prometheus reads it", "martlet store metrics --raw"),
+        Example("Show all metrics", "martlet store metrics"),
+        Example("Show only disk metrics", "martlet store metrics --match disk"),
+        Example("Print the Prometheus text format", "martlet store metrics --raw"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "metrics", "Show what a member counts and times.",
+            "metrics", "Show a member's metrics.",
             more: """
-                It tells of the member that answers; --host chooses it. Histograms are shown as \
-                how often, mean, median and 99th percentile, since the member started. The same \
-                is told by HTTP, at the member's --metrics-address.
+                Shows the metrics of the contacted member; select one with --host. Histograms are \
+                summarized as count, mean, median and 99th percentile since the member started. \
+                The same metrics are served over HTTP at the member's --metrics-address.
                 """)
     }
 
-    @Flag(help: "In the Prometheus text format.") package var raw = false
-    @Option(help: ArgumentHelp("Only families with this in their name.", valueName: "text"))
+    @Flag(help: "Print the Prometheus text format.") package var raw = false
+    @Option(
+        help: ArgumentHelp("Show only metrics whose name contains this text.", valueName: "text"))
     package var match: String?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard !(raw && session.isJSON) else {
-            throw .misused("--raw and --json are two formats: give one of them")
+            throw .misused("--raw and --json are mutually exclusive")
         }
         let answer: MetricsResponse = try session.ask("read the metrics") {
             $0.metrics(of: nil, session.patience, then: $1)
@@ -54,8 +55,8 @@ package struct MetricsVerb: Verb {
 
 extension MetricsVerb {
     static func words(_ families: [MetricsText.Family]) -> String {
-        var table = Table(["metric", "value"], right: [1])
-        var times = Table(["times", "count", "mean", "median", "99 %"], right: [1, 2, 3, 4])
+        var table = Table(["METRIC", "VALUE"], right: [1])
+        var times = Table(["HISTOGRAM", "COUNT", "MEAN", "P50", "P99"], right: [1, 2, 3, 4])
         var hasTimes = false
         for family in families where family.kind != "histogram" {
             for sample in family.samples {
@@ -80,6 +81,11 @@ extension MetricsVerb {
     }
 
     private static func value(_ sample: MetricsText.Sample) -> String {
+        // Revisions, indexes, terms and IDs stay ungrouped, so that they can be pasted into a flag.
+        let identifiers: Set<Substring> = ["revision", "index", "term", "id"]
+        guard identifiers.isDisjoint(with: sample.name.split(separator: "_")) else {
+            return sample.text
+        }
         if let whole = Int64(sample.text) { return Spelling.count(whole) }
         let parts = sample.text.split(separator: ".", maxSplits: 1)
         guard parts.count == 2, let whole = Int64(parts[0]) else { return sample.text }

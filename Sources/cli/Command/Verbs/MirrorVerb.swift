@@ -6,47 +6,52 @@ internal import Wire
 
 package struct MirrorVerb: Verb {
     package static let examples = [
-        Example("Everything, to another cluster", "martlet store mirror --to 10.0.0.9:2379"),
+        Example("Mirror all keys to another cluster", "martlet store mirror --to 10.0.0.9:2379"),
         Example(
-            "A folder under another name, once",
+            "Copy one prefix to another and exit",
             "martlet store mirror --to 10.0.0.9:2379 --prefix app/ --dest-prefix copy/ --once"),
         Example(
-            "As a service that goes on where it stopped",
+            "Resume from a state file after a restart",
             "martlet store mirror --to 10.0.0.9:2379 --state /var/lib/mirror/revision"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "mirror", "Keep the keys of this cluster alike in another, until Ctrl-C.",
+            "mirror", "Mirror keys to another cluster until interrupted.",
             more: """
-                First it copies what there is, all at one revision; then it writes what happens, \
-                puts and deletions, in the same order, whole revisions at a time where one \
-                transaction holds them. It goes on over lost connections at both ends. At the end \
-                it says up to which revision all is in the other cluster, and --from-revision goes \
-                on with the next. Leases and revisions are not kept, and keys that only the other \
-                cluster has are left alone. The copies are as good as the last revision that was \
-                told, never ahead of it.
+                Copies the existing keys at a single revision, then applies later puts and deletes \
+                in order. Each revision is applied atomically if it fits into one transaction. The \
+                mirror reconnects to either cluster when a connection is lost. On exit it prints \
+                the last revision that is fully mirrored; pass the next one to --from-revision to \
+                resume.
+
+                Leases and revision numbers are not preserved. Keys that exist only in the \
+                destination are not deleted.
                 """)
     }
 
     @Option(
-        help: ArgumentHelp("Where the other cluster is, as with --host.", valueName: "addresses"))
+        help: ArgumentHelp(
+            "The addresses of the destination cluster, in the format of --host.",
+            valueName: "addresses"))
     package var to: String
-    @Option(help: ArgumentHelp("Only keys that begin with this.", valueName: "prefix"))
+    @Option(help: ArgumentHelp("Mirror only keys with this prefix.", valueName: "prefix"))
     package var prefix: String?
     @Option(
         name: .customLong("dest-prefix"),
-        help: ArgumentHelp("What stands there in its place.", valueName: "prefix"))
+        help: ArgumentHelp(
+            "Replace the source prefix with this prefix in the destination.", valueName: "prefix"))
     package var destination: String?
     @Option(
         name: .customLong("from-revision"),
         help: ArgumentHelp(
-            "No copy: only what happens from this revision on.", valueName: "revision"))
+            "Skip the initial copy and mirror changes starting at this revision.",
+            valueName: "revision"))
     package var fromRevision: Int64?
     @Option(
         help: ArgumentHelp(
-            "Keep in this file how far it came, and go on from there.", valueName: "path"))
+            "Save the last mirrored revision in this file, and resume from it.", valueName: "path"))
     package var state: String?
-    @Flag(help: "Only the copy.") package var once = false
+    @Flag(help: "Exit after the initial copy.") package var once = false
     @OptionGroup package var notation: Notation
     @OptionGroup package var reach: Reach
     package init() {}
@@ -54,7 +59,7 @@ package struct MirrorVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let start = try past(fromRevision, "--from-revision")
         guard !(once && start > 0) else {
-            throw .misused("--once is the copy alone, and --from-revision leaves it out")
+            throw .misused("--once and --from-revision are mutually exclusive")
         }
         let target = try session.client(of: to, from: "--to")
         defer { target.close() }
@@ -72,8 +77,9 @@ package struct MirrorVerb: Verb {
             guard mirror.revision > 0 else { throw error }
             throw Complaint(
                 error.kind,
-                "\(error.message). Up to revision \(mirror.revision) all is mirrored; go on with "
-                    + "--from-revision \(mirror.revision + 1)")
+                "\(error.message). Mirrored up to revision \(mirror.revision); resume "
+                    + "with --from-revision \(mirror.revision + 1)"
+            )
         }
         tell(mirror, session)
     }
@@ -104,9 +110,9 @@ package struct MirrorVerb: Verb {
             ? "mirrored up to revision \(mirror.revision): "
                 + "\(Spelling.count(mirror.copied, "key")) copied, "
                 + "\(Spelling.count(mirror.puts, "put")), "
-                + "\(Spelling.count(mirror.deletes, "deletion")). "
-                + "Go on with --from-revision \(next)"
-            : "interrupted before all was copied; nothing can be gone on with"
+                + "\(Spelling.count(mirror.deletes, "delete")). "
+                + "Resume with --from-revision \(next)"
+            : "interrupted during the initial copy, which cannot be resumed; run the mirror again"
         session.print(
             Rendering.object([
                 ("revision", .integer(mirror.revision)),

@@ -6,20 +6,19 @@ internal import Wire
 
 package struct RecordingVerb: Verb {
     package static let examples = [
-        Example("Keep what led to this", "martlet store recording ./m1.rec"),
+        Example("Save the recent events of a member", "martlet store dump-recording ./m1.rec"),
         Example(
-            "Of another member", "martlet store recording ./m2.rec --host 127.0.0.1:2391"),
+            "Select the member", "martlet store dump-recording ./m2.rec --host 127.0.0.1:2391"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "recording", "Fetch a member's flight recorder into a file.",
+            "dump-recording", "Save a member's flight recorder to a file, for debugging.",
             more: """
-                It holds the last 65,536 events that the member's core was given, in at most 16 \
-                MiB: requests and messages of members as they came, with their times. So it holds \
-                keys and values; give it only to whom you would give those. 'martlet-simulate \
-                --recording FILE' does it again, when it reaches back to the member's start, or \
-                prints it.
-                """)
+                The recording contains the member's last 65,536 input events, up to 16 MiB by \
+                default: client requests and peer messages with their timestamps. It includes keys \
+                and values, so protect it like the data itself. 'martlet-simulate --recording \
+                FILE' replays it if it goes back to the member's startup, and prints it otherwise.
+                """, aliases: ["recording"])
     }
 
     @Argument(help: "The file to write.") package var file: String
@@ -34,7 +33,7 @@ package struct RecordingVerb: Verb {
             try Descriptor.finish(descriptor, temporary, as: file)
             session.print(
                 Rendering.object([("file", .string(file)), ("bytes", .integer(size))]),
-                or: "recorded \(Spelling.size(size)) in '\(file)'")
+                or: "saved the recording to '\(file)' (\(Spelling.size(size)))")
         } catch {
             Descriptor.remove(temporary)
             throw error
@@ -55,7 +54,7 @@ package struct RecordingVerb: Verb {
         }
         if let broken { throw .failed("cannot write '\(file).partial': \(broken)") }
         guard end.bytes == size, end.checksum == checksum else {
-            throw .failed("the recording that came is not whole; fetch it again")
+            throw .failed("the received recording is incomplete or corrupt; run the command again")
         }
         return Int64(clamping: size)
     }

@@ -6,70 +6,79 @@ internal import Salvage
 package struct RestoreVerb: Verb {
     package static let examples = [
         Example(
-            "The first of three members of a new cluster",
+            "Restore the first of three members",
             "martlet store restore monday.backup --data-dir /var/lib/martlet/store/m1 --name m1 "
                 + "--initial-cluster m1=10.0.0.1:2380,m2=10.0.0.2:2380,m3=10.0.0.3:2380"),
         Example(
-            "As it was before a mistake",
+            "Restore to a point in time",
             "martlet store restore monday.backup tuesday.backup --data-dir m1 --name m1 "
                 + "--to-time 2026-11-21T05:40:00Z"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "restore", "Make a member of a new cluster from backups.",
+            "restore", "Restore backups into the data directory of a new cluster's member.",
             more: """
-                Takes a full backup and any increments that follow it, and makes a new data \
-                directory. Do the same on every machine of the new cluster, each with its own \
-                --name, from the same backups and with the same list, then start the members with \
-                that list, or with none. The new cluster has an id of its own, so that its members \
-                never mix with those of the old one. Keys keep their history and revisions; leases \
-                get their full time; sessions of clients are kept. With --to-revision or --to-time \
-                the log in the increments is carried out up to there and no further: whole \
-                commands, so that the state is the newest that is not beyond. Within an increment of \
-                kind 'changes' only the keys go on up to --to-revision, with their leases; directories, \
-                users and all else stay as they were at the backup before it, and sessions of clients \
-                end. It never writes over \
-                a directory that is in use or not empty. With --decrypt all of the backups must be \
-                encrypted with that key: one that anybody could have made is refused. In place of \
-                'etcdutl snapshot restore'.
+                Creates a data directory from a full backup and any incremental backups that \
+                follow it. Run it on every machine of the new cluster with the same backups and \
+                the same --initial-cluster, each with its own --name. Then start the members with \
+                that member list, or without one. A directory that is in use or not empty is never \
+                overwritten. Replaces 'etcdutl snapshot restore'.
+
+                The new cluster gets a new cluster ID, so its members cannot mix with those of the \
+                old one. Keys keep their history and revisions, leases restart with their full \
+                TTL, and client sessions are preserved.
+
+                With --to-revision or --to-time, the log in the incremental backups is replayed up \
+                to the last whole entry that does not pass that point. Within an incremental \
+                backup of kind 'changes', only keys and their leases advance to --to-revision; the \
+                v2 keys tree, users and all other state stay as in the preceding backup, and \
+                client sessions end.
+
+                With --decrypt, every backup must be encrypted with that key; unencrypted backups \
+                are rejected because they cannot be authenticated.
                 """)
     }
 
-    @Argument(help: "A full backup, then increments in their order.") package var backups: [String]
+    @Argument(help: "A full backup, followed by its incremental backups in order.") package
+        var backups: [String]
     @Option(
         name: .customLong("data-dir"),
-        help: ArgumentHelp("The directory to make.", valueName: "directory"))
+        help: ArgumentHelp("The data directory to create.", valueName: "directory"))
     package var dataDir: String
-    @Option(help: "The member's name.") package var name = "default"
+    @Option(help: "The member name.") package var name = "default"
     @Option(
         name: .customLong("initial-cluster"),
         help: ArgumentHelp(
-            "All members of the new cluster, as for martlet-store: name=host:port, with commas "
-                + "between. Else this one alone.", valueName: "members"))
+            "All members of the new cluster, as comma-separated name=host:port pairs. "
+                + "Default: only this member.",
+            valueName: "members"))
     package var initialCluster: String?
     @Option(
         name: .customLong("cluster-token"),
-        help: ArgumentHelp("As for martlet-store.", valueName: "word"))
+        help: ArgumentHelp("The cluster token, as passed to martlet-store.", valueName: "token"))
     package var token = ""
     @Option(
         name: .customLong("to-revision"),
-        help: ArgumentHelp("The state as of this revision.", valueName: "revision"))
+        help: ArgumentHelp("Restore the state at this revision.", valueName: "revision"))
     package var toRevision: Int64?
     @Option(
         name: .customLong("to-time"),
         help: ArgumentHelp(
-            "The state as of this time in UTC, as in 2026-11-21T05:40:00Z, or in seconds since "
-                + "1970, by the clocks of the leaders.", valueName: "time"))
+            "Restore the state at this time, by the leader's clock: UTC, such as "
+                + "2026-11-21T05:40:00Z, or seconds since the Unix epoch.",
+            valueName: "time"))
     package var toTime: String?
     @Option(
         name: .customLong("bump-revision"),
         help: ArgumentHelp(
-            "Go on so many revisions further on, with all before compacted: then no client of the "
-                + "old cluster sees revisions go back.", valueName: "count"))
+            "Increase the revision by this amount and mark earlier revisions as "
+                + "compacted, so that clients of the old cluster never see the revision "
+                + "decrease.",
+            valueName: "count"))
     package var bump: Int64 = 0
     @Option(
         help: ArgumentHelp(
-            "The file with the key that the backups are encrypted with.", valueName: "key-file"))
+            "Decrypt the backups with the key in this file.", valueName: "key-file"))
     package var decrypt: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -77,7 +86,7 @@ package struct RestoreVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let limit = try limit()
         guard (0...Limits.bump).contains(bump) else {
-            throw .misused("--bump-revision must be from 0 to \(Spelling.count(Limits.bump))")
+            throw .misused("--bump-revision must be between 0 and \(Limits.bump)")
         }
         let key = try KeyFile.read(decrypt)
         let progress = OfflineProgress(session, "restore")
@@ -93,15 +102,18 @@ package struct RestoreVerb: Verb {
 
     private func limit() throws(Complaint) -> Restoration.Limit {
         guard toRevision == nil || toTime == nil else {
-            throw .misused("--to-revision and --to-time exclude one another: give one of them")
+            throw .misused("--to-revision and --to-time are mutually exclusive")
         }
         if let toRevision {
-            guard toRevision > 0 else { throw .misused("--to-revision must be above 0") }
+            guard toRevision > 0 else { throw .misused("--to-revision must be greater than 0") }
             return .revision(toRevision)
         }
         guard let toTime else { return .end }
         guard let seconds = UTC.seconds(toTime) else {
-            throw .misused("'\(toTime)' is no time: write it as in 2026-11-21T05:40:00Z")
+            throw .misused(
+                "invalid --to-time '\(toTime)': expected a time such as "
+                    + "2026-11-21T05:40:00Z, or seconds since the Unix epoch"
+            )
         }
         return .time(seconds)
     }
@@ -109,9 +121,11 @@ package struct RestoreVerb: Verb {
     private func words(_ outcome: Restoration.Outcome) -> String {
         let others =
             outcome.members == 1
-            ? "" : " Restore the other \(outcome.members - 1) in the same way, then start them all."
+            ? ""
+            : " Restore the \(Spelling.count(outcome.members - 1, "other member")) the same "
+                + "way, then start all members."
         return "restored \(Spelling.count(outcome.keys, "key")) at revision "
-            + "\(Spelling.count(outcome.revision)) for member '\(name)' of cluster "
+            + "\(outcome.revision) for member '\(name)' of cluster "
             + "\(Hex.id(outcome.cluster)) in '\(dataDir)'." + others
     }
 
@@ -129,29 +143,31 @@ package struct RestoreVerb: Verb {
 package struct ForceNewClusterVerb: Verb {
     package static let examples = [
         Example(
-            "Go on with the one that is left",
+            "Recover from the only surviving member",
             "martlet store force-new-cluster --data-dir /var/lib/martlet/store/m1 --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "force-new-cluster", "Make the last member that is left a cluster of its own.",
+            "force-new-cluster", "Turn a surviving member into a new single-member cluster.",
             more: """
-                For when a majority is lost for good; stop the member first. It keeps everything it \
-                has: the state and every entry of its log, also those that it never learnt to be \
-                committed. Writes that were acknowledged by the others alone, and had not reached \
-                it, are lost. The new cluster has an id of its own: the old members cannot come back \
-                with their data, but join anew with an empty directory. The directory as it was is \
-                kept beside the new one. When a majority is only away, bring it back instead; when \
-                all are lost, restore a backup.
+                Use this only when quorum is permanently lost, and stop the member first. If the \
+                other members are only temporarily down, bring them back instead; if all members \
+                are lost, restore a backup.
+
+                The member keeps its state and applies every entry in its log, including entries \
+                not known to be committed. Acknowledged writes that had not reached this member \
+                are lost. The new cluster gets a new cluster ID, so the old members must rejoin \
+                with empty data directories. The original data directory is kept next to the new \
+                one.
                 """)
     }
 
     @Option(
         name: .customLong("data-dir"),
-        help: ArgumentHelp("The directory of the member, which is stopped.", valueName: "directory")
+        help: ArgumentHelp("The data directory of the stopped member.", valueName: "directory")
     )
     package var dataDir: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -164,17 +180,21 @@ package struct ForceNewClusterVerb: Verb {
 
     private func question(_ forced: ForcedCluster) -> String {
         let others = Spelling.count(max(0, forced.oldMembers - 1), "other member")
-        return "make member '\(forced.name)' a cluster of its own at revision "
-            + "\(Spelling.count(forced.revision)) or later, and give up its \(others) with all "
-            + "that only they have"
+        return
+            "turn member '\(forced.name)' into a new cluster at revision "
+            + "\(forced.revision) or later, dropping \(others) and any writes that did not "
+            + "reach this member"
     }
 
     private func words(_ outcome: ForcedCluster.Outcome, _ forced: ForcedCluster) -> String {
-        "member '\(forced.name)' is cluster \(Hex.id(outcome.cluster)) now, with "
-            + "\(Spelling.count(outcome.keys, "key")) at revision "
-            + "\(Spelling.count(outcome.revision)); \(Spelling.count(outcome.entries)) entries of "
-            + "its log were carried out. Writes that only the lost members had are lost. Start it, "
-            + "then let new members join; the directory as it was is kept in '\(outcome.kept)'"
+        let entries =
+            "\(Spelling.count(outcome.entries)) log \(outcome.entries == 1 ? "entry" : "entries")"
+        return
+            "member '\(forced.name)' now forms cluster \(Hex.id(outcome.cluster)), with "
+            + "\(Spelling.count(outcome.keys, "key")) at revision \(outcome.revision) "
+            + "(\(entries) applied). Writes that reached only the other members are lost. "
+            + "Start the member, then add new members. The original data directory is kept "
+            + "in '\(outcome.kept)'"
     }
 
     private func json(_ outcome: ForcedCluster.Outcome, _ forced: ForcedCluster) -> JSON {

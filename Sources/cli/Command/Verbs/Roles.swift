@@ -6,17 +6,19 @@ internal import Wire
 
 package struct RoleAddVerb: Verb {
     package static let examples = [
-        Example("A role that permits nothing yet", "martlet store role add reader"),
+        Example("Add a role without permissions", "martlet store role add reader"),
         Example(
-            "For those who look after the units 'shop:…'",
+            "Add a role that manages the units in the namespace 'shop'",
             "martlet store role add shop --units-of shop"),
     ]
     package static var configuration: CommandConfiguration { entry("add", "Add a role.") }
 
-    @Argument(help: "Its name.") package var name: String
+    @Argument(help: "The role name.") package var name: String
     @Option(
         help: ArgumentHelp(
-            "Let it see and change the units of this namespace, and no others.", valueName: "name"))
+            "Grant permission to view and manage only the units in this namespace, "
+                + "including their logs and exec.",
+            valueName: "namespace"))
     package var unitsOf: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -27,7 +29,7 @@ package struct RoleAddVerb: Verb {
         }
         guard let unitsOf else {
             return session.print(
-                Rendering.json(answer), or: "role '\(name)' is added; it permits nothing yet")
+                Rendering.json(answer), or: "role '\(name)' added, with no permissions")
         }
         // Also to read what they say, and to run commands beside them.
         let calls = ["journal", "exec"].map { SystemKeys.calls + Array("\($0)/\(unitsOf):".utf8) }
@@ -39,7 +41,7 @@ package struct RoleAddVerb: Verb {
                 name: name,
                 permission: Permission(
                     space: .keys, mode: mode, key: prefix, rangeEnd: SystemKeys.end(of: prefix)))
-            answer = try session.ask("grant that to role '\(name)'") {
+            answer = try session.ask("grant the permission to role '\(name)'") {
                 $0.grantPermission(request, session.patience, then: $1)
             }
         }
@@ -48,15 +50,19 @@ package struct RoleAddVerb: Verb {
 }
 
 package struct RoleGetVerb: Verb {
-    package static let examples = [Example("What it permits", "martlet store role get reader")]
-    package static var configuration: CommandConfiguration { entry("get", "Show a role.") }
+    package static let examples = [
+        Example("Show the permissions of 'reader'", "martlet store role get reader")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("get", "Show a role and its permissions.")
+    }
 
-    @Argument(help: "Its name.") package var name: String
+    @Argument(help: "The role name.") package var name: String
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: RoleResponse = try session.ask("look at role '\(name)'") {
+        let answer: RoleResponse = try session.ask("get role '\(name)'") {
             $0.role(RoleGetRequest(name: name), session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -64,14 +70,14 @@ package struct RoleGetVerb: Verb {
 }
 
 package struct RoleListVerb: Verb {
-    package static let examples = [Example("All roles", "martlet store role list")]
-    package static var configuration: CommandConfiguration { entry("list", "List the roles.") }
+    package static let examples = [Example("List all roles", "martlet store role list")]
+    package static var configuration: CommandConfiguration { entry("list", "List roles.") }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: RoleListResponse = try session.ask("list the roles") {
+        let answer: RoleListResponse = try session.ask("list roles") {
             $0.roles(session.patience, then: $1)
         }
         session.print(names: answer.names, as: "roles")
@@ -80,14 +86,14 @@ package struct RoleListVerb: Verb {
 
 package struct RoleDeleteVerb: Verb {
     package static let examples = [
-        Example("Who had it loses it", "martlet store role delete reader --yes")
+        Example("Delete a role without confirmation", "martlet store role delete reader --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("delete", "Delete a role, and take it from all who have it.")
+        entry("delete", "Delete a role and revoke it from all users.")
     }
 
-    @Argument(help: "Its name.") package var name: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Argument(help: "The role name.") package var name: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -97,26 +103,38 @@ package struct RoleDeleteVerb: Verb {
             $0.deleteRole(RoleDeleteRequest(name: name), session.patience, then: $1)
         }
         session.print(
-            Rendering.object([("deleted", .string(name))]), or: "role '\(name)' is deleted")
+            Rendering.object([("deleted", .string(name))]), or: "role '\(name)' deleted")
     }
 }
 
 package struct RoleGrantVerb: Verb {
     package static let examples = [
-        Example("Keys by prefix", "martlet store role grant reader read --prefix app/"),
-        Example("From here to there", "martlet store role grant clerk readwrite a/ b/"),
-        Example("Paths of the tree", "martlet store role grant clerk write /app --prefix --tree"),
-        Example("A right over the cluster", "martlet store role grant guard --right inspect"),
-        Example("Logs of some units", "martlet store role grant reader --call journal=shop-"),
+        Example(
+            "Allow reading the keys with a prefix",
+            "martlet store role grant reader read --prefix app/"),
+        Example(
+            "Allow reading and writing a key range",
+            "martlet store role grant editor readwrite a/ b/"),
+        Example(
+            "Allow writing paths of the v2 keys API",
+            "martlet store role grant editor write /app --prefix --tree"),
+        Example("Grant a cluster-wide right", "martlet store role grant monitor --right inspect"),
+        Example(
+            "Allow reading the logs of units whose names start with 'shop-'",
+            "martlet store role grant reader --machine-access journal=shop-"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "grant", "Let a role permit something.",
-            more: "Rights over the cluster: inspect (look at members, leases, metrics), members "
-                + "(change them), upkeep (compaction, alarms, scrubbing), backups.")
+            "grant", "Grant a permission to a role.",
+            more:
+                "The cluster-wide rights are: inspect (view members, leases, quotas, "
+                + "digests and metrics), members (change membership and transfer "
+                + "leadership), maintenance (compaction, alarms, scrubbing and the cluster "
+                + "version) and backups (backups and flight recordings)."
+        )
     }
 
-    @Argument(help: "The role's name.") package var name: String
+    @Argument(help: "The role name.") package var name: String
     @OptionGroup package var words: PermissionWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -125,7 +143,7 @@ package struct RoleGrantVerb: Verb {
         var answer = RoleResponse()
         for permission in try words.permissions() {
             let request = RoleGrantRequest(name: name, permission: permission)
-            answer = try session.ask("grant that to role '\(name)'") {
+            answer = try session.ask("grant the permission to role '\(name)'") {
                 $0.grantPermission(request, session.patience, then: $1)
             }
         }
@@ -135,15 +153,15 @@ package struct RoleGrantVerb: Verb {
 
 package struct RoleRevokeVerb: Verb {
     package static let examples = [
-        Example("No longer", "martlet store role revoke reader read --prefix app/")
+        Example("Revoke access to a prefix", "martlet store role revoke reader read --prefix app/")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "revoke", "Take a permission back from a role.",
-            more: "The range must be the one that was granted; the mode does not matter.")
+            "revoke", "Revoke a permission from a role.",
+            more: "The key range must match the granted one exactly; the access type is ignored.")
     }
 
-    @Argument(help: "The role's name.") package var name: String
+    @Argument(help: "The role name.") package var name: String
     @OptionGroup package var words: PermissionWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -151,7 +169,7 @@ package struct RoleRevokeVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         // What it may look at it may still need for others.
         let request = RoleRevokeRequest(name: name, permission: try words.permissions()[0])
-        let answer: RoleResponse = try session.ask("revoke that from role '\(name)'") {
+        let answer: RoleResponse = try session.ask("revoke the permission from role '\(name)'") {
             $0.revokePermission(request, session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -162,32 +180,37 @@ package struct RoleRevokeVerb: Verb {
 
 package struct QuotaSetVerb: Verb {
     package static let examples = [
-        Example("64 MiB under a prefix", "martlet store quota set --prefix app/ --bytes 67108864"),
-        Example("1,000 keys of one user", "martlet store quota set --for bob --keys 1000"),
-        Example("No limit any more", "martlet store quota set --prefix app/ --none"),
+        Example(
+            "Limit a prefix to 64 MiB", "martlet store quota set --prefix app/ --bytes 67108864"),
+        Example("Limit a user to 1,000 keys", "martlet store quota set --for bob --keys 1000"),
+        Example("Remove a quota", "martlet store quota set --prefix app/ --none"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "set", "Limit what is kept under a prefix or by a user.",
+            "set", "Set or remove the quota of a key prefix or a user.",
             more:
-                "Counted are the newest pairs: bytes of key and value. A user's quota counts what "
-                + "it writes from now on.")
+                "Usage counts the key and value bytes of current keys, not their history. "
+                + "A user's quota counts only what the user writes after it is set."
+        )
     }
 
-    @Option(help: "All keys that begin with this.") package var prefix: String?
-    @Option(name: .customLong("for"), help: "What this user writes.") package var owner: String?
-    @Option(help: "At most so many bytes.") package var bytes: Int64?
-    @Option(help: "At most so many keys.") package var keys: Int64?
-    @Flag(help: "Take the limits away.") package var none = false
+    @Option(help: "Apply the quota to keys with this prefix.") package var prefix: String?
+    @Option(
+        name: .customLong("for"),
+        help: ArgumentHelp("Apply the quota to keys written by this user.", valueName: "user"))
+    package var owner: String?
+    @Option(help: "The maximum number of bytes.") package var bytes: Int64?
+    @Option(help: "The maximum number of keys.") package var keys: Int64?
+    @Flag(help: "Remove the quota.") package var none = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard (prefix == nil) != (owner == nil) else {
-            throw .misused("a quota is for --prefix or --for a user: give one of them")
+            throw .misused("specify exactly one of --prefix and --for")
         }
         guard none == (bytes == nil && keys == nil), bytes ?? 1 > 0, keys ?? 1 > 0 else {
-            throw .misused("how much? Give --bytes, --keys (above 0), or --none")
+            throw .misused("specify --bytes or --keys with a value greater than 0, or --none alone")
         }
         let quota = Quota(
             user: owner ?? "", prefix: Array((prefix ?? "").utf8), bytes: bytes ?? 0,
@@ -201,15 +224,17 @@ package struct QuotaSetVerb: Verb {
 
 package struct QuotaListVerb: Verb {
     package static let examples = [
-        Example("Limits, and what is used of them", "martlet store quota list")
+        Example("Show all quotas and their usage", "martlet store quota list")
     ]
-    package static var configuration: CommandConfiguration { entry("list", "List the quotas.") }
+    package static var configuration: CommandConfiguration {
+        entry("list", "List quotas and their usage.")
+    }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: QuotaListResponse = try session.ask("list the quotas") {
+        let answer: QuotaListResponse = try session.ask("list quotas") {
             $0.quotas(session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))

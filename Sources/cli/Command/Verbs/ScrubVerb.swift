@@ -6,30 +6,30 @@ internal import Wire
 
 package struct ScrubVerb: Verb {
     package static let examples = [
-        Example("When was the disk last looked at?", "martlet store scrub"),
-        Example("Look now, and wait", "martlet store scrub --now --timeout 10m"),
+        Example("Show the result of the last scrub", "martlet store scrub"),
+        Example("Start a scrub and wait for it", "martlet store scrub --now --timeout 10m"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "scrub", "Show whether the members' disks still hold what was written.",
+            "scrub", "Show or start the scrub that checks members' disks for corruption.",
             more: """
-                Every member reads its whole disk again in the background, by default once a day. \
-                Damage in the state is mended from another member, damage in the log by a \
-                checkpoint. The exit code is 1 when a member does not answer, or the last pass of \
-                one found damage.
+                Every member rereads and verifies all of its data in the background, once a day by \
+                default. Corrupt state is repaired from another member, and a corrupt log by \
+                writing a checkpoint. Exits with 1 if a member is unreachable or unhealthy, or if \
+                its last scrub found corruption.
                 """)
     }
 
-    @Flag(help: "Begin a pass on every member at once, and wait until it is done.")
+    @Flag(help: "Start a scrub on every member now and wait for it to finish.")
     package var now = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let places = try session.everyMember()
-        var answers = ask(session, places, ScrubRequest(now: now))
-        if now { answers = wait(session, places, since: answers) }
-        let rows = zip(places, answers).map { ScrubRow(name: $0.name, answer: $1) }
+        let endpoints = try session.everyMember()
+        var answers = ask(session, endpoints, ScrubRequest(now: now))
+        if now { answers = wait(session, endpoints, since: answers) }
+        let rows = zip(endpoints, answers).map { ScrubRow(name: $0.name, answer: $1) }
         session.print(Rendering.json(rows), or: Rendering.words(rows))
         let sound = rows.allSatisfy { row in
             guard case .success(let answer) = row.answer else { return false }
@@ -39,16 +39,16 @@ package struct ScrubVerb: Verb {
     }
 
     private func ask(
-        _ session: Session, _ places: [MemberPlace], _ request: ScrubRequest
+        _ session: Session, _ endpoints: [MemberPlace], _ request: ScrubRequest
     ) -> [Result<ScrubResponse, ClientFailure>] {
-        session.askEach(places) { client, address, then in
+        session.askEach(endpoints) { client, address, then in
             client.scrub(request, of: address, session.patience, then: then)
         }
     }
 
     /// Until every pass that was begun has ended, or patience has.
     private func wait(
-        _ session: Session, _ places: [MemberPlace],
+        _ session: Session, _ endpoints: [MemberPlace],
         since first: [Result<ScrubResponse, ClientFailure>]
     ) -> [Result<ScrubResponse, ClientFailure>] {
         let deadline = session.loop.now + (reach.timeout?.span ?? Limits.scrub)
@@ -62,7 +62,7 @@ package struct ScrubVerb: Verb {
             }
             guard isRunning else { break }
             _ = session.loop.run(for: Limits.lookEvery) { false }
-            answers = ask(session, places, ScrubRequest())
+            answers = ask(session, endpoints, ScrubRequest())
         }
         return answers
     }
@@ -109,10 +109,10 @@ extension Rendering {
 
     static func words(_ rows: [ScrubRow]) -> String {
         var table = Table(
-            ["member", "health", "last pass", "read", "checked", "damaged"], right: [3, 4, 5])
+            ["MEMBER", "HEALTH", "LAST SCRUB", "READ", "CHECKED", "CORRUPT"], right: [3, 4, 5])
         for row in rows {
             switch row.answer {
-            case .failure(let failure): table.add([row.name, "no answer: \(failure.message)"])
+            case .failure(let failure): table.add([row.name, "error: \(failure.message)"])
             case .success(let answer): table.add(cells(row.name, answer))
             }
         }
@@ -125,9 +125,10 @@ extension Rendering {
     private static func cells(_ name: String, _ answer: ScrubResponse) -> [String] {
         let ago = "\(Spelling.time(seconds: Int64(clamping: answer.secondsAgo))) ago"
         let when =
-            answer.running ? "under way" : answer.passes == 0 ? "none since the start" : ago
+            answer.running ? "in progress" : answer.passes == 0 ? "none since startup" : ago
         return [
-            name, word(answer.health), when, Spelling.size(Int64(clamping: answer.bytes)),
+            name, answer.health == .sound ? "healthy" : word(answer.health), when,
+            Spelling.size(Int64(clamping: answer.bytes)),
             Spelling.count(Int64(clamping: answer.checked)),
             Spelling.count(Int64(clamping: answer.damaged)),
         ]

@@ -6,17 +6,18 @@ internal import Wire
 
 package struct SlowVerb: Verb {
     package static let examples = [
-        Example("What took long lately, and why", "martlet store slow"),
-        Example("For a program", "martlet store slow --json"),
+        Example("Show recent slow operations", "martlet store slow"),
+        Example("Print them as JSON", "martlet store slow --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "slow", "Show a member's last slow operations, each with its cause.",
+            "slow", "Show a member's recent slow operations and their causes.",
             more: """
-                It tells of the member that answers; --host chooses it. What is slow is that \
-                member's --slow-operation. The cause is what took the longest part: no leader, \
-                the queue, the member's own disk, the majority (and which member was last), \
-                carrying it out, or a caller that did not take the answer.
+                Shows the operations of the contacted member; select one with --host. The \
+                threshold is that member's --slow-operation setting. The cause is the stage that \
+                took longest: waiting for a leader, queueing, syncing the local disk, waiting for \
+                quorum (with the last member needed), applying the operation, or a client that was \
+                slow to read the response.
                 """)
     }
 
@@ -24,16 +25,19 @@ package struct SlowVerb: Verb {
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: SlowOperationsResponse = try session.ask("list the slow operations") {
+        let answer: SlowOperationsResponse = try session.ask("list slow operations") {
             $0.slowOperations(of: nil, session.patience, then: $1)
         }
         session.print(SlowVerb.json(answer), or: SlowVerb.words(answer))
     }
 
     static func words(_ answer: SlowOperationsResponse) -> String {
-        guard answer.limitUs > 0 else { return "this member takes nothing for slow" }
+        guard answer.limitUs > 0 else {
+            return "slow operation tracking is disabled on this member"
+        }
         guard !answer.operations.isEmpty else {
-            return "nothing took \(answer.limitUs / 1000) ms or longer since the member started"
+            return
+                "no operation took \(answer.limitUs / 1000) ms or longer since the member started"
         }
         return answer.operations.map { info in
             let ago = Spelling.time(seconds: Int64(clamping: info.agoUs / 1_000_000))

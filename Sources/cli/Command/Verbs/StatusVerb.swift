@@ -2,24 +2,34 @@ package import ArgumentParser
 internal import Base
 internal import Client
 internal import EventLoop
+internal import Fleet
 internal import Wire
 
 package struct StatusVerb: Verb {
     package static let examples = [
-        Example("Is it well?", "martlet status"),
-        Example("Wait until it is", "martlet status --wait --timeout 1m"),
-        Example("For a program", "martlet status --json"),
+        Example("Check cluster health", "martlet status"),
+        Example(
+            "Wait up to a minute for the cluster to become healthy",
+            "martlet status --wait --timeout 1m"),
+        Example("Print the status as JSON", "martlet status --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "status", "Show on one screen whether the cluster is well.",
+            "status", "Show cluster health.",
             more: """
-                It asks every member. The exit code is 0 when there is a leader, every member \
-                answers and no alarm stands, else 1.
+                Queries every member. The cluster is healthy if it has a leader, every member is \
+                reachable and no alarm is active. It is degraded if it has a leader but a member \
+                is unreachable or an alarm is active, unavailable if it has no leader or no member \
+                is reachable, and inconsistent if two members have different data at the same log \
+                index.
+
+                Exits with 0 if the cluster is healthy and 1 otherwise. Pending and failed units \
+                are counted, but do not affect the exit code.
                 """)
     }
 
-    @Flag(help: "Wait until it is well; a minute, or --timeout.") package var wait = false
+    @Flag(help: "Wait until the cluster is healthy, for up to --timeout (1m by default).") package
+        var wait = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -30,11 +40,12 @@ package struct StatusVerb: Verb {
             session.print(counts.map { report.json.adding($0.json) } ?? report.json)
         } else {
             session.terminal.print(report.words(session.terminal.paint))
-            if let counts { session.terminal.print(counts.words) }
+            if let counts { session.terminal.print(counts.summary(session)) }
             if report.verdict == .silent, try session.hosts() == [.unix(Command.socket)] {
                 session.note(
-                    "if this machine should be in a cluster, see 'martlet provision status'; to reach "
-                        + "another one, give --config or --host")
+                    "if this machine should be part of a cluster, see 'martlet provision "
+                        + "status'; to connect to a remote cluster, use --config or --host"
+                )
             }
         }
         guard report.verdict == .well else { throw Complaint(.silent, "") }
@@ -60,13 +71,14 @@ package struct StatusVerb: Verb {
     }
 }
 
-/// How much the cluster runs, counted without reading it.
+/// The number of machines and units in the cluster.
 private struct UnitCounts {
     private var machines: Int64 = 0
     private var units: Int64 = 0
+    /// Units that the scheduler cannot place as desired. Some are still assigned to a machine.
     private var waiting: Int64 = 0
 
-    /// Nil where no machine runs units, or who asks may not know.
+    /// Fails if there are no machines or the user may not read the counts.
     init?(_ session: Session) {
         func count(_ prefix: [UInt8]) -> Int64? {
             let request = RangeRequest(
@@ -82,11 +94,36 @@ private struct UnitCounts {
         (self.machines, self.units, self.waiting) = (machines, units, waiting)
     }
 
-    var words: String {
-        let rest =
-            waiting == 0
-            ? "" : "; \(Spelling.count(waiting)) wait: 'martlet unit list --state waits'"
-        return "\(Spelling.count(units, "unit")) on \(Spelling.count(machines, "machine"))\(rest)"
+    /// The totals, then the pending and failed units as `martlet unit list` selects them.
+    func summary(_ session: Session) -> String {
+        var parts = ["\(Spelling.count(units, "unit")) on \(Spelling.count(machines, "machine"))"]
+        guard waiting > 0 || hasFailedReport(session), let book = try? session.unitBook(ofAll: true)
+        else { return parts[0] }
+        let places = book.units.map(book.kept)
+        let pending = places.count(where: \.isEmpty)
+        let failed = places.count { $0.contains { $0.report?.active == "failed" } }
+        for (count, state) in [(pending, "pending"), (failed, "failed")] where count > 0 {
+            parts.append(
+                "\(Spelling.count(count)) \(state) (see 'martlet unit list --state \(state)')")
+        }
+        return parts.joined(separator: "; ")
+    }
+
+    /// Reads only the reports, so that the unit files are not fetched when nothing is wrong.
+    private func hasFailedReport(_ session: Session) -> Bool {
+        let prefix = SystemKeys.reports
+        let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        var isFound = false
+        let _: RangeResponse? = try? session.ask("read unit states") { client, then in
+            client.scan(
+                request, session.patience,
+                onPart: { part in
+                    for pair in part.kvs where !isFound {
+                        isFound = (try? UnitReport(decoding: pair.value.span))?.active == "failed"
+                    }
+                }, then: then)
+        }
+        return isFound
     }
 
     var json: [JSON.Member] {
@@ -104,7 +141,7 @@ extension JSON {
     }
 }
 
-/// Asks around: who is there, and how each of them is.
+/// Fetches the member list, the alarms and the status of every member.
 final class Inspector {
     private let session: Session
     private let client: Client
@@ -205,7 +242,7 @@ final class Inspector {
         if let (status, address) = statuses[member.id] { return .status(status, at: address) }
         let tried = member.clientAddresses.compactMap { try? Address($0) }
         let whys = silent.filter { tried.contains($0.address) }.map(\.why)
-        guard let why = whys.last else { return .silence("no address to ask it at is known") }
+        guard let why = whys.last else { return .silence("no known client address") }
         return .silence(why)
     }
 }

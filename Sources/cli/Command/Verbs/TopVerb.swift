@@ -6,31 +6,35 @@ internal import Wire
 
 package struct TopVerb: Verb {
     package static let examples = [
-        Example("Watch the cluster work", "martlet store top"),
-        Example("One look, for a script", "martlet store top --once --json"),
-        Example("Every five seconds", "martlet store top --every 5s"),
+        Example("Show live activity", "martlet store top"),
+        Example("Print one sample as JSON", "martlet store top --once --json"),
+        Example("Refresh every five seconds", "martlet store top --interval 5s"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "top", "Show what the cluster does, live, until 'q'.",
+            "top", "Show live store activity.",
             more: """
-                Every member is asked once a second: calls a second by method, the stages of a \
-                write on the leader (median and 99th percentile of that second), who leads, who \
-                lags or is away, clients, slow operations, alarms. Off a terminal each look is \
-                printed below the one before.
+                Polls every member, once a second by default, and shows requests per second by \
+                method, the latency of each write stage on the leader (median and 99th percentile \
+                over the interval), the leader, lagging and unreachable members, client \
+                connections, slow operations and alarms. Press 'q' to quit. If the output is not a \
+                terminal, samples are printed one after another.
                 """)
     }
 
-    @Flag(help: "Look twice, --every apart, show the difference, and end.") package var once = false
-    @Option(help: ArgumentHelp("Between two looks; 1s when not told.", valueName: "time"))
-    package var every: Length?
+    @Flag(help: "Take two samples --interval apart, print the rates and exit.") package var once =
+        false
+    @Option(help: ArgumentHelp("The time between samples. Default: 1s.", valueName: "time"))
+    package var interval: Length?
+    /// A hidden alias of `--interval`.
+    @Option(help: .hidden) package var every: Length?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let sampler = TopSampler(session)
         var before: TopSample?
-        let screen = LiveScreen(session, every: every?.span ?? .seconds(1))
+        let screen = LiveScreen(session, every: (interval ?? every)?.span ?? .seconds(1))
         defer { screen.end() }
         try screen.run(once: once) { stop throws(Complaint) in
             let now = try sampler.look(stop)
@@ -137,6 +141,6 @@ private final class TopSampler {
 
     private func why(_ member: MemberInfo) -> String {
         let tried = member.clientAddresses.compactMap { try? Address($0) }
-        return silent.last { tried.contains($0.address) }?.why ?? "no address to ask it at is known"
+        return silent.last { tried.contains($0.address) }?.why ?? "no known client address"
     }
 }

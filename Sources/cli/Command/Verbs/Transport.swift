@@ -6,40 +6,43 @@ internal import Wire
 
 package struct ImportVerb: Verb {
     package static let examples = [
-        Example("From a file", "martlet store import packages.jsonl"),
-        Example("From another cluster", "martlet store export --all | martlet store import"),
-        Example("Go on where it stopped", "martlet store import packages.jsonl --from-line 4711"),
+        Example("Import from a file", "martlet store import packages.jsonl"),
+        Example(
+            "Import the output of an export", "martlet store export --all | martlet store import"),
+        Example(
+            "Resume an interrupted import", "martlet store import packages.jsonl --from-line 4711"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "import", "Write many keys from lines of JSON.",
+            "import", "Import keys from JSON Lines.",
             more: """
-                Each line is {"key": "…", "value": "…"}; bytes that are no text stand as base64 in \
-                "key64" and "value64". What else is in a line is left alone. Many puts are under way \
-                at the same time; when a line fails, it says which, and from where to go on. To run \
-                it again from the beginning does no harm.
+                Each line has the form {"key": "…", "value": "…"}. Binary data goes in "key64" and \
+                "value64" as base64; other fields are ignored. Puts run concurrently. If a line \
+                fails, the error names it and the line to resume from. It is safe to run the \
+                import again from the start.
                 """)
     }
 
-    @Argument(help: "The file; '-' or none reads standard input.") package var file: String?
+    @Argument(help: "The file to read, or '-' for standard input. Default: standard input.") package
+        var file: String?
     @Option(
         name: .customLong("from-line"),
-        help: ArgumentHelp("Begin with this line.", valueName: "number"))
+        help: ArgumentHelp("Start at this line number.", valueName: "number"))
     package var fromLine = 1
     @Option(
         name: .customLong("in-flight"),
-        help: ArgumentHelp("Puts that are under way at the same time.", valueName: "count"))
+        help: ArgumentHelp("The maximum number of concurrent puts.", valueName: "count"))
     package var inFlight = Limits.putsInFlight
-    @Option(help: ArgumentHelp("Delete the keys when this lease ends.", valueName: "lease"))
+    @Option(help: ArgumentHelp("Attach the keys to this lease.", valueName: "lease"))
     package var lease: ID?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard (1...Limits.maximumPutsInFlight).contains(inFlight) else {
-            throw .misused("--in-flight must be from 1 to \(Limits.maximumPutsInFlight)")
+            throw .misused("--in-flight must be between 1 and \(Limits.maximumPutsInFlight)")
         }
-        guard fromLine >= 1 else { throw .misused("--from-line must be above 0") }
+        guard fromLine >= 1 else { throw .misused("--from-line must be greater than 0") }
         let path = file == "-" ? nil : file
         var descriptor = session.terminal.input
         if let path { descriptor = try Descriptor.openToRead(path) }
@@ -73,23 +76,27 @@ package struct ImportVerb: Verb {
 
 package struct ExportVerb: Verb {
     package static let examples = [
-        Example("Everything, to a file", "martlet store export --all --file backup.jsonl"),
-        Example("A folder, as it was", "martlet store export packages/ --prefix --revision 1000"),
+        Example("Export all keys to a file", "martlet store export --all --file backup.jsonl"),
+        Example(
+            "Export a prefix at an earlier revision",
+            "martlet store export packages/ --prefix --revision 1000"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "export", "Print many keys as lines of JSON, all at one revision.",
+            "export", "Export keys as JSON Lines at a single revision.",
             more: """
-                The lines are what import takes. A file gets its name only when all is in it. \
-                Leases and revisions are not kept.
+                The output can be read by 'martlet store import'. With --file, the file gets its \
+                final name only when it is complete. Leases and revisions are not exported.
                 """)
     }
 
     @OptionGroup package var selection: Selection
     @OptionGroup package var notation: Notation
-    @Option(help: ArgumentHelp("Write into this file, not standard output.", valueName: "path"))
+    @Option(help: ArgumentHelp("Write to this file. Default: standard output.", valueName: "path"))
     package var file: String?
-    @Option(help: ArgumentHelp("As things were at this revision.", valueName: "revision"))
+    @Option(
+        help: ArgumentHelp(
+            "Export the keys at this revision. Default: the latest.", valueName: "revision"))
     package var revision: Int64?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -105,7 +112,7 @@ package struct ExportVerb: Verb {
         do throws(Complaint) {
             let end = try scan(request, interval, sink, session)
             try sink.finish()
-            let at = Spelling.count(end.header?.revision ?? 0)
+            let at = request.revision > 0 ? request.revision : end.header?.revision ?? 0
             session.note("exported \(Spelling.count(sink.count, "key")) at revision \(at)")
         } catch {
             sink.abandon()
@@ -135,8 +142,9 @@ package struct ExportVerb: Verb {
         }
         guard end.count == Int64(sink.count) else {
             throw .failed(
-                "the store counts \(Spelling.count(end.count, "key")), but \(sink.count) came: "
-                    + "the export is not whole")
+                "the export is incomplete: expected \(Spelling.count(end.count, "key")), "
+                    + "received \(Spelling.count(sink.count))"
+            )
         }
         return end
     }

@@ -2,9 +2,11 @@ package import ArgumentParser
 internal import Base
 internal import Wire
 
-/// How long a node stays, and nothing else about it.
+/// The `--ttl` option of the v2 keys commands.
 package struct LifeWords: ParsableArguments {
-    @Option(help: ArgumentHelp("Seconds until it ends.", valueName: "seconds"))
+    @Option(
+        help: ArgumentHelp(
+            "The time to live, in seconds. Default: no expiry.", valueName: "seconds"))
     package var ttl: UInt64?
 
     package init() {}
@@ -20,18 +22,18 @@ package struct LifeWords: ParsableArguments {
 
 package struct TreeMakeVerb: Verb {
     package static let examples = [
-        Example("A file that is not there yet", "martlet keys mk /app/name web"),
-        Example("The next of a queue", "martlet keys mk /queue job --in-order"),
+        Example("Create a key", "martlet keys mk /app/name web"),
+        Example("Append to a queue", "martlet keys mk /queue job --in-order"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("mk", "Make a file of the tree that is not there yet.")
+        entry("mk", "Create a key; fail if it exists.")
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
-    @Argument(help: "The value; none is an empty one.") package var value = ""
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
+    @Argument(help: "The value. Default: empty.") package var value = ""
     @Flag(
         name: .customLong("in-order"),
-        help: "Make a new file in this directory, named by the tree's index.")
+        help: "Create a key in the directory PATH, named after the current index.")
     package var inOrder = false
     @OptionGroup package var life: LifeWords
     @OptionGroup package var reach: Reach
@@ -39,57 +41,58 @@ package struct TreeMakeVerb: Verb {
 
     package func perform(_ session: Session) throws(Complaint) {
         let action = inOrder ? TreeAction.createInOrder : .create
-        try session.changeTree("make", try life.request(action, path, value))
+        try session.changeTree("create", try life.request(action, path, value))
     }
 }
 
 package struct TreeMakeDirectoryVerb: Verb {
-    package static let examples = [Example("An empty directory", "martlet keys mkdir /app")]
+    package static let examples = [Example("Create a directory", "martlet keys mkdir /app")]
     package static var configuration: CommandConfiguration {
-        entry("mkdir", "Make a directory of the tree that is not there yet.")
+        entry("mkdir", "Create a directory; fail if it exists.")
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
     @OptionGroup package var life: LifeWords
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.changeTree("make", try life.request(.create, path, directory: true))
+        try session.changeTree("create", try life.request(.create, path, directory: true))
     }
 }
 
 package struct TreeUpdateVerb: Verb {
     package static let examples = [
-        Example("A file that is there", "martlet keys update /app/name api"),
-        Example("A directory, for a minute more", "martlet keys update /app --dir --ttl 60"),
+        Example("Update an existing key", "martlet keys update /app/name api"),
+        Example(
+            "Set the TTL of a directory to one minute", "martlet keys update /app --dir --ttl 60"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("update", "Change a file of the tree that is there, or how long a directory stays.")
+        entry("update", "Update an existing key, or the TTL of a directory.")
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
-    @Argument(help: "The value; none is an empty one.") package var value = ""
-    @Flag(name: [.long, .customLong("dir")], help: "It is a directory.")
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
+    @Argument(help: "The value. Default: empty.") package var value = ""
+    @Flag(name: [.long, .customLong("dir")], help: "Update a directory.")
     package var directory = false
     @OptionGroup package var life: LifeWords
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard !directory || value.isEmpty else { throw .misused("a directory has no value") }
+        guard !directory || value.isEmpty else { throw .misused("a directory cannot have a value") }
         try session.changeTree(
             "update", try life.request(.update, path, value, directory: directory))
     }
 }
 
 package struct TreeDeleteDirectoryVerb: Verb {
-    package static let examples = [Example("An empty directory", "martlet keys rmdir /app")]
+    package static let examples = [Example("Delete an empty directory", "martlet keys rmdir /app")]
     package static var configuration: CommandConfiguration {
-        entry("rmdir", "Delete an empty directory of the tree.")
+        entry("rmdir", "Delete an empty directory.")
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
     @OptionGroup package var reach: Reach
     package init() {}
 

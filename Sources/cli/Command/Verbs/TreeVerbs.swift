@@ -7,7 +7,7 @@ internal import Wire
 package struct KeysNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "keys", "Directories and files, as etcd's keys API shows them on the loopback.",
+            "keys", "Manage the keys and directories of the etcd v2 keys API.",
             [
                 TreeGetVerb.self, TreeListVerb.self, TreeSetVerb.self, TreeMakeVerb.self,
                 TreeMakeDirectoryVerb.self, TreeUpdateVerb.self, TreeDeleteVerb.self,
@@ -18,11 +18,13 @@ package struct KeysNoun: ParsableCommand {
     package init() {}
 }
 
-/// Flags that scripts for etcd's own tool give, and that say what is the case here anyway.
+/// Flags of etcdctl v2 that are accepted for compatibility and have no effect.
 package struct UsualWords: ParsableArguments {
-    @Flag(help: "Listings are always in order.") package var sort = false
-    @Flag(name: [.long, .short], help: "Reads are always agreed on.") package var quorum = false
-    @Flag(name: .customShort("p"), help: "Directories always end with '/'.") package var slash =
+    @Flag(help: "Ignored: listings are always sorted.") package var sort = false
+    @Flag(name: [.long, .short], help: "Ignored: reads are linearizable by default.") package
+        var quorum = false
+    @Flag(name: .customShort("p"), help: "Ignored: directories always end with '/'.") package
+        var slash =
         false
 
     package init() {}
@@ -57,15 +59,16 @@ extension Session {
 
 package struct TreeGetVerb: Verb {
     package static let examples = [
-        Example("What a file holds", "martlet keys get /app/name"),
-        Example("With all that is known of it", "martlet keys get /app/name --json"),
+        Example("Get a value", "martlet keys get /app/name"),
+        Example("Include the indexes and the TTL", "martlet keys get /app/name --json"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("get", "Print the value of a file in the tree.")
+        entry("get", "Get the value of a key.")
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
-    @Flag(help: "What the member has that answers; may be old.") package var serializable = false
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
+    @Flag(help: "Read from the contacted member without a quorum check; faster, but may be stale.")
+    package var serializable = false
     @OptionGroup(visibility: .hidden) package var usual: UsualWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -85,21 +88,23 @@ package struct TreeGetVerb: Verb {
 
 package struct TreeListVerb: Verb {
     package static let examples = [
-        Example("The root", "martlet keys ls"),
-        Example("All below a directory", "martlet keys ls /app --recursive"),
+        Example("List the root directory", "martlet keys ls"),
+        Example("List a directory recursively", "martlet keys ls /app --recursive"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "ls", "Print what is in a directory of the tree, in order of the names.",
+            "ls", "List a directory, sorted by name.",
             more: """
-                A directory ends with '/'. What begins with '_' is hidden: only to be seen by its \
-                own path. --recursive prints all that is below, as it was at one index.
+                Directories end with '/'. Names that start with '_' are hidden and can be read \
+                only by their full path. A recursive listing is a consistent view at a single \
+                index.
                 """, aliases: ["list"])
     }
 
-    @Argument(help: "The path of a directory.") package var path = "/"
-    @Flag(help: "All that is below.") package var recursive = false
-    @Flag(help: "What the member has that answers; may be old.") package var serializable = false
+    @Argument(help: "The directory to list.") package var path = "/"
+    @Flag(help: "List subdirectories recursively.") package var recursive = false
+    @Flag(help: "Read from the contacted member without a quorum check; faster, but may be stale.")
+    package var serializable = false
     @OptionGroup(visibility: .hidden) package var usual: UsualWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -122,41 +127,47 @@ package struct TreeListVerb: Verb {
 
 package struct TreeSetVerb: Verb {
     package static let examples = [
-        Example("A file, with its directories", "martlet keys set /app/name web"),
-        Example("For ten seconds", "martlet keys set /app/alive yes --ttl 10"),
+        Example("Set a key, creating its parent directories", "martlet keys set /app/name web"),
         Example(
-            "Only if it still is what it was", "martlet keys set /app/name b --if-value a"),
-        Example("The next of a queue", "martlet keys set /queue job --in-order"),
+            "Set a key that expires after ten seconds", "martlet keys set /app/alive yes --ttl 10"),
+        Example(
+            "Compare and swap", "martlet keys set /app/name b --if-value a"),
+        Example("Append to a queue", "martlet keys set /queue job --in-order"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "set", "Write a file or a directory of the tree.",
+            "set", "Set the value of a key, or create a directory.",
             more: """
-                Missing directories are made on the way. Without --ttl it stays, also when it was \
-                to end. --refresh keeps the value, starts the time anew and tells no watches.
+                Missing parent directories are created. Without --ttl, any existing TTL is \
+                removed. --refresh resets the TTL without changing the value or notifying \
+                watchers.
                 """)
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
-    @Argument(help: "The value; none is an empty one.") package var value: String?
-    @Flag(name: [.long, .customLong("dir")], help: "Make a directory.")
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
+    @Argument(help: "The value. Default: empty.") package var value: String?
+    @Flag(name: [.long, .customLong("dir")], help: "Create a directory instead of a key.")
     package var directory = false
-    @Flag(help: "Only if nothing is there.") package var create = false
-    @Flag(help: "Only if something is there.") package var update = false
+    @Flag(help: "Fail if the path already exists.") package var create = false
+    @Flag(help: "Fail if the path does not exist.") package var update = false
     @Flag(
         name: .customLong("in-order"),
-        help: "Make a new file in this directory, named by the tree's index.")
+        help: "Create a key in the directory PATH, named after the current index.")
     package var inOrder = false
-    @Flag(help: "Keep the value, and tell no watches; with --ttl.") package var refresh = false
-    @Option(help: ArgumentHelp("Seconds until it ends.", valueName: "seconds"))
+    @Flag(help: "Reset the TTL to --ttl without changing the value or notifying watchers.") package
+        var refresh = false
+    @Option(
+        help: ArgumentHelp(
+            "The time to live, in seconds. Default: no expiry.", valueName: "seconds"))
     package var ttl: UInt64?
     @Option(
         name: [.customLong("if-value"), .customLong("swap-with-value")],
-        help: ArgumentHelp("Only a file with this value.", valueName: "value"))
+        help: ArgumentHelp("Fail unless the key has this value.", valueName: "value"))
     package var ifValue: String?
     @Option(
         name: [.customLong("if-index"), .customLong("swap-with-index")],
-        help: ArgumentHelp("Only a file last changed at this index.", valueName: "index"))
+        help: ArgumentHelp(
+            "Fail unless the key was last modified at this index.", valueName: "index"))
     package var ifIndex: UInt64?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -164,7 +175,7 @@ package struct TreeSetVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let action = try action()
         guard ifValue != "" else {
-            throw .misused("--if-value is empty, and that compares nothing")
+            throw .misused("--if-value must not be empty")
         }
         let request = TreeRequest(
             action: action, path: try Command.path(path), value: Array((value ?? "").utf8),
@@ -177,7 +188,8 @@ package struct TreeSetVerb: Verb {
         let compares = ifValue != nil || ifIndex != nil
         let chosen = [create, update || (refresh && !compares), inOrder, compares].count { $0 }
         guard chosen <= 1 else {
-            throw .misused("--create, --update, --in-order and --if-… exclude one another")
+            throw .misused(
+                "--create, --update, --in-order and --if-value/--if-index are mutually exclusive")
         }
         if create { return .create }
         if inOrder { return .createInOrder }
@@ -188,38 +200,42 @@ package struct TreeSetVerb: Verb {
 
 package struct TreeDeleteVerb: Verb {
     package static let examples = [
-        Example("A file", "martlet keys rm /app/name"),
-        Example("A directory with all that is in it", "martlet keys rm /app --recursive"),
+        Example("Delete a key", "martlet keys rm /app/name"),
+        Example("Delete a directory and its contents", "martlet keys rm /app --recursive"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("rm", "Delete a file or a directory of the tree.", aliases: ["delete"])
+        entry("rm", "Delete a key or a directory.", aliases: ["delete"])
     }
 
-    @Argument(help: "The path, as in '/a/b'.") package var path: String
-    @Flag(name: [.long, .customLong("dir")], help: "Also a directory, if it is empty.")
+    @Argument(help: "The path, such as '/a/b'.") package var path: String
+    @Flag(
+        name: [.long, .customLong("dir")], help: "Also delete the path if it is an empty directory."
+    )
     package var directory = false
-    @Flag(help: "A directory with all that is in it.") package var recursive = false
+    @Flag(help: "Delete a directory and all of its contents.") package var recursive = false
     @Option(
         name: [.customLong("if-value"), .customLong("with-value")],
-        help: ArgumentHelp("Only a file with this value.", valueName: "value"))
+        help: ArgumentHelp("Fail unless the key has this value.", valueName: "value"))
     package var ifValue: String?
     @Option(
         name: [.customLong("if-index"), .customLong("with-index")],
-        help: ArgumentHelp("Only a file last changed at this index.", valueName: "index"))
+        help: ArgumentHelp(
+            "Fail unless the key was last modified at this index.", valueName: "index"))
     package var ifIndex: UInt64?
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let compares = ifValue != nil || ifIndex != nil
         guard !(compares && (directory || recursive)) else {
-            throw .misused("--if-… is for files, --directory and --recursive are not")
+            throw .misused(
+                "--if-value and --if-index cannot be combined with --directory or --recursive")
         }
         guard ifValue != "" else {
-            throw .misused("--if-value is empty, and that compares nothing")
+            throw .misused("--if-value must not be empty")
         }
-        if recursive { try session.confirm(yes, "delete '\(path)' with all that is in it") }
+        if recursive { try session.confirm(yes, "delete '\(path)' and all of its contents") }
         let request = TreeRequest(
             action: compares ? .compareAndDelete : .delete, path: try Command.path(path),
             directory: directory, recursive: recursive,
@@ -233,30 +249,31 @@ package struct TreeDeleteVerb: Verb {
 
 package struct TreeWatchVerb: Verb {
     package static let examples = [
-        Example("All that happens", "martlet keys watch / --recursive"),
-        Example("The next change of a file", "martlet keys watch /app/name --limit 1"),
+        Example("Watch all keys", "martlet keys watch / --recursive"),
+        Example("Wait for the next change to a key", "martlet keys watch /app/name --limit 1"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "watch", "Print what happens in the tree, until Ctrl-C.",
+            "watch", "Watch a key or a directory until interrupted.",
             more: """
-                Each line has the index, what happened, the path and the value, with tabs between. \
-                It goes on over lost connections without losing an event, as long as the store \
-                remembers it: at least the last 1,000.
+                Prints one tab-separated line per event: the index, the action, the path and the \
+                value. After a lost connection the watch resumes without missing events, provided \
+                that they are still in the store's history, which has at least the last 1,000.
                 """)
     }
 
-    @Argument(help: "The path of a file or a directory.") package var path = "/"
-    @Flag(help: "Also what is below.") package var recursive = false
-    @Option(help: ArgumentHelp("Begin with this index, not now.", valueName: "index"))
+    @Argument(help: "The key or directory to watch.") package var path = "/"
+    @Flag(help: "Also watch everything under the directory.") package var recursive = false
+    @Option(
+        help: ArgumentHelp("Start at this index. Default: the next change.", valueName: "index"))
     package var index: UInt64?
-    @Option(help: ArgumentHelp("End after so many events.", valueName: "count"))
+    @Option(help: ArgumentHelp("Exit after this many events.", valueName: "count"))
     package var limit: Int?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard limit ?? 1 > 0 else { throw .misused("--limit must be above 0") }
+        guard limit ?? 1 > 0 else { throw .misused("--limit must be greater than 0") }
         let request = TreeWatchRequest(
             path: try Command.path(path), recursive: recursive, waitIndex: index ?? 0)
         let client = try session.client()
@@ -269,7 +286,7 @@ package struct TreeWatchVerb: Verb {
             onNotice: { notice in
                 switch notice {
                 case .began(let index): session.note("watching from index \(index)")
-                case .interrupted(let why): session.note("interrupted, trying on: \(why)")
+                case .interrupted(let why): session.note("watch interrupted, retrying: \(why)")
                 }
             },
             onAnswer: { answer in
@@ -294,7 +311,7 @@ package struct TreeWatchVerb: Verb {
 extension Command {
     static func path(_ text: String) throws(Complaint) -> [UInt8] {
         guard text.hasPrefix("/") else {
-            throw .misused("the path '\(text)' does not begin with '/'")
+            throw .misused("invalid path '\(text)': it must start with '/'")
         }
         return Array(text.utf8)
     }

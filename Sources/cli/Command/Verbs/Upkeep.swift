@@ -7,7 +7,7 @@ internal import Wire
 package struct AlarmNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "alarm", "What the cluster wants an operator to know.",
+            "alarm", "List or clear alarms.",
             [AlarmListVerb.self, AlarmClearVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -15,18 +15,18 @@ package struct AlarmNoun: ParsableCommand {
 }
 
 package struct AlarmListVerb: Verb {
-    package static let examples = [Example("What is wrong?", "martlet store alarm list")]
+    package static let examples = [Example("List all active alarms", "martlet store alarm list")]
     package static var configuration: CommandConfiguration {
         entry(
-            "list", "List the alarms that stand.",
-            more: "An alarm goes by itself when its cause does.")
+            "list", "List active alarms.",
+            more: "An alarm clears automatically when its cause is resolved.")
     }
 
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        let answer: AlarmsResponse = try session.ask("list the alarms") {
+        let answer: AlarmsResponse = try session.ask("list alarms") {
             $0.alarms(session.patience, then: $1)
         }
         session.print(Rendering.json(answer), or: Rendering.words(answer))
@@ -35,19 +35,22 @@ package struct AlarmListVerb: Verb {
 
 package struct AlarmClearVerb: Verb {
     package static let examples = [
-        Example("A member was looked after", "martlet store alarm clear corrupt b --yes")
+        Example(
+            "Clear the corruption alarm of a repaired member",
+            "martlet store alarm clear corrupt b --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
             "clear", "Clear an alarm.",
-            more: "It comes back if its cause remains. Nothing else is changed by it.")
+            more: "The alarm is raised again if its cause persists. Clearing it repairs nothing.")
     }
 
-    @Argument(help: "Its kind, as listed: no-space, corrupt or digest-unchecked.")
+    @Argument(help: "The alarm type: quota, disk, corrupt or digest-unchecked.")
     package var kind: String
-    @Argument(help: "The name or id of the member it is about. Leave it out when it names none.")
+    @Argument(
+        help: "The name or ID of the affected member. Omit it for an alarm that names no member.")
     package var member: String?
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -55,7 +58,7 @@ package struct AlarmClearVerb: Verb {
         guard let wanted = AlarmKind(word: kind) else {
             let near = Suggestion.nearest(to: kind, among: AlarmKind.words.map(\.word))
             throw .misused(
-                "'\(kind)' is no kind of alarm. "
+                "unknown alarm type '\(kind)'. "
                     + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet store alarm list'"))
         }
         try session.confirm(yes, "clear the alarm '\(kind)'")
@@ -70,38 +73,39 @@ package struct AlarmClearVerb: Verb {
 
 package struct DigestVerb: Verb {
     package static let examples = [
-        Example("Do all members hold the same?", "martlet store digest"),
-        Example("As of a revision", "martlet store digest --revision 1200"),
+        Example("Check that all members have the same data", "martlet store digest"),
+        Example("Compare at an earlier revision", "martlet store digest --revision 1200"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "digest", "Compare the data of all members, side by side.",
+            "digest", "Compare the key-value hashes of all members.",
             more: """
-                Every member reads all pairs at one revision and answers with a number that is the \
-                same where the pairs are. The exit code is 1 when two of them differ.
+                Every member hashes all keys and values at the same revision, like 'etcdctl \
+                endpoint hashkv'. Exits with 1 if the hashes differ or a member does not return \
+                one.
                 """)
     }
 
-    @Option(help: "The revision to compare. Else the newest that every member has.")
+    @Option(help: "The revision to compare. Default: the latest that every member has applied.")
     package var revision: Int64?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        if let revision, revision < 1 { throw .misused("revisions begin at 1") }
-        let places = try session.everyMember()
+        if let revision, revision < 1 { throw .misused("--revision must be greater than 0") }
+        let endpoints = try session.everyMember()
         var wanted = revision ?? 0
         if revision == nil {
-            let now = session.askEach(places) { client, address, then in
+            let now = session.askEach(endpoints) { client, address, then in
                 client.digest(DigestRequest(), of: address, session.patience, then: then)
             }
             wanted = now.compactMap { try? $0.get().header?.revision }.min() ?? 0
         }
         let request = DigestRequest(keys: true, revision: wanted)
-        let answers = session.askEach(places) { client, address, then in
+        let answers = session.askEach(endpoints) { client, address, then in
             client.digest(request, of: address, session.patience, then: then)
         }
-        let rows = zip(places, answers).map { DigestRow(name: $0.name, answer: $1) }
+        let rows = zip(endpoints, answers).map { DigestRow(name: $0.name, answer: $1) }
         session.print(Rendering.json(rows, wanted), or: Rendering.words(rows, wanted))
         let digests = rows.compactMap { try? $0.answer.get().keysDigest }
         guard digests.count == rows.count, digests.allSatisfy({ $0 == digests[0] }) else {
@@ -115,7 +119,7 @@ struct DigestRow {
     var answer: Result<DigestResponse, ClientFailure>
 }
 
-/// A member, and where it answers.
+/// A member's name and the address to query it at.
 struct MemberPlace {
     var name: String
     var address: Address?
@@ -133,13 +137,13 @@ extension Session {
 
     /// Asks all at once; the answers in the same order.
     func askEach<Answer>(
-        _ places: [MemberPlace],
+        _ endpoints: [MemberPlace],
         _ begin: (Client, Address, @escaping Client.Then<Answer>) -> Void
     ) -> [Result<Answer, ClientFailure>] {
         guard let client = try? client() else { return [] }
-        var answers: [Result<Answer, ClientFailure>?] = places.map { _ in nil }
-        for (index, place) in places.enumerated() {
-            guard let address = place.address else {
+        var answers: [Result<Answer, ClientFailure>?] = endpoints.map { _ in nil }
+        for (index, endpoint) in endpoints.enumerated() {
+            guard let address = endpoint.address else {
                 answers[index] = .failure(.unreachable([]))
                 continue
             }
@@ -201,7 +205,7 @@ extension Rendering {
             ? "; \(Spelling.count(alarm.usedBytes)) of \(Spelling.count(alarm.limitBytes)) bytes"
             : ""
         let age = Spelling.time(seconds: seconds(alarm, at: time))
-        return "\(alarm.kind.word): \(alarm.words)\(share) (for \(age))"
+        return "\(alarm.kind.word): \(alarm.words)\(share) (active for \(age))"
     }
 
     static func json(_ rows: [DigestRow], _ revision: Int64) -> JSON {
@@ -227,22 +231,23 @@ extension Rendering {
 
     static func words(_ rows: [DigestRow], _ revision: Int64) -> String {
         var table = Table(
-            ["member", "digest", "keys", "applied", "compacted"], right: [2, 3, 4])
+            ["MEMBER", "DIGEST", "KEYS", "APPLIED INDEX", "COMPACTED REVISION"], right: [2, 3, 4])
         for row in rows {
             switch row.answer {
-            case .failure(let failure): table.add([row.name, "no answer: \(failure.message)"])
+            case .failure(let failure): table.add([row.name, "error: \(failure.message)"])
             case .success(let answer):
                 table.add([
                     row.name, Hex.id(answer.keysDigest), Spelling.count(answer.keys),
-                    Spelling.count(Int64(clamping: answer.appliedIndex)),
-                    Spelling.count(answer.compactedRevision),
+                    String(answer.appliedIndex),
+                    String(answer.compactedRevision),
                 ])
             }
         }
         let digests = Set(rows.compactMap { try? $0.answer.get().keysDigest })
         let verdict =
             digests.count > 1
-            ? "the members differ" : digests.isEmpty ? "nobody answers" : "all that answer agree"
-        return table.text + "\n\(verdict) at revision \(Spelling.count(revision))"
+            ? "the digests differ"
+            : digests.isEmpty ? "no member returned a digest" : "all returned digests match"
+        return table.text + "\n\(verdict) at revision \(revision)"
     }
 }

@@ -7,41 +7,43 @@ internal import Salvage
 package struct VerifyVerb: Verb {
     package static let examples = [
         Example(
-            "A stopped member's data",
+            "Verify the data directory of a stopped member",
             "martlet store verify --data-dir /var/lib/martlet/store/m1"),
-        Example("A backup, and what is in it", "martlet store verify monday.backup"),
-        Example("An encrypted one", "martlet store verify monday.backup --decrypt backup.key"),
+        Example("Verify a backup and show its details", "martlet store verify monday.backup"),
+        Example(
+            "Verify an encrypted backup", "martlet store verify monday.backup --decrypt backup.key"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "verify", "Look for damage in a stopped member's data, or in a backup.",
+            "verify", "Check a backup or a stopped member's data directory for corruption.",
             more: """
-                Nothing is changed. Of a data directory it follows the log's chain of checksums, \
-                looks at every page and record of the state, and carries out in memory what the log \
-                holds beyond the state. Exit code 1 when something is damaged. In place of 'etcdutl \
+                Changes nothing. For a data directory, verifies the checksum chain of the \
+                write-ahead log and every page and record of the state, then replays the remaining \
+                log entries in memory. Exits with 1 if it finds corruption. Replaces 'etcdutl \
                 snapshot status' and 'etcdutl hashkv'.
                 """)
     }
 
-    @Argument(help: "A backup.") package var backup: String?
+    @Argument(help: "The backup file to verify.") package var backup: String?
     @Option(
         name: .customLong("data-dir"),
-        help: ArgumentHelp("The directory of a stopped member.", valueName: "directory"))
+        help: ArgumentHelp("The data directory of a stopped member.", valueName: "directory"))
     package var dataDir: String?
     @Option(
-        help: ArgumentHelp("The file with the key of an encrypted backup.", valueName: "key-file"))
+        help: ArgumentHelp("Decrypt the backup with the key in this file.", valueName: "key-file"))
     package var decrypt: String?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard decrypt == nil || dataDir == nil else {
-            throw .misused("--decrypt is for backups: a member's data are not encrypted")
+            throw .misused(
+                "--decrypt cannot be combined with --data-dir: data directories are not encrypted")
         }
         switch (backup, dataDir) {
         case (let backup?, nil): try verify(backup, session)
         case (nil, let dataDir?): try verify(directory: dataDir, session)
-        default: throw .misused("name a backup, or a directory with --data-dir: one of them")
+        default: throw .misused("specify either a backup file or --data-dir")
         }
     }
 
@@ -61,8 +63,10 @@ package struct VerifyVerb: Verb {
         guard checkup.isSound else {
             try session.finish()
             throw .failed(
-                "'\(directory)' is damaged. If the other members are well, remove this member and "
-                    + "let it join anew with an empty directory; else restore a backup")
+                "data directory '\(directory)' is corrupt. If the other members are "
+                    + "healthy, remove this member and add it again with an empty directory; "
+                    + "otherwise restore a backup"
+            )
         }
     }
 }
@@ -84,23 +88,24 @@ extension Rendering {
 
     static func words(_ check: BackupCheck) -> String {
         let label = check.label
-        let span = "entries \(label.from.index + 1) to \(label.mark.index)"
+        let span = "log entries \(label.from.index + 1) to \(label.mark.index)"
         let what =
             switch label.kind {
-            case .full: "a full backup"
-            case .increment: "an increment, \(span)"
-            case .changes: "an increment, what changed in \(span)"
+            case .full: "full backup"
+            case .increment: "incremental backup of \(span)"
+            case .changes: "incremental backup of the changes in \(span)"
             }
         let time = UTC.text(seconds: label.wallTime / 1_000_000_000)
-        let records =
-            Spelling.count(check.records) + (label.kind == .increment ? " entries" : " records")
+        let entries = Spelling.count(check.records) + (check.records == 1 ? " entry" : " entries")
+        let records = label.kind == .increment ? entries : Spelling.count(check.records, "record")
         let times = check.wallSeconds.map {
-            "\n  written  \(UTC.text(seconds: $0.lowerBound)) to \(UTC.text(seconds: $0.upperBound))"
+            "\n  written  \(UTC.text(seconds: $0.lowerBound)) to "
+                + "\(UTC.text(seconds: $0.upperBound))"
         }
         return """
-            '\(check.path)' is sound: \(what)
+            '\(check.path)' is intact: \(what)
               cluster  \(Hex.id(label.cluster)), from member \(Hex.id(label.member))
-              state    revision \(Spelling.count(label.revision)), entry \(label.mark.index) of term \
+              state    revision \(label.revision), index \(label.mark.index), term \
             \(label.mark.term), digest \(Hex.id(label.digest))
               time     \(time)
               size     \(Spelling.size(Int64(check.size))), \(records)\
@@ -127,7 +132,7 @@ extension Rendering {
     static func words(_ checkup: Checkup) -> String {
         checkup.parts.map { part in
             let name = part.name.padded(to: 9)
-            return "\(name) \((part.isSound ? "sound" : "DAMAGED").padded(to: 8)) \(part.words)"
+            return "\(name) \((part.isSound ? "intact" : "CORRUPT").padded(to: 8)) \(part.words)"
         }.joined(separator: "\n")
     }
 }

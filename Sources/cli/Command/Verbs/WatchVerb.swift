@@ -6,54 +6,59 @@ internal import Wire
 
 package struct WatchVerb: Verb {
     package static let examples = [
-        Example("Everything below a folder, from now on", "martlet store watch config/ --prefix"),
+        Example("Watch all keys with a prefix", "martlet store watch config/ --prefix"),
         Example(
-            "From a revision on, for a program", "martlet store watch --all --revision 7 --json"),
-        Example("With what was there before", "martlet store watch door --previous"),
+            "Watch from revision 7, as JSON", "martlet store watch --all --revision 7 --json"),
+        Example("Include previous values", "martlet store watch greeting --previous"),
         Example(
-            "What goes away, by a pattern",
+            "Watch deletes of keys that match a pattern",
             "martlet store watch units/ --prefix --glob 'units/*/state' --no-put"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "watch", "Print what happens to keys, until Ctrl-C.",
+            "watch", "Watch keys for changes until interrupted.",
             more: """
-                Each line has the revision, 'put' or 'delete', the key and the value, with tabs \
-                between. It goes on over lost connections without losing or repeating a revision. \
-                With --json the first line has the type 'created' and the last revision before \
-                the watch.
+                Prints one tab-separated line per event: the revision, 'put' or 'delete', the key \
+                and the value. After a lost connection the watch resumes without missing or \
+                repeating a revision. With --json, the first line has the type 'created' and the \
+                last revision before the watch started.
                 """)
     }
 
     @OptionGroup package var selection: Selection
     @OptionGroup package var notation: Notation
-    @Option(help: ArgumentHelp("Begin with this revision, not now.", valueName: "revision"))
+    @Option(
+        help: ArgumentHelp(
+            "Start at this revision. Default: the next change.", valueName: "revision"))
     package var revision: Int64?
-    @Flag(help: "Also what was there before.") package var previous = false
-    @Flag(name: .customLong("no-put"), help: "Only deletions.") package var noPut = false
-    @Flag(name: .customLong("no-delete"), help: "Only puts.") package var noDelete = false
-    @Flag(name: .customLong("keys-only"), help: "Keys without their values.")
+    @Flag(help: "Also print the previous value.") package var previous = false
+    @Flag(name: .customLong("no-put"), help: "Omit put events.") package var noPut = false
+    @Flag(name: .customLong("no-delete"), help: "Omit delete events.") package var noDelete = false
+    @Flag(name: .customLong("keys-only"), help: "Omit values.")
     package var keysOnly = false
     @Option(
         help: ArgumentHelp(
-            "Only keys that it matches: * is any text without '/', ** any, ? and [a-z] one byte.",
+            "Watch only keys that match this pattern: * matches any text without '/', ** "
+                + "any text, and ? and [a-z] one byte.",
             valueName: "pattern"))
     package var glob: String?
-    @Flag(help: "Also say now and then up to which revision all was printed.")
+    @Flag(help: "Periodically print the revision up to which all events have been delivered.")
     package var progress = false
     @Option(
         name: .customLong("progress-interval"),
-        help: ArgumentHelp("How often: milliseconds.", valueName: "ms"))
+        help: ArgumentHelp(
+            "The interval between progress notifications, in milliseconds. Implies --progress.",
+            valueName: "ms"))
     package var progressInterval: UInt32?
-    @Option(help: ArgumentHelp("End after so many events.", valueName: "count"))
+    @Option(help: ArgumentHelp("Exit after this many events.", valueName: "count"))
     package var limit: Int?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard limit ?? 1 > 0 else { throw .misused("--limit must be above 0") }
+        guard limit ?? 1 > 0 else { throw .misused("--limit must be greater than 0") }
         guard !(noPut && noDelete) else {
-            throw .misused("--no-put and --no-delete together leave nothing to watch")
+            throw .misused("--no-put and --no-delete are mutually exclusive")
         }
         let interval = try selection.interval(notation)
         let request = WatchRequest(
@@ -62,15 +67,15 @@ package struct WatchVerb: Verb {
             progress: progress || progressInterval != nil, keysOnly: keysOnly,
             glob: Array((glob ?? "").utf8), progressIntervalMs: progressInterval ?? 0)
         let client = try session.client()
-        let watching = Watching(session, limit: limit)
-        watching.watch = client.watch(
-            request, session.patience, onNotice: watching.notice, onAnswer: watching.answer,
-            then: watching.ended)
-        try watching.run("watch \(interval.description)")
+        let printer = Watching(session, limit: limit)
+        printer.watch = client.watch(
+            request, session.patience, onNotice: printer.notice, onAnswer: printer.answer,
+            then: printer.ended)
+        try printer.run("watch \(interval.description)")
     }
 }
 
-/// A watch that prints, until it has enough, is interrupted, or cannot go on.
+/// Prints a watch's events until it reaches its limit, is interrupted, or fails.
 private final class Watching {
     private let session: Session
     private let limit: Int?
@@ -103,8 +108,10 @@ private final class Watching {
         }
         let next = watch?.next ?? 0
         return .failed(
-            "cannot \(what) from revision \(next): what was before revision \(error.revision) is "
-                + "compacted. Read it all with 'martlet store range', then watch from there")
+            "cannot \(what) from revision \(next): revisions before \(error.revision) "
+                + "have been compacted. Read the current keys with 'martlet store range', then "
+                + "watch from that revision"
+        )
     }
 
     func notice(_ notice: Watch.Notice) {
@@ -113,11 +120,11 @@ private final class Watching {
             if session.isJSON, !hasBegun { created(revision) }
             hasBegun = true
             session.note("watching from revision \(revision)")
-        case .interrupted(let why): session.note("interrupted, trying on: \(why)")
+        case .interrupted(let why): session.note("watch interrupted, retrying: \(why)")
         }
     }
 
-    /// To programs, the first line says which was the last revision before the watch.
+    /// Prints the first JSON line, which has the last revision before the watch started.
     private func created(_ revision: Int64) {
         session.print(
             Rendering.object([("revision", .integer(revision - 1)), ("type", "created")]))

@@ -1,0 +1,48 @@
+import Testing
+import Wire
+
+@testable import Command
+
+/// The unit counts of `martlet status`.
+@Suite struct StatusTests {
+    private let stage = Stage()
+
+    init() {
+        stage.store.members.removeLast()
+        stage.store.set(SystemKeys.machines + Array("m1".utf8), MachineRecord(id: "1a").encoded)
+    }
+
+    /// Adds a unit, which is assigned to a machine if it has a `state`.
+    private func add(_ unit: String, state: String? = nil, reason: String? = nil) {
+        let name = Array(unit.utf8)
+        stage.store.set(SystemKeys.units + name, UnitWish(target: .launched).encoded)
+        if let reason {
+            stage.store.set(SystemKeys.verdicts + name, Verdict(reason: reason).encoded)
+        }
+        guard let state else { return }
+        stage.store.set(
+            SystemKeys.work + Array("m1/\(unit)".utf8), Assignment(target: .running).encoded)
+        stage.store.set(SystemKeys.report(of: unit, by: "m1"), UnitReport(active: state).encoded)
+    }
+
+    @Test func aFailedUnitIsNotPending() {
+        add("api.service", state: "failed", reason: "no other machine fits")
+        add("late.service", reason: "no machine fits")
+        #expect(stage.run("status") == 0)
+        #expect(
+            stage.out.hasSuffix(
+                "2 units on 1 machine; 1 pending (see 'martlet unit list --state pending'); "
+                    + "1 failed (see 'martlet unit list --state failed')\n"))
+        stage.run("status --json")
+        #expect(stage.out.contains("\"units_waiting\":2"))
+    }
+
+    @Test func aFailedUnitIsCountedWithoutASchedulingProblem() {
+        add("web.service", state: "active")
+        stage.run("status")
+        #expect(stage.out.hasSuffix("\n1 unit on 1 machine\n"))
+        add("api.service", state: "failed")
+        stage.run("status")
+        #expect(stage.out.contains("2 units on 1 machine; 1 failed"))
+    }
+}
