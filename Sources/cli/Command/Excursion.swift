@@ -75,7 +75,7 @@ final class Excursion {
 
     private func end(_ outcome: Result<UInt32, ClientFailure>) {
         let completion = then.take()
-        client.loop.nextTurn { [line] in line.close() }
+        client.loop.nextTurn { [closing = line] in closing.close() }
         completion?(outcome)
     }
 
@@ -85,7 +85,7 @@ final class Excursion {
         then = nil
         pending?.cancel()
         // The cancellation must be sent before the connection is closed.
-        client.loop.nextTurn { [line] in line.close() }
+        client.loop.nextTurn { [closing = line] in closing.close() }
     }
 }
 
