@@ -46,10 +46,10 @@ import Testing
     @Test func aWholeClusterIsMade() throws {
         try inFolder { stage, folder in
             #expect(run(stage, "cert ca \(folder)") == 0)
-            #expect(stage.out.hasPrefix("made authority 'Martlet', valid to 20"))
+            #expect(stage.out.hasPrefix("created CA 'Martlet', valid until 20"))
             #expect(
                 run(stage, "cert member m1 --dir \(folder) --address 127.0.0.1 --address ::1") == 0)
-            #expect(stage.out.hasPrefix("made certificate for member 'm1', valid to 20"))
+            #expect(stage.out.hasPrefix("created certificate for member 'm1', valid until 20"))
             #expect(run(stage, "cert server web --dir \(folder) --address web.example") == 0)
             #expect(run(stage, "cert client alice --dir \(folder) --days 30 --json") == 0)
             let made = try JSON(parsing: Array(stage.out.utf8))
@@ -72,11 +72,11 @@ import Testing
             #expect(run(stage, "cert ca \(folder)") == 0)
             let before = try Descriptor.readAll(path: "\(folder)/ca.key")
             #expect(run(stage, "cert ca \(folder)") == 1)
-            #expect(stage.err.contains("'\(folder)/ca.crt' is there already"))
+            #expect(stage.err.contains("'\(folder)/ca.crt' already exists"))
             #expect(run(stage, "cert client a --dir \(folder)") == 0)
             unlink("\(folder)/client-a.crt")
             #expect(run(stage, "cert client a --dir \(folder)") == 1)
-            #expect(stage.err.contains("'\(folder)/client-a.key' is there already"))
+            #expect(stage.err.contains("'\(folder)/client-a.key' already exists"))
             #expect(try Descriptor.readAll(path: "\(folder)/ca.key") == before)
             #expect(files(folder) == ["ca.crt", "ca.key", "client-a.key"])
         }
@@ -91,7 +91,7 @@ import Testing
             #expect(lines[0] == "member member:m1" && lines[1] == "  issuer  Example Inc.")
             // No longer than its authority.
             #expect(lines[2].hasSuffix("(99 days left)") || lines[2].hasSuffix("(100 days left)"))
-            #expect(lines[3] == "  for     10.0.0.1, urn:martlet:member:m1")
+            #expect(lines[3] == "  names   10.0.0.1, urn:martlet:member:m1")
             #expect(run(stage, "cert show \(folder)/member-m1.crt --json") == 0)
             let shown = try JSON(parsing: Array(stage.out.utf8))["certificates"]?.items?[0]
             #expect(shown?["member"] == .string("m1") && shown?["kind"] == .string("member"))
@@ -109,16 +109,16 @@ import Testing
                 #expect(run(stage, line) == code, "\(line)")
                 #expect(stage.err.contains(words), "\(line): \(stage.err)")
             }
-            says("cert client a --dir \(folder)", 1, "make one with 'martlet cert ca")
+            says("cert client a --dir \(folder)", 1, "create one with 'martlet cert ca")
             says("cert ca \(folder) --days 0", 2, "--days must be from 1")
             #expect(run(stage, "cert ca \(folder) --days 10") == 0)
-            says("cert client a --dir \(folder) --days 11", 2, " only: choose --days ")
+            says("cert client a --dir \(folder) --days 11", 2, ": choose --days ")
             says("cert client a --dir \(folder) --days 99999999", 2, "--days must be from 1")
             says("cert server s --dir \(folder)", 2, "a server needs an address")
             says("cert member m1 --dir \(folder)", 2, "a server needs an address")
             says("cert member m1 --dir \(folder) --address 1.2.3.4:80", 2, "neither an IP")
-            says("cert client a/b --dir \(folder)", 2, "no '/'")
-            says("cert client member:m1 --dir \(folder)", 2, "begins the names of members")
+            says("cert client a/b --dir \(folder)", 2, "must not contain '/'")
+            says("cert client member:m1 --dir \(folder)", 2, "reserved for members")
             says("cert client '' --dir \(folder)", 2, "1 to 64 bytes")
             says("cert clint a", 2, "Did you mean 'martlet cert client'?")
             #expect(files(folder) == ["ca.crt", "ca.key"])
@@ -135,7 +135,7 @@ import Testing
             for name in ["alice", "bob"] {
                 let line = "cert revoke \(folder)/client-\(name).crt --dir \(folder) --yes"
                 #expect(run(stage, line) == 0)
-                #expect(stage.out.hasPrefix("revoked the certificate of '\(name)'; give"))
+                #expect(stage.out.hasPrefix("revoked the certificate of '\(name)'; copy"))
             }
             let text = try Descriptor.readAll(path: "\(folder)/ca.crl")
             let lists = try RevocationList.all(pem: text.span)

@@ -53,7 +53,7 @@ import Testing
         let installed = try ClientConfig(path: path)
         #expect(installed.store == "10.0.0.1:2390")
         #expect(try text(#require(installed.ca)) == text(stage.folder + "/second/pki/ca.crt"))
-        #expect(initialize(in: "third") == 0 && stage.err.contains("was left as it is"))
+        #expect(initialize(in: "third") == 0 && stage.err.contains("was not changed"))
         #expect(try ClientConfig(path: path) == installed)
     }
 
@@ -69,6 +69,11 @@ import Testing
         for more in [["--member", "nowhere"], ["--store-option", "listen=x"]] {
             #expect(initialize(more) == 2 && !FileManager.default.fileExists(atPath: folder))
         }
+    }
+
+    @Test func aCommaSeparatedMemberListGetsAHint() {
+        #expect(initialize(["--member", "10.0.0.2,m3=10.0.0.3"]) == 2)
+        #expect(stage.err.contains("--member m1=10.0.0.1 --member 10.0.0.2 --member m3=10.0.0.3"))
     }
 
     @Test func theConfigNamesTheStoreAndFlagsWin() throws {

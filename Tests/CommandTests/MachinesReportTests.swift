@@ -32,14 +32,21 @@ struct MachinesReportTests {
     }
 
     @Test func whoIsAwayAndWhatWaitsIsSaidFirst() {
-        #expect(lines()[0] == "1 machine and 1 away, 1 of 1 unit up, 1 in trouble")
+        #expect(lines()[0] == "1 machine online, 1 offline, 1 of 1 unit active, 1 problem")
     }
 
     @Test func machinesSayHowTheyFare() throws {
         let row = try #require(lines().first { $0.hasPrefix("m1") })
-        for word in ["there", "1.25", "75 %", "3.07 %"] { #expect(row.contains(word)) }
-        #expect(lines().contains { $0.hasPrefix("m2") && $0.contains("gone") })
+        for word in ["ready", "1.25", "75 %", "3.07 %"] { #expect(row.contains(word)) }
+        #expect(lines().contains { $0.hasPrefix("m2") && $0.contains("offline") })
         #expect(lines().contains { $0.contains("big.service") && $0.contains("9.0 GB free") })
+    }
+
+    @Test func jsonKeepsItsValues() {
+        let json = MachinesReport(book(), answers).json.line
+        for value in [#""is":"there""#, #""is":"gone""#, #""is":"waits: no machine"#] {
+            #expect(json.contains(value))
+        }
     }
 
     @Test func itFitsTheScreen() {

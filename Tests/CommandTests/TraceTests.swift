@@ -34,10 +34,10 @@ import Wire
         offer("m3", open.address, .failing)
         #expect(stage.run(["trace", "web"]) == 0)
         for words in [
-            "3 instances of 'web'", "failing: status 500", "2 may be sent to",
+            "3 instances of 'web'", "failing: status 500", "2 instances can receive traffic",
             "\(shut.address) by round-robin",
-            "\(shut.address) did not take it: nobody listens there",
-            "\(open.address) took it after",
+            "\(shut.address) failed: nobody listens there",
+            "\(open.address) connected in",
         ] { #expect(stage.out.contains(words), "\(stage.out)") }
         #expect(stage.run(["trace", "web", "--json"]) == 0)
         #expect(stage.out.hasSuffix("\"connected\":true}\n"))
@@ -46,7 +46,7 @@ import Wire
 
     @Test func whatIsNotThereIsSaid() {
         #expect(stage.run(["trace", "nothing"]) == 1)
-        #expect(stage.out.contains("nobody offers 'nothing'"))
+        #expect(stage.out.contains("service 'nothing' not found"))
         #expect(stage.run(["trace", "a/b"]) == 2)
     }
 }

@@ -54,7 +54,9 @@ import Wire
         #expect(units(stage, "unit list --machine m2") == ["api.service", "shop:web.service"])
         #expect(units(stage, "unit list --machine 1a2b3c4d") == ["web.service"])
         #expect(units(stage, "unit list --state failed") == ["api.service"])
-        #expect(units(stage, "unit list --state waits") == ["late.service"])
+        for state in ["pending", "waits"] {
+            #expect(units(stage, "unit list --state \(state)") == ["late.service"])
+        }
         #expect(units(stage, "unit list --namespace shop") == ["shop:web.service"])
         #expect(units(stage, "unit list web --namespace shop") == ["shop:web.service"])
         stage.environment = ["MARTLET_NAMESPACE": "shop"]
@@ -66,7 +68,7 @@ import Wire
         #expect(stage.run("machine show 1a2b3c") == 0)
         #expect(stage.out.hasPrefix("m1"))
         #expect(stage.run("machine show 1a2b") == 2)
-        #expect(stage.err.contains("may be m1 or m2"))
+        #expect(stage.err.contains("is ambiguous: it matches m1, m2"))
         #expect(stage.run("machine show 1a2") == 1)
     }
 
@@ -113,13 +115,13 @@ import Wire
         let stage = stage()
         stage.errIsTerminal = true
         #expect(stage.run("unit start late web") == 1)
-        #expect(stage.err.contains("'late.service' waits: no room"))
+        #expect(stage.err.contains("'late.service' is pending: no room"))
         #expect(stage.run("unit start web") == 0)
         stage.put(SystemKeys.verdicts + Array("late.service".utf8), nil)
         // It comes up when the first of both was counted.
         var isShown = false
         stage.onLine = { line in
-            guard !isShown, line.contains("1 of 2 launched") else { return }
+            guard !isShown, line.contains("1 of 2 started") else { return }
             isShown = true
             let report = UnitReport(
                 active: "active", sub: "running", hash: Hash64.of(Array(Self.web.utf8)))
@@ -137,17 +139,55 @@ import Wire
             SystemKeys.units + Array("late.service".utf8),
             UnitWish(text: text, target: .launched).encoded)
         #expect(stage.run("unit why late") == 0)
-        #expect(stage.out.contains("of 2 machines: 2 without the labels"))
+        #expect(stage.out.contains("2 machines: 2 not matching MachineMetadata="))
         #expect(stage.run("unit why web") == 0)
-        #expect(stage.out.contains("    m1: here\n    m2: would do"))
+        #expect(stage.out.contains("    m1: assigned\n    m2: eligible"))
         #expect(stage.run("machine why m1") == 0)
-        #expect(stage.out.contains("'late.service' waits; here: without the labels"))
+        #expect(
+            stage.out.contains(
+                "'late.service' is pending; this machine: not matching MachineMetadata="))
+    }
+
+    @Test func instancesOfACountedTemplateAreExplained() {
+        let stage = stage()
+        let text = Self.web + "[X-Martlet]\nCount=2\nMachineMetadata=zone=north\n"
+        stage.put(
+            SystemKeys.units + Array("shop@.service".utf8),
+            UnitWish(text: text, target: .launched).encoded)
+        stage.put(
+            SystemKeys.verdicts + Array("shop@1.service".utf8), Verdict(reason: "no room").encoded)
+        #expect(stage.run("unit why shop@1") == 0)
+        #expect(stage.out.contains("    m1: eligible\n    m2: not matching"), "\(stage.out)")
+        #expect(stage.run("unit why shop@.service") == 0)
+        #expect(
+            stage.out
+                == "'shop@.service' is a template: specify an instance, such as 'shop@1.service'\n")
+    }
+
+    @Test func tablesUseStandardTermsAndJSONKeepsItsValues() {
+        let stage = stage()
+        #expect(stage.run("unit list-files") == 0)
+        #expect(stage.out.contains("DESIRED") && stage.out.contains("started"))
+        #expect(stage.run("unit list-files --json") == 0)
+        #expect(stage.out.contains(#""target":"launched""#))
+        #expect(stage.run("machine drain m1 --no-block") == 0)
+        #expect(stage.run("machine list") == 0)
+        #expect(stage.out.contains("draining") && stage.out.contains("ready"))
+    }
+
+    @Test(arguments: ["--resume", "--proceed"])
+    func aPausedUpdateResumes(flag: String) {
+        let stage = stage()
+        #expect(stage.run("unit update web --pause \(flag)") == 2)
+        #expect(stage.run("unit update web --pause") == 0)
+        #expect(stage.run("unit update web --no-block \(flag)") == 0)
+        #expect(stage.store.transactions.count == 2)
     }
 
     @Test func statusKnowsOfThem() {
         let stage = stage()
         stage.run("status")
-        #expect(stage.out.contains("4 units on 2 machines; 1 wait"))
+        #expect(stage.out.contains("4 units on 2 machines; 1 pending"))
     }
 
     @Test func everyVerbOfFleetHasItsPlace() {

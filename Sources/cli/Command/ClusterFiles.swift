@@ -42,7 +42,7 @@ struct ClusterFiles {
     func credentials(in folder: String) -> [File] {
         let endpoints = members.map { Join.endpoint($0.address, Join.storeClientPort) }
         let config = """
-            # How 'martlet' reaches the cluster. Paths are relative to this file.
+            # Client configuration for 'martlet'. Paths are relative to this file.
             store = \(endpoints.joined(separator: ","))
             ca-file = \(folder)/ca.crt
             cert-file = \(folder)/client-root.crt
@@ -85,7 +85,7 @@ struct ClusterFiles {
     static func write(_ files: [File], into folder: String) throws(Complaint) {
         let paths = files.map { "\(folder)/\($0.name)" }
         if let path = paths.first(where: Descriptor.exists) {
-            throw .failed("'\(path)' exists, and nothing was written. Name another folder")
+            throw .failed("'\(path)' already exists; nothing was written. Choose another directory")
         }
         for (index, file) in files.enumerated() {
             do {

@@ -86,7 +86,7 @@ final class JournalReader {
     private func heard(_ output: MachineOutput, _ place: Place) {
         if !output.errors.isEmpty {
             session.note(
-                "'\(place.machine)' says: "
+                "machine '\(place.machine)': "
                     + Spelling.line(Array(output.errors.prefix { $0 != 0x0A })))
         }
         var text = parts[place, default: []] + output.output
@@ -107,10 +107,10 @@ final class JournalReader {
         pauses[place] = session.loop.now + JournalReader.pause
         guard case .failure(let failure) = outcome, failure != .cancelled else { return }
         let complaint = session.complaint(
-            "read what '\(place.unit)' says on '\(place.machine)'", on: place.machine, address,
+            "read the logs of '\(place.unit)' on '\(place.machine)'", on: place.machine, address,
             failure)
         if paper.follow, failure.code == nil {
-            session.note("\(complaint.message); it is tried again")
+            session.note("\(complaint.message); retrying")
         } else {
             failures.append(complaint.message)
         }
@@ -123,7 +123,7 @@ final class JournalReader {
 }
 
 extension Session {
-    /// What a unit said last, on each machine where it is; nothing from one that takes no calls.
+    /// A unit's most recent log lines from each of its machines that accepts remote calls.
     func lastLines(_ name: UnitName, _ count: UInt32, _ book: UnitBook) throws(Complaint)
         -> [String]
     {

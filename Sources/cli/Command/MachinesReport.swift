@@ -22,7 +22,7 @@ package struct MachinesReport: LiveReport {
     }
 
     /// What waits or fails, and why.
-    private var troubles: [(unit: String, machine: String, why: String)] {
+    private func troubles(pendingLabel: String) -> [(unit: String, machine: String, why: String)] {
         book.units.flatMap { unit -> [(String, String, String)] in
             let failing = book.kept(unit).compactMap { place -> (String, String, String)? in
                 guard let report = place.report, report.active != "active",
@@ -33,7 +33,7 @@ package struct MachinesReport: LiveReport {
                 return (unit, place.machine, why)
             }
             guard let reason = book.verdicts[unit] else { return failing }
-            return failing + [(unit, "-", "waits: \(reason)")]
+            return failing + [(unit, "-", "\(pendingLabel): \(reason)")]
         }
     }
 
@@ -42,7 +42,7 @@ package struct MachinesReport: LiveReport {
     package func lines(
         columns: Int, rows: Int, _ paint: (String, Terminal.Colour) -> String
     ) -> [String] {
-        let troubles = troubles
+        let troubles = troubles(pendingLabel: "pending")
         let machines = machineLines
         let colour: Terminal.Colour =
             here < book.machineNames.count ? .red : troubles.isEmpty ? .green : .yellow
@@ -55,7 +55,7 @@ package struct MachinesReport: LiveReport {
             lines[lines.count - 1] = "and \(machines.count - shown.count + 1) more machines"
         }
         if !troubles.isEmpty {
-            var table = Table(["unit", "machine", "is"])
+            var table = Table(["UNIT", "MACHINE", "STATE"])
             for trouble in troubles.prefix(200) {
                 table.add([trouble.unit, trouble.machine, trouble.why])
             }
@@ -70,18 +70,18 @@ package struct MachinesReport: LiveReport {
     private func headline(_ troubles: Int) -> String {
         let (all, up) = places
         let away = book.machineNames.count - here
-        return Spelling.count(here, "machine") + (away > 0 ? " and \(away) away" : "")
-            + ", \(Spelling.count(up)) of \(Spelling.count(all, "unit")) up"
-            + (troubles > 0 ? ", \(Spelling.count(troubles)) in trouble" : "")
+        return Spelling.count(here, "machine") + (away > 0 ? " online, \(away) offline" : "")
+            + ", \(Spelling.count(up)) of \(Spelling.count(all, "unit")) active"
+            + (troubles > 0 ? ", \(Spelling.count(troubles, "problem"))" : "")
     }
 
     private var machineLines: [String] {
         var table = Table(
-            ["machine", "is", "units", "load", "memory", "waits for cpu", "waits for memory"],
+            ["MACHINE", "STATE", "UNITS", "LOAD", "MEMORY", "CPU-PRESSURE", "MEMORY-PRESSURE"],
             right: [2, 3, 4, 5, 6])
         for name in book.machineNames {
             let units = Spelling.count(book.units(on: name).count)
-            let state = Rendering.state(name, book)
+            let state = Rendering.stateLabel(name, book)
             guard let answer = answers[name] else {
                 table.add([name, state, units, "-", "-", "-", "-"])
                 continue
@@ -114,7 +114,7 @@ package struct MachinesReport: LiveReport {
             (
                 "troubles",
                 .array(
-                    troubles.map {
+                    troubles(pendingLabel: "waits").map {
                         Rendering.object([
                             ("unit", .string($0.unit)), ("machine", .string($0.machine)),
                             ("is", .string($0.why)),

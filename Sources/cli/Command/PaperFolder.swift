@@ -2,22 +2,21 @@ internal import Base
 internal import EventLoop
 internal import TLS
 
-/// A folder with the certificate of an authority and those that it made: `ca.crt`, `ca.key`, then
-/// `KIND-NAME.crt` and `KIND-NAME.key` for each. Nothing in it is ever overwritten, but for the list
-/// of what was revoked, `ca.crl`.
+/// A directory with a CA (`ca.crt`, `ca.key`) and the certificates it has issued (`KIND-NAME.crt`,
+/// `KIND-NAME.key`). No file is ever overwritten, except the revocation list `ca.crl`.
 struct PaperFolder {
     let path: String
 
     var authorityPath: String { "\(path)/ca.crt" }
 
-    /// What was made, and where it lies.
+    /// A new certificate and the paths of its files.
     struct Made {
         var certificate: Certificate
         var certificatePath: String
         var keyPath: String
     }
 
-    /// Founds an authority; makes the folder if need be.
+    /// Creates a CA, and the directory if it is missing.
     func found(named name: String, _ validity: Issuer.Validity) throws(Complaint) -> Made {
         if let fault = Issuer.Subject.fault(in: name) { throw .misused(fault) }
         try Descriptor.makeFolder(path)
@@ -25,12 +24,12 @@ struct PaperFolder {
         return try write("ca", issuer.certificate, issuer.key)
     }
 
-    /// Makes a certificate, valid from now on for `days`, or as long as its authority.
+    /// Issues a certificate that is valid for `days`. The default is cut short at the CA's expiry.
     func issue(
         _ subject: Issuer.Subject, as name: String, days: Int?, from now: Int64
     ) throws(Complaint) -> Made {
         if let fault = subject.fault { throw .misused(fault) }
-        guard !name.contains("/") else { throw .misused("a name has no '/'") }
+        guard !name.contains("/") else { throw .misused("the name must not contain '/'") }
         let issuer = try issuer()
         let papers = issuer.issue(subject, try validity(issuer.certificate, days, now))
         return try write(name, papers.certificate, papers.key)
@@ -38,7 +37,7 @@ struct PaperFolder {
 
     var listPath: String { "\(path)/ca.crl" }
 
-    /// Adds a certificate to the list of those that were taken back.
+    /// Adds a certificate to the list of revoked certificates.
     func revoke(_ certificate: Certificate, at now: Int64) throws(Complaint) {
         let issuer = try issuer()
         var lists: [RevocationList] = []
@@ -49,7 +48,7 @@ struct PaperFolder {
             made = try issuer.revoke(
                 certificate, in: lists.first, at: Validity.of(1, from: now).from)
         } catch {
-            throw .failed("cannot revoke it with '\(listPath)': \(error)")
+            throw .failed("cannot add the certificate to '\(listPath)': \(error)")
         }
         let descriptor = try Descriptor.create(listPath + ".partial", mode: 0o644)
         if let failure = Descriptor.write(made.pem, to: descriptor) {
@@ -65,14 +64,14 @@ struct PaperFolder {
         let end = authority.notAfter
         guard now < end else {
             throw .failed(
-                "the authority '\(authorityPath)' expired on \(Day.text(end)); make a new one with "
+                "the CA '\(authorityPath)' expired on \(Day.text(end)); create a new one with "
                     + "'martlet cert ca'")
         }
         let wanted = Validity.of(days ?? Limits.certificateDays, from: now)
         guard wanted.to > end else { return wanted }
         guard days == nil else {
             throw .misused(
-                "the authority is valid to \(Day.text(end)) only: choose --days "
+                "the CA expires on \(Day.text(end)): choose --days "
                     + "\((end - now) / Validity.day) or fewer")
         }
         return Issuer.Validity(from: wanted.from, to: end)
@@ -81,8 +80,8 @@ struct PaperFolder {
     private func issuer() throws(Complaint) -> Issuer {
         guard Descriptor.exists(authorityPath) else {
             throw .failed(
-                "there is no authority in '\(path)'; make one with 'martlet cert ca \(path)', or "
-                    + "name its folder with --dir")
+                "no CA found in '\(path)'; create one with 'martlet cert ca \(path)', or "
+                    + "specify its directory with --dir")
         }
         let certificate = try PaperFolder.certificates(authorityPath)[0]
         let text = try Descriptor.readAll(path: "\(path)/ca.key")
@@ -93,7 +92,7 @@ struct PaperFolder {
         }
     }
 
-    /// The key first, so that a certificate is never without.
+    /// Writes the key first, so that a certificate never exists without its key.
     private func write(
         _ name: String, _ certificate: Certificate, _ key: PrivateKey
     ) throws(Complaint) -> Made {
@@ -101,7 +100,7 @@ struct PaperFolder {
             certificate: certificate, certificatePath: "\(path)/\(name).crt",
             keyPath: "\(path)/\(name).key")
         for path in [made.certificatePath, made.keyPath] where Descriptor.exists(path) {
-            throw .failed("'\(path)' is there already and is left as it is; move it away first")
+            throw .failed("'\(path)' already exists; move or delete it first")
         }
         try Descriptor.writeNew(made.keyPath, key.pem, mode: 0o600)
         do throws(Complaint) {
@@ -113,7 +112,7 @@ struct PaperFolder {
         return made
     }
 
-    /// All certificates of a file.
+    /// Reads all certificates in a PEM file.
     static func certificates(_ path: String) throws(Complaint) -> [Certificate] {
         let text = try Descriptor.readAll(path: path)
         do throws(PaperFault) {

@@ -10,7 +10,7 @@ internal import Wire
 final class RemoteCommand {
     private let session: Session
     private let client: Client
-    /// As in "cannot run a command beside 'web.service'".
+    /// As in "cannot run a command in 'web.service'".
     private let what: String
     private let machine: String
     private let address: Address
@@ -136,12 +136,12 @@ final class RemoteCommand {
     private var wasInterrupted = false
 }
 
-/// What is typed, or comes from a file or a pipe, as far as it is wanted.
+/// Reads standard input (a terminal, a file or a pipe) with backpressure.
 private final class Typing {
     private let loop: Loop
     private let descriptor: Int32
     private var stream: EventLoop.Stream?
-    /// Gets a piece, or nil at the end; answers whether it wants more now.
+    /// Receives a chunk, or nil at the end of input. Returns false to pause reading.
     private var onBytes: ((([UInt8]?) -> Bool))?
     private var isReading = false
 
@@ -178,7 +178,7 @@ private final class Typing {
         }
     }
 
-    /// A file is always ready: one piece in each turn.
+    /// A regular file is always readable, so this reads one chunk per loop iteration.
     private func readFile() {
         isReading = false
         guard let onBytes else { return }

@@ -5,12 +5,12 @@ internal import Fleet
 internal import Wire
 
 extension Session {
-    /// - Parameter ofAll: also of machines and of other owners' units.
+    /// Reads the state of units and machines. With `ofAll`, the default namespace is ignored.
     func unitBook(ofAll: Bool = false) throws(Complaint) -> UnitBook {
         var book = UnitBook()
         for prefix in UnitBook.sources(of: ofAll ? nil : namespace) {
             let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-            let _: RangeResponse = try ask("read the cluster's units") { client, then in
+            let _: RangeResponse = try ask("read the units and machines") { client, then in
                 client.scan(
                     request, patience,
                     onPart: { part in for pair in part.kvs { book.note(pair.key, pair.value) } },
@@ -20,8 +20,8 @@ extension Session {
         return book
     }
 
-    /// Follows the units until `isOver` says so, or time is up; the last that was seen, and whether it was
-    /// over.
+    /// Watches the units until `isOver` returns true or the time is up. Returns the last state, and
+    /// whether the condition was met.
     func watchUnits(
         for span: Instant.Span, ofAll: Bool = false, until isOver: (UnitBook) -> Bool
     ) throws(Complaint) -> (UnitBook, Bool) {

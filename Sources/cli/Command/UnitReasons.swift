@@ -5,10 +5,10 @@ internal import Records
 internal import UnitFiles
 internal import Wire
 
-/// Why units are where they are: the rules that place them are asked about one machine at a time.
+/// Explains scheduling decisions by running the placement rules against one machine at a time.
 struct UnitReasons {
     private let book: UnitBook
-    /// What each machine has.
+    /// The units assigned to each machine.
     private var tenants: [String: [String]] = [:]
 
     init(_ book: UnitBook) {
@@ -18,11 +18,12 @@ struct UnitReasons {
         }
     }
 
-    /// What speaks against the machine, as in "without the labels"; nil: nothing.
+    /// Why the unit cannot run on the machine, such as "cordoned"; nil if it can.
     private func objection(to machine: String, for unit: String) -> String? {
-        guard let name = try? UnitName(unit), let record = book.machines[machine],
-            let wish = wish(unit, name)
-        else { return "not known" }
+        guard let record = book.machines[machine] else { return "offline" }
+        guard let name = try? UnitName(unit), let wish = wish(unit, name) else {
+            return "invalid unit file"
+        }
         var placement = Placement(seed: 0)
         placement.set(
             machine: machine, Machine(record, book.marks[machine], name: machine), at: .zero)
@@ -40,55 +41,58 @@ struct UnitReasons {
         let decisions = placement.plan(at: .zero)
         if decisions.contains(.assign(unit, to: machine)) { return nil }
         for case .explain(unit, let reason?) in decisions { return UnitReasons.short(reason) }
-        return "not fit for it"
+        return "not eligible"
     }
 
+    /// The unit's spec as if it had been started; nil if its file is missing or invalid.
     private func wish(_ unit: String, _ name: UnitName) -> Placement.Wish? {
         guard var wish = book.wish(of: unit) else { return nil }
         wish.target = .launched
         var faults: [UnitFault] = []
-        let demand = Demand(UnitFile(wish.text), of: name, &faults)
+        // An inherited file is parsed under the template's name: only there is Count= valid.
+        let owner = book.wishes[unit] == nil ? name.template ?? name : name
+        let demand = Demand(UnitFile(wish.text), of: owner, &faults)
         return faults.isEmpty ? wish.wish(demand) : nil
     }
 
-    /// "none of 1 machines suits: 1 without the labels" → "without the labels"
+    /// "0/1 machines are available: 1 cordoned" → "cordoned"
     private static func short(_ reason: String) -> String {
         let words = reason.split(separator: ": ", maxSplits: 1).last ?? ""
         return String(words.drop { $0.isNumber || $0 == " " }.prefix { $0 != ";" })
     }
 
-    /// How many there are of each answer, the most frequent first.
+    /// Counts equal results, and lists the most frequent first.
     private static func counts(_ answers: [String]) -> String {
         Set(answers).sorted().map { answer in (answer, answers.count { $0 == answer }) }
             .sorted { $0.1 > $1.1 }.map { "\(Spelling.count($0.1)) \($0.0)" }
             .joined(separator: ", ")
     }
 
-    /// What speaks against each machine.
+    /// The lines of `unit why`: for each machine, whether the unit can run there.
     func lines(unit: String) -> [String] {
         let homes = book.kept(unit).map(\.machine)
         let machines = book.machines.keys.sorted().prefix(Limits.reasons)
-        guard !machines.isEmpty, book.wish(of: unit) != nil else { return [] }
+        guard !machines.isEmpty, book.wish(of: unit) != nil, !unit.contains("@.") else { return [] }
         let answers = machines.map { machine in
-            homes.contains(machine) ? "here" : objection(to: machine, for: unit) ?? "would do"
+            homes.contains(machine) ? "assigned" : objection(to: machine, for: unit) ?? "eligible"
         }
-        return ["  of \(Spelling.count(answers.count, "machine")): \(UnitReasons.counts(answers))"]
+        return ["  \(Spelling.count(answers.count, "machine")): \(UnitReasons.counts(answers))"]
             + zip(machines, answers).prefix(Limits.shownReasons).map { "    \($0): \($1)" }
     }
 
-    /// What is not there, and why.
+    /// The lines of `machine why`: why the other units are not on this machine.
     func lines(machine: String) -> [String] {
         let others = book.units.filter { unit in
             book.wish(of: unit).map { $0.target != .inactive } ?? false
                 && !(tenants[machine] ?? []).contains(unit)
         }.prefix(Limits.reasons)
-        guard !others.isEmpty else { return ["  all units are here"] }
+        guard !others.isEmpty else { return ["  no other units to schedule"] }
         let answers = others.map { unit in
             objection(to: machine, for: unit)
-                ?? (book.kept(unit).isEmpty ? "to be placed" : "as well off where they are")
+                ?? (book.kept(unit).isEmpty ? "eligible" : "already assigned elsewhere")
         }
-        return ["  not here: \(UnitReasons.counts(answers))"]
+        return ["  units not on this machine: \(UnitReasons.counts(answers))"]
             + zip(others, answers).filter { book.kept($0.0).isEmpty }.prefix(Limits.shownReasons)
-            .map { "    '\($0)' waits; here: \($1)" }
+            .map { "    '\($0)' is pending; this machine: \($1)" }
     }
 }

@@ -3,7 +3,7 @@ internal import Fleet
 internal import UnitFiles
 internal import Wire
 
-/// Units and machines, for people and for programs.
+/// Text and JSON output for units and machines.
 extension UnitBook {
     var machineNames: [String] {
         Set(machines.keys).union(marks.keys).union(places.values.joined().map(\.machine)).sorted()
@@ -13,7 +13,7 @@ extension UnitBook {
         units.filter { kept($0).contains { $0.machine == machine } }
     }
 
-    /// But for what is to be everywhere.
+    /// The units that a drain must move: all on the machine except global ones.
     func toMove(from machine: String) -> [String] {
         units(on: machine).filter { unit in
             guard let name = try? UnitName(unit), let wish = wish(of: unit) else { return false }
@@ -24,7 +24,7 @@ extension UnitBook {
 }
 
 extension Rendering {
-    /// As fleet showed it: seven letters.
+    /// The first seven hex digits of the hash, as in fleetctl.
     static func hash(_ text: String) -> String {
         let digits = String(Hash64.of(Array(text.utf8)), radix: 16)
         return String((String(repeating: "0", count: 16 - digits.utf8.count) + digits).prefix(7))
@@ -52,9 +52,9 @@ extension Rendering {
 
     static func words(_ units: [String], _ book: UnitBook) -> String {
         guard !units.isEmpty else {
-            return book.units.isEmpty ? "no units run yet" : "none of the units is so"
+            return book.units.isEmpty ? "no units found" : "no units match"
         }
-        var table = Table(["unit", "machine", "active", "sub"])
+        var table = Table(["UNIT", "MACHINE", "ACTIVE", "SUB"])
         for unit in units {
             let places = book.kept(unit)
             for place in places {
@@ -62,7 +62,7 @@ extension Rendering {
                     unit, place.machine, place.report?.active ?? "-", place.report?.sub ?? "-",
                 ])
             }
-            if places.isEmpty { table.add([unit, "-", "waits", book.verdicts[unit] ?? "-"]) }
+            if places.isEmpty { table.add([unit, "-", "pending", book.verdicts[unit] ?? "-"]) }
         }
         return table.text
     }
@@ -72,33 +72,37 @@ extension Rendering {
         for place in book.kept(unit) {
             let report = place.report
             let since = report.map { " since \(UTC.text(Instant(nanoseconds: $0.since)))" } ?? ""
-            let state = report.map { "\($0.active) (\($0.sub))" } ?? "not heard of yet"
+            let state = report.map { "\($0.active) (\($0.sub))" } ?? "no status reported yet"
             lines.append("  on \(place.machine): \(state)\(since)")
             if let trouble = report?.trouble, !trouble.isEmpty { lines.append("  \(trouble)") }
         }
-        if let reason = book.verdicts[unit] { lines.append("  waits: \(reason)") }
-        if lines.count == 1 { lines.append("  nowhere") }
+        if let reason = book.verdicts[unit] { lines.append("  pending: \(reason)") }
+        if lines.count == 1 { lines.append("  not assigned to a machine") }
         return lines.joined(separator: "\n")
     }
 
     static func reason(_ unit: String, _ book: UnitBook) -> String {
-        if let reason = book.verdicts[unit] { return "'\(unit)' waits: \(reason)" }
+        if let reason = book.verdicts[unit] { return "'\(unit)' is pending: \(reason)" }
         let places = book.kept(unit)
         guard let wish = book.wish(of: unit) else {
             return places.isEmpty
-                ? "nobody wants '\(unit)'"
-                : "'\(unit)' runs on '\(places[0].machine)', and nobody has asked for it: it goes on until "
-                    + "somebody submits and stops it"
+                ? "'\(unit)' has no unit file in the cluster"
+                : "'\(unit)' runs on '\(places[0].machine)' but has no unit file in the cluster. "
+                    + "To stop it, submit it and then run 'martlet unit stop'"
         }
-        if wish.target == .inactive { return "'\(unit)' was submitted, and not started" }
+        if wish.target == .inactive { return "'\(unit)' is submitted but not started" }
+        if let name = try? UnitName(unit), name.isTemplate {
+            return "'\(unit)' is a template: specify an instance, such as '\(name.instance(1))'"
+        }
         guard let place = places.first else {
-            return "'\(unit)' is not placed yet: is martlet-scheduler running?"
+            return "'\(unit)' is not scheduled yet. Check that martlet-scheduler is running"
         }
         if let trouble = place.report?.trouble, !trouble.isEmpty {
-            return "'\(unit)' is for '\(place.machine)', and does not run: \(trouble)"
+            return "'\(unit)' is assigned to '\(place.machine)' but is not running: \(trouble)"
         }
-        return
-            "'\(unit)' is on '\(place.machine)', which suits it and was the emptiest of those that did"
+        let machines =
+            places.count == 1 ? "'\(place.machine)'" : Spelling.count(places.count, "machine")
+        return "'\(unit)' is assigned to \(machines)"
     }
 
     static func json(machine name: String, _ book: UnitBook) -> JSON {
@@ -117,6 +121,17 @@ extension Rendering {
         ])
     }
 
+    /// A machine's state in text output.
+    static func stateLabel(_ name: String, _ book: UnitBook) -> String {
+        guard book.machines[name] != nil else { return "offline" }
+        let mark = book.marks[name]
+        if mark?.draining == true {
+            return book.toMove(from: name).isEmpty ? "drained" : "draining"
+        }
+        return mark?.cordoned == true ? "cordoned" : "ready"
+    }
+
+    /// A machine's state in JSON.
     static func state(_ name: String, _ book: UnitBook) -> String {
         guard book.machines[name] != nil else { return "gone" }
         let mark = book.marks[name]
@@ -124,13 +139,13 @@ extension Rendering {
     }
 
     static func words(machinesOf book: UnitBook) -> String {
-        guard !book.machineNames.isEmpty else { return "no machine has joined yet" }
-        var table = Table(["machine", "address", "is", "units", "labels"], right: [3])
+        guard !book.machineNames.isEmpty else { return "no machines have joined yet" }
+        var table = Table(["MACHINE", "ADDRESS", "STATE", "UNITS", "LABELS"], right: [3])
         for name in book.machineNames {
             let record = book.machines[name]
             let labels = (record ?? MachineRecord()).labels(marked: book.marks[name])
             table.add([
-                name, record?.address ?? "-", state(name, book),
+                name, record?.address ?? "-", stateLabel(name, book),
                 Spelling.count(book.units(on: name).count),
                 labels.isEmpty
                     ? "-" : labels.map { "\($0.name)=\($0.value)" }.joined(separator: ","),
@@ -141,13 +156,13 @@ extension Rendering {
 
     static func words(machine name: String, _ book: UnitBook) -> String {
         let record = book.machines[name]
-        var lines = ["\(name): \(state(name, book))"]
+        var lines = ["\(name): \(stateLabel(name, book))"]
         if let record {
             lines.append("  address  \(record.address)")
-            lines.append("  cores    \(record.cpu) thousandths")
+            lines.append("  cpu      \(record.cpu) millicores")
             lines.append("  memory   \(record.memory >> 20) MiB")
         }
-        for unit in book.units(on: name) { lines.append("  runs \(unit)") }
+        for unit in book.units(on: name) { lines.append("  unit     \(unit)") }
         return lines.joined(separator: "\n")
     }
 }

@@ -18,7 +18,7 @@ package struct UpdateInstallVerb: Verb {
                 """)
     }
 
-    @Argument(help: "The bundle, on the machine that runs this command.") package var file: String
+    @Argument(help: "The local path of the release bundle.") package var file: String
     @OptionGroup package var target: UpdateTargetFlags
     @OptionGroup package var reach: Reach
     package init() {}

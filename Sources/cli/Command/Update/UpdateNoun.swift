@@ -20,13 +20,13 @@ package struct UpdateNoun: ParsableCommand {
 
 package struct UpdateStatusVerb: Verb {
     package static let examples = [
-        Example("This machine", "martlet update status"),
-        Example("The whole cluster", "martlet update status --all"),
+        Example("Show the slots of this machine", "martlet update status"),
+        Example("Show the slots of all machines", "martlet update status --all"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
             "status", "Show the releases in a machine's two slots.",
-            more: "With --all, the exit code is 1 if a machine does not answer.")
+            more: "With --all, the exit code is 1 if a machine does not respond.")
     }
 
     @Flag(help: "Show every machine of the cluster.") package var all = false
@@ -45,7 +45,7 @@ package struct UpdateStatusVerb: Verb {
 
     private func showAll(_ session: Session) throws(Complaint) {
         guard target.machine == nil, target.address == nil else {
-            throw .misused("--all excludes --machine and --address")
+            throw .misused("--all cannot be combined with --machine or --address")
         }
         let book = try session.unitBook(ofAll: true)
         let results = try query(book.machines, session)
@@ -53,7 +53,7 @@ package struct UpdateStatusVerb: Verb {
         var rows: [JSON] = []
         var silent: [String] = []
         for name in book.machineNames {
-            switch results[name] ?? .failure(.failed("it is not registered now")) {
+            switch results[name] ?? .failure(.failed("the machine is offline")) {
             case .success(let status):
                 table.add([name.printable] + status.row)
                 rows.append(status.json)

@@ -12,7 +12,7 @@ package struct UpdateRebootVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "reboot", "Reboot a machine into the slot that is next.",
+            "reboot", "Reboot a machine into the slot that is set to boot next.",
             more: """
                 With --wait it returns when the machine is back and its boot is confirmed. If the \
                 machine fell back to the old release, it prints the reason and exits with 1. \

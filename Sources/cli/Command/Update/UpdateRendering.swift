@@ -50,7 +50,7 @@ extension UpdateStatusResponse {
 
     var text: String {
         guard !slots.isEmpty else { return "\(machine): \(detail)".printable }
-        var table = Table(["slot", "version", "state", "boot"])
+        var table = Table(["SLOT", "VERSION", "STATE", "BOOT"])
         for slot in slots {
             let roles = (slot.running ? ["running"] : []) + (slot.next ? ["next"] : [])
             let cells = [slot.name, slot.version, slot.stateText, roles.joined(separator: ", ")]
@@ -62,7 +62,7 @@ extension UpdateStatusResponse {
             separator: "\n")
     }
 
-    static let columns = ["machine", "running", "state", "other slot", "next boot", "activity"]
+    static let columns = ["MACHINE", "RUNNING", "STATE", "OTHER-SLOT", "NEXT-BOOT", "ACTIVITY"]
 
     /// The cells after the machine's name.
     var row: [String] {

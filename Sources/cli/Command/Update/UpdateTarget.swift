@@ -32,8 +32,8 @@ package struct UpdateTargetFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The machine's martlet-update, without asking the store: 'host', 'host:port' or "
-                + "'unix:/path'.", valueName: "address"))
+            "Connect directly to martlet-update at this address, without a lookup in the "
+                + "store: 'host', 'host:port' or 'unix:/path'.", valueName: "address"))
     package var address: String?
 
     package init() {}
@@ -47,19 +47,20 @@ package struct UpdateTargetFlags: ParsableArguments {
         switch (machine, address) {
         case (nil, nil):
             return UpdateTarget(name: "this machine", address: .unix(UpdateLimits.socket))
-        case (_?, _?): throw .misused("give --machine or --address, not both")
+        case (_?, _?): throw .misused("specify --machine or --address, not both")
         case (nil, let text?):
             do {
                 let address = try Address(text, defaultPort: UpdateLimits.port)
                 return UpdateTarget(name: "'\(text)'", address: address)
             } catch {
-                throw .misused("--address is '\(text)', but \(error)")
+                throw .misused("invalid --address '\(text)': \(error)")
             }
         case (let name?, nil):
             let book = try session.unitBook(ofAll: true)
             let known = try session.knownMachine(name, book)
             guard let record = book.machines[known] else {
-                throw .failed("'\(known)' is not registered now. Reach it with --address")
+                throw .failed(
+                    "machine '\(known)' is offline. To connect to it directly, use --address")
             }
             return UpdateTarget(known, record)
         }
@@ -90,8 +91,11 @@ struct UpdateTarget {
     func reason(_ failure: ClientFailure) -> String {
         switch failure {
         case .refused(let error, _): error.message.printable
+        case .unreachable(let tried) where isLocal && tried.contains(where: \.isPermissionDenied):
+            "permission denied on \(address). Run this command as root"
         case .unreachable where isLocal:
-            "\(failure.message). Run this as root where martlet-update runs, or add --machine"
+            "\(failure.message). Check that martlet-update is running on this machine, "
+                + "or choose another with --machine"
         case .unreachable:
             "\(failure.message). martlet-update opens its port only in a cluster with certificates"
         default: failure.message
@@ -112,6 +116,12 @@ extension UpdateTarget {
         } else {
             address = .host(record.address, port: UpdateLimits.port)
         }
+    }
+}
+
+extension ClientFailure.Unreached {
+    fileprivate var isPermissionDenied: Bool {
+        why.contains(LoopFailure.Reason.notPermitted.description)
     }
 }
 

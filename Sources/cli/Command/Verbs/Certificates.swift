@@ -5,7 +5,7 @@ internal import TLS
 package struct CertNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "cert", "Certificates for a small cluster. No store is needed.",
+            "cert", "Create, inspect and revoke TLS certificates (works offline).",
             [
                 CertAuthorityVerb.self, CertMemberVerb.self, CertServerVerb.self,
                 CertClientVerb.self, CertShowVerb.self, CertRevokeVerb.self,
@@ -15,17 +15,18 @@ package struct CertNoun: ParsableCommand {
     package init() {}
 }
 
-/// Where certificates lie and how long they live.
+/// The options of the commands that issue a certificate: the CA's directory and the lifetime.
 package struct PaperWords: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The folder with the authority, ca.crt and ca.key; what is made goes there too. Else "
-                + "the current one.", valueName: "folder"))
+            "The directory with ca.crt and ca.key. The new files are written there too.",
+            valueName: "dir"))
     package var dir = "."
 
     @Option(
         help: ArgumentHelp(
-            "Valid for so many days. Else 365, or as long as the authority.", valueName: "count"))
+            "The validity in days. Default: 365, or until the CA expires if that is sooner.",
+            valueName: "count"))
     package var days: Int?
 
     package init() {}
@@ -52,7 +53,7 @@ extension Session {
                 Rendering.members(made.certificate) + [
                     ("certificate", .string(made.certificatePath)), ("key", .string(made.keyPath)),
                 ]),
-            or: "made \(kind) \(made.certificate.holder), valid to "
+            or: "created \(kind) \(made.certificate.holder), valid until "
                 + "\(Day.text(made.certificate.notAfter)): \(made.certificatePath), "
                 + made.keyPath)
     }
@@ -60,21 +61,24 @@ extension Session {
 
 package struct CertAuthorityVerb: Verb {
     package static let examples = [
-        Example("In a folder of its own", "martlet cert ca ./pki"),
-        Example("For five years", "martlet cert ca ./pki --name 'Example Inc.' --days 1825"),
+        Example("Create a CA in a new directory", "martlet cert ca ./pki"),
+        Example(
+            "Create a CA that is valid for five years",
+            "martlet cert ca ./pki --name 'Example Inc.' --days 1825"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "ca", "Make an authority: ca.crt and ca.key.",
+            "ca", "Create a certificate authority (CA): ca.crt and ca.key.",
             more: """
-                Members and clients trust whoever holds a certificate of it, so keep ca.key away from \
-                the machines that use the certificates. Its own certificate goes to all of them.
+                Members and clients trust every certificate that this CA signs, so keep ca.key \
+                off the machines that use the certificates. Copy ca.crt to all of them.
                 """)
     }
 
-    @Argument(help: "The folder; it is made if it is not there.") package var dir: String
-    @Option(help: "The name of the authority.") package var name = "Martlet"
-    @Option(help: ArgumentHelp("Valid for so many days.", valueName: "count"))
+    @Argument(help: "The output directory. It is created if it does not exist.") package var dir:
+        String
+    @Option(help: "The common name of the CA.") package var name = "Martlet"
+    @Option(help: ArgumentHelp("The validity in days.", valueName: "count"))
     package var days = Limits.authorityDays
     @OptionGroup package var reach: Reach
     package init() {}
@@ -89,21 +93,21 @@ package struct CertAuthorityVerb: Verb {
 package struct CertMemberVerb: Verb {
     package static let examples = [
         Example(
-            "For a member with two addresses",
+            "Issue a certificate for a member with two addresses",
             "martlet cert member m1 --dir ./pki --address 10.0.0.1 --address m1.example.com")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "member", "Make the certificate of a store member.",
+            "member", "Issue a certificate for a store member.",
             more: """
-                It serves at all doors of that member and when it calls other members, who check for \
-                its name (the URI urn:martlet:member:NAME). Clients check for the address that they \
-                dial, so name every one.
+                The member uses it on all its listeners and when it connects to its peers. Peers \
+                verify the member's name (the URI urn:martlet:member:NAME). Clients verify the \
+                address that they connect to, so list every address with --address.
                 """)
     }
 
     @Argument(help: "The member's name, as in martlet-store --name.") package var name: String
-    @Option(help: "A DNS name or an IP address of it. May be repeated.")
+    @Option(help: "A DNS name or IP address to include in the certificate. May be repeated.")
     package var address: [String] = []
     @OptionGroup package var papers: PaperWords
     @OptionGroup package var reach: Reach
@@ -118,17 +122,18 @@ package struct CertMemberVerb: Verb {
 package struct CertServerVerb: Verb {
     package static let examples = [
         Example(
-            "For the clients' door alone",
+            "Issue a certificate for the client listener",
             "martlet cert server store --dir ./pki --address store.example.com")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "server", "Make a certificate for a clients' door alone.",
-            more: "It cannot be used among members. One for every member does: 'cert member'.")
+            "server", "Issue a server certificate for a client listener.",
+            more: "It is not valid between peers. A certificate from 'martlet cert member' "
+                + "is valid for both.")
     }
 
-    @Argument(help: "A name for it; nobody checks that.") package var name: String
-    @Option(help: "A DNS name or an IP address of it. May be repeated.")
+    @Argument(help: "The common name. Clients do not verify it.") package var name: String
+    @Option(help: "A DNS name or IP address to include in the certificate. May be repeated.")
     package var address: [String] = []
     @OptionGroup package var papers: PaperWords
     @OptionGroup package var reach: Reach
@@ -142,13 +147,15 @@ package struct CertServerVerb: Verb {
 
 package struct CertClientVerb: Verb {
     package static let examples = [
-        Example("For a user", "martlet cert client alice --dir ./pki"),
-        Example("For thirty days", "martlet cert client backup --dir ./pki --days 30"),
+        Example("Issue a certificate for a user", "martlet cert client alice --dir ./pki"),
+        Example(
+            "Issue one that is valid for 30 days",
+            "martlet cert client backup --dir ./pki --days 30"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "client", "Make the certificate of a user.",
-            more: "Its name is who the store takes its holder for.")
+            "client", "Issue a client certificate for a user.",
+            more: "The store uses the certificate's common name as the user name.")
     }
 
     @Argument(help: "The user's name.") package var name: String
@@ -158,7 +165,7 @@ package struct CertClientVerb: Verb {
 
     package func perform(_ session: Session) throws(Complaint) {
         guard !name.hasPrefix("member:") else {
-            throw .misused("'member:' begins the names of members; choose another name")
+            throw .misused("the prefix 'member:' is reserved for members; choose another name")
         }
         session.print(try papers.issue(.client(name), as: "client-\(name)"))
     }
@@ -166,24 +173,26 @@ package struct CertClientVerb: Verb {
 
 package struct CertRevokeVerb: Verb {
     package static let examples = [
-        Example("A key was lost", "martlet cert revoke ./pki/client-alice.crt --dir ./pki --yes")
+        Example(
+            "Revoke a certificate whose key was lost",
+            "martlet cert revoke ./pki/client-alice.crt --dir ./pki --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "revoke", "Take a certificate back before its time.",
+            "revoke", "Revoke a certificate.",
             more: """
-                It is added to ca.crl. Members that have that file as --crl-file or --peer-crl-file \
-                refuse its holder from then on, and hang up on those who are there.
+                Adds the certificate to the revocation list ca.crl. Members that use that file as \
+                --crl-file or --peer-crl-file then reject the certificate and close its existing \
+                connections.
                 """)
     }
 
-    @Argument(help: "The file with the certificate.") package var file: String
+    @Argument(help: "The certificate file.") package var file: String
     @Option(
         help: ArgumentHelp(
-            "The folder with the authority, ca.crt and ca.key. Else the current one.",
-            valueName: "folder"))
+            "The directory with ca.crt and ca.key.", valueName: "dir"))
     package var dir = "."
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -197,20 +206,20 @@ package struct CertRevokeVerb: Verb {
                 ("revoked", .string(certificate.serial)), ("list", .string(folder.listPath)),
             ]),
             or:
-                "revoked the certificate of \(certificate.holder); give '\(folder.listPath)' to all "
+                "revoked the certificate of \(certificate.holder); copy '\(folder.listPath)' to all "
                 + "members")
     }
 }
 
 package struct CertShowVerb: Verb {
     package static let examples = [
-        Example("Who is it, and until when?", "martlet cert show ./pki/member-m1.crt")
+        Example("Show a certificate's subject and expiry", "martlet cert show ./pki/member-m1.crt")
     ]
     package static var configuration: CommandConfiguration {
-        entry("show", "Show what is in a file of certificates.")
+        entry("show", "Show the certificates in a PEM file.")
     }
 
-    @Argument(help: "The file, in PEM form.") package var file: String
+    @Argument(help: "The PEM file.") package var file: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -224,9 +233,9 @@ package struct CertShowVerb: Verb {
 }
 
 extension Rendering {
-    /// What it is for.
+    /// The words that precede the certificate's subject in a message.
     static func kind(_ certificate: Certificate) -> String {
-        if certificate.isAuthority { return "authority" }
+        if certificate.isAuthority { return "CA" }
         if certificate.memberName != nil { return "certificate for" }
         return certificate.servesClients ? "certificate for server" : "certificate for client"
     }
@@ -266,12 +275,12 @@ extension Rendering {
         let days = (certificate.notAfter - now) / Validity.day
         let left = certificate.notAfter <= now ? "EXPIRED" : Spelling.count(days, "day") + " left"
         var lines = [
-            "\(use(certificate)) \(certificate.commonName ?? "without a name")",
+            "\(use(certificate)) \(certificate.commonName ?? "(no common name)")",
             "  issuer  \(certificate.issuerName ?? "?")",
             "  valid   \(Day.text(certificate.notBefore)) to \(Day.text(certificate.notAfter))"
                 + " (\(left))",
         ]
-        if !names.isEmpty { lines.append("  for     \(names.joined(separator: ", "))") }
+        if !names.isEmpty { lines.append("  names   \(names.joined(separator: ", "))") }
         lines.append("  serial  \(certificate.serial)")
         lines.append("  sha256  \(certificate.fingerprint)")
         return lines.joined(separator: "\n")

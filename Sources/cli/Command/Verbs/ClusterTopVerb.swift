@@ -8,38 +8,41 @@ internal import Wire
 package struct ClusterTopVerb: Verb {
     package static let examples = [
         Example("Watch machines and units", "martlet top"),
-        Example("One look, for a script", "martlet top --once --json"),
+        Example("Print one sample for a script", "martlet top --once --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "top", "Show machines and units, live, until 'q'.",
+            "top", "Show a live view of machines and units.",
             more: """
-                Each machine says itself how it fares: its load, how much of its memory is in use, and for how much \
-                of the time something waited for a processor or for memory. Below stand the units that wait or \
-                fail, and why. 'martlet store top' shows the store.
+                Shows each machine's load average, memory usage, and CPU and memory pressure (the \
+                share of time in which tasks were stalled). Pending and failed units are listed \
+                below, with the reason. Press 'q' to quit. For the store, see 'martlet store \
+                top'.
                 """)
     }
-    @Flag(help: "Look once, and end.") package var once = false
-    @Option(help: ArgumentHelp("Between two looks; 1s when not told.", valueName: "time"))
-    package var every: Length?
+    @Flag(help: "Print one sample and exit.") package var once = false
+    @Option(help: ArgumentHelp("The refresh interval. Default: 1s.", valueName: "duration"))
+    package var interval: Length?
+    /// A hidden alias of `--interval`.
+    @Option(help: .private) package var every: Length?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let survey = Survey(session)
         defer { survey.close() }
-        let screen = LiveScreen(session, every: every?.span ?? .seconds(1))
+        let screen = LiveScreen(session, every: (interval ?? every)?.span ?? .seconds(1))
         defer { screen.end() }
         try screen.run(once: once) { stop throws(Complaint) in try survey.look(stop) }
     }
 }
 
-/// Asks the store what there is, and each machine how it fares.
+/// Reads the units and machines from the store, and polls each machine for its resource usage.
 private final class Survey {
     private let session: Session
     private var lines: [String: MachineLine] = [:]
 
-    /// Machines that are asked in one look; of the others only the store tells.
+    /// The most machines polled per sample. The others are shown without resource usage.
     private static let most = 200
 
     init(_ session: Session) { self.session = session }

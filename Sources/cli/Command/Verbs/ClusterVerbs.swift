@@ -7,7 +7,7 @@ internal import Wire
 package struct ClusterNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "cluster", "Create a cluster's credentials and cloud-configs.",
+            "cluster", "Create a cluster's credentials and cloud-configs, or remove a worker.",
             [ClusterInitVerb.self, ClusterForgetVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -17,10 +17,10 @@ package struct ClusterNoun: ParsableCommand {
 package struct ClusterInitVerb: Verb {
     package static let examples = [
         Example(
-            "Three members",
+            "Set up a cluster of three members",
             "martlet cluster init --member m1=10.0.0.1 --member m2=10.0.0.2 --member m3=10.0.0.3"),
         Example(
-            "One member that you can log in to",
+            "Set up one member with SSH access",
             "martlet cluster init ./lab --member 10.0.0.1 --ssh-key id_ed25519.pub"),
     ]
     package static var configuration: CommandConfiguration {
@@ -33,12 +33,12 @@ package struct ClusterInitVerb: Verb {
                 """)
     }
 
-    @Argument(help: "The folder for the files; it is created if it is missing.")
+    @Argument(help: "The output directory. It is created if it does not exist.")
     package var dir = "martlet-cluster"
 
     @Option(
         help: ArgumentHelp(
-            "The IP address of a member, and the host name that it gets. May be repeated.",
+            "The IP address of a member and, optionally, its host name. Repeat for each member.",
             valueName: "[name=]address"))
     package var member: [String] = []
 
@@ -79,8 +79,17 @@ package struct ClusterInitVerb: Verb {
     }
 
     private func prepare() throws(Complaint) -> ClusterFiles {
-        guard !dir.isEmpty else { throw .misused("the folder's name is empty") }
-        guard !member.isEmpty else { throw .misused("name each member with --member ADDRESS") }
+        guard !dir.isEmpty else { throw .misused("the directory name is empty") }
+        guard !member.isEmpty else {
+            throw .misused("specify each member with --member [NAME=]ADDRESS")
+        }
+        if member.contains(where: { $0.contains(",") }) {
+            let flags = member.flatMap { $0.split { $0 == "," || $0 == " " } }.map {
+                "--member \($0)"
+            }
+            throw .misused(
+                "--member takes one member; repeat the flag: \(flags.joined(separator: " "))")
+        }
         let keys = try sshKey.map(ClusterInitVerb.publicKeys).flatMap { $0 }
         do {
             return ClusterFiles(
@@ -111,7 +120,7 @@ package struct ClusterInitVerb: Verb {
     private func install(_ files: ClusterFiles, _ session: Session) -> String? {
         guard !noInstall, let path = session.userConfigPath else { return nil }
         guard !Descriptor.exists(path) else {
-            session.note("'\(path)' exists and was left as it is")
+            session.note("'\(path)' already exists and was not changed")
             return nil
         }
         do {
@@ -131,7 +140,7 @@ package struct ClusterInitVerb: Verb {
         let lines = [
             "Wrote the CA, your credentials and two cloud-configs to \(dir).",
             installed.map { "Installed your credentials as \($0)." },
-            "Keep the folder secret: member.yaml and pki/ give full control of the cluster.", "",
+            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.", "",
             "Next:",
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",
@@ -144,7 +153,8 @@ package struct ClusterInitVerb: Verb {
 package struct ClusterForgetVerb: Verb {
     package static let examples = [
         Example(
-            "Before its replacement boots with the same name", "martlet cluster forget w1 --yes")
+            "Forget a worker before its replacement boots with the same name",
+            "martlet cluster forget w1 --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -156,7 +166,7 @@ package struct ClusterForgetVerb: Verb {
     }
 
     @Argument(help: "The worker's name.") package var name: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 

@@ -6,7 +6,7 @@ internal import EventLoop
 
 package struct DNSNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
-        noun("dns", "Names, as this machine's martlet-discovery knows them.", [ResolveVerb.self])
+        noun("dns", "Query the DNS server of martlet-discovery.", [ResolveVerb.self])
     }
     @OptionGroup package var reach: Reach
     package init() {}
@@ -14,29 +14,31 @@ package struct DNSNoun: ParsableCommand {
 
 package struct ResolveVerb: Verb {
     package static let examples = [
-        Example("Where a service is", "martlet dns resolve web.service.martlet"),
+        Example("Look up the addresses of a service", "martlet dns resolve web.service.martlet"),
         Example(
-            "With ports and weights", "martlet dns resolve _web._tcp.service.martlet --type srv"),
-        Example("Who has an address", "martlet dns resolve 10.0.0.1"),
+            "Look up its ports and weights",
+            "martlet dns resolve _web._tcp.service.martlet --type srv"),
+        Example("Do a reverse lookup", "martlet dns resolve 10.0.0.1"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "resolve", "Ask for a name as programs do, by DNS.",
+            "resolve", "Look up a name or an address in DNS.",
             more: """
-                Services are NAME.service.martlet, those with a tag TAG.NAME.service.martlet, \
-                machines NAME.node.martlet; a zone may stand before the domain. Exit code 1 when \
-                there is no such name, or nothing of the type.
+                Services are named NAME.service.martlet, or TAG.NAME.service.martlet to filter by \
+                tag. Machines are named NAME.node.martlet. A zone may precede the domain. Exits \
+                with 1 if the name does not exist or has no records of the type.
                 """)
     }
 
-    @Argument(help: "A name, or an IP address.") package var name: String
+    @Argument(help: "A DNS name or an IP address.") package var name: String
     @Option(
         help: ArgumentHelp(
-            "Which records: a, aaaa, srv, txt, ptr, cname, mx, ns, soa, any. Else a; ptr for an "
-                + "address.", valueName: "type"))
+            "The record type: a, aaaa, srv, txt, ptr, cname, mx, ns, soa or any. "
+                + "Default: a, or ptr for an address.", valueName: "type"))
     package var type: String?
     @Option(
-        help: ArgumentHelp("Who is asked. Else 127.0.0.1:53.", valueName: "host:port"))
+        help: ArgumentHelp(
+            "The DNS server to query. Default: 127.0.0.1:53.", valueName: "host:port"))
     package var server: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -58,10 +60,12 @@ package struct ResolveVerb: Verb {
     private func question() throws(Complaint) -> Question {
         let address = IPAddress(name)
         guard let asked = address.map({ DomainName(back: $0) }) ?? DomainName(name) else {
-            throw .misused("'\(name)' is neither a name nor an IP address")
+            throw .misused("'\(name)' is neither a DNS name nor an IP address")
         }
         guard let type = RecordType(type ?? (address == nil ? "a" : "ptr")) else {
-            throw .misused("--type '\(type ?? "")': write a, aaaa, srv, txt, ptr, mx, ns or any")
+            throw .misused(
+                "invalid --type '\(type ?? "")': use a, aaaa, srv, txt, ptr, cname, mx, ns, soa or any"
+            )
         }
         return Question(asked, type, id: UInt16(truncatingIfNeeded: Loop.seed()))
     }
@@ -70,20 +74,22 @@ package struct ResolveVerb: Verb {
         let text = server ?? "127.0.0.1:53"
         guard case .host(let host, let port)? = try? Address(text, defaultPort: 53),
             let address = SocketAddress(literal: host, port: port)
-        else { throw .misused("--server '\(text)': write an IP address and a port") }
+        else {
+            throw .misused("invalid --server '\(text)': use an IP address and an optional port")
+        }
         return address
     }
 
     private static func words(_ code: UInt16, _ question: Question) -> String {
         switch ResponseCode(rawValue: code) {
-        case .noSuchName: "there is no name '\(question.name)'"
-        case .refused: "the server does not answer questions about '\(question.name)'"
-        default: "the server could not find out about '\(question.name)' (code \(code))"
+        case .noSuchName: "name '\(question.name)' not found (NXDOMAIN)"
+        case .refused: "the server refused the query for '\(question.name)' (REFUSED)"
+        default: "the server failed to resolve '\(question.name)' (response code \(code))"
         }
     }
 
     static func words(_ response: Response) -> String {
-        var table = Table(["name", "seconds", "type", "content"], right: [1])
+        var table = Table(["NAME", "TTL", "TYPE", "DATA"], right: [1])
         for record in response.records {
             let content = record.content
             table.add(["\(record.name)", "\(record.timeToLive)", "\(content.type)", "\(content)"])
@@ -111,7 +117,7 @@ package struct ResolveVerb: Verb {
     }
 }
 
-/// One question to one server.
+/// Sends one DNS query to one server, over UDP or TCP, and waits for the response.
 private final class DNSInquiry {
     private let session: Session
     private let server: SocketAddress
@@ -135,7 +141,7 @@ private final class DNSInquiry {
             throw .failed(error.description)
         }
         defer { socket.close() }
-        socket.onRefusal = { self.failure = "nobody listens there" }
+        socket.onRefusal = { self.failure = "connection refused" }
         socket.send(question.encoded)
         return try wait()
     }
@@ -160,7 +166,7 @@ private final class DNSInquiry {
 
     private func ask(_ stream: Stream) {
         let message = question.encoded
-        stream.onEnd = { _ in self.failure = "it closed the connection" }
+        stream.onEnd = { _ in self.failure = "the server closed the connection" }
         stream.onRead = { bytes in
             guard bytes.count >= 2 else { return 0 }
             let size = Int(bytes[0]) << 8 | Int(bytes[1])
@@ -182,7 +188,7 @@ private final class DNSInquiry {
         _ = session.loop.run(for: limit) { self.response != nil || self.failure != nil }
         if let response { return response }
         throw .failed(
-            "cannot ask \(server.address): \(failure ?? "it did not answer in time"). Start "
-                + "martlet-discovery, or say who is to be asked with --server")
+            "cannot query \(server.address): \(failure ?? "timed out"). Start "
+                + "martlet-discovery, or choose another server with --server")
     }
 }

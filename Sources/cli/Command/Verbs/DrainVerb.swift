@@ -9,25 +9,30 @@ internal import Wire
 
 package struct MachineDrainVerb: Verb {
     package static let examples = [
-        Example("Before it is switched off", "martlet machine drain m1"),
-        Example("What would go where, and what could not", "martlet machine drain m1 --dry-run"),
-        Example("Empty in an hour, whatever happens", "martlet machine drain m1 --deadline 1h"),
+        Example("Drain a machine before maintenance", "martlet machine drain m1"),
+        Example("Preview where its units would move", "martlet machine drain m1 --dry-run"),
+        Example(
+            "Stop units that have not moved after an hour", "martlet machine drain m1 --deadline 1h"
+        ),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "drain", "Move what a machine runs elsewhere.",
+            "drain", "Cordon a machine and move its units to other machines.",
             more: """
-                Each unit runs elsewhere before it is stopped here; one that suits no other machine stays, unless \
-                there is a deadline. Units that are to be everywhere stay, too. It waits until nothing is left to \
-                move, for as long as --timeout says.
+                Each unit is started on another machine before it is stopped on this one, unless \
+                it sets Exclusive=. A unit that fits on no other machine stays, unless --deadline \
+                is given. Global units also stay. The command waits until no units are left to \
+                move, for at most --timeout (default: 10m).
                 """)
     }
-    @Argument(help: "Its name.") package var machine: String
-    @Flag(help: "Do not wait until it is empty.") package var noBlock = false
-    @Flag(help: "Only say what would go where, and what could not.") package var dryRun = false
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @Flag(help: "Do not wait for the drain to finish.") package var noBlock = false
+    @Flag(help: "Only print where each unit would move, or why it cannot.") package var dryRun =
+        false
     @Option(
         help: ArgumentHelp(
-            "Stop what has no other place after this time, as in '30m'.", valueName: "time"))
+            "Stop units that have not moved after this time, such as '30m'.", valueName: "duration")
+    )
     package var deadline: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -35,14 +40,15 @@ package struct MachineDrainVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let end = try deadline.map { text throws(Complaint) in
             guard let span = Quantity.span(text) else {
-                throw .misused("'\(text)' is no time: write '30s', '10m' or '2h'")
+                throw .misused(
+                    "invalid --deadline '\(text)': use a duration such as '30s', '10m' or '2h'")
             }
             return Loop.wallClock + span
         }
         let book = try session.unitBook(ofAll: true)
         let machine = try session.knownMachine(machine, book)
         if dryRun { return try rehearse(machine, book, session) }
-        try session.mark([machine], "is to be emptied") {
+        try session.mark([machine], "is draining") {
             $0.cordoned = true
             $0.draining = true
             $0.deadline = end?.nanoseconds ?? 0
@@ -52,26 +58,28 @@ package struct MachineDrainVerb: Verb {
         let span = session.reach.timeout?.span ?? Limits.drain
         let (after, isEmpty) = try session.watchUnits(for: span, ofAll: true) { book in
             let left = book.toMove(from: machine).count
-            if left != shown { session.terminal.show(bar: "\(left) units are still to go") }
+            if left != shown {
+                session.terminal.show(bar: "\(Spelling.count(left, "unit")) left to move")
+            }
             shown = left
             return left == 0
         }
-        guard !isEmpty else { return session.note("'\(machine)' is empty") }
+        guard !isEmpty else { return session.note("'\(machine)' drained") }
         let left = after.toMove(from: machine)
         throw .failed(
-            "'\(machine)' still runs \(left.joined(separator: ", ")): "
-                + (left.compactMap { after.verdicts[$0] }.first ?? "it goes on"))
+            "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
+                + (left.compactMap { after.verdicts[$0] }.first ?? "the drain continues"))
     }
 
     private func rehearse(
         _ machine: String, _ book: UnitBook, _ session: Session
     ) throws(Complaint) {
         guard let record = book.machines[machine] else {
-            throw .failed("'\(machine)' is away: what it ran runs elsewhere, or waits")
+            throw .failed("machine '\(machine)' is offline: its units are rescheduled or pending")
         }
         let moves = book.placement().rehearse(
             emptying: Machine(record, book.marks[machine], name: machine), at: .zero)
-        var table = Table(["unit", "goes to", "stays because"])
+        var table = Table(["UNIT", "DESTINATION", "BLOCKED-BY"])
         var rows: [JSON] = []
         for move in moves {
             switch move {
@@ -85,12 +93,12 @@ package struct MachineDrainVerb: Verb {
             }
         }
         session.print(
-            .array(rows), or: moves.isEmpty ? "'\(machine)' has nothing to move" : table.text)
+            .array(rows), or: moves.isEmpty ? "'\(machine)' has no units to move" : table.text)
     }
 }
 
 extension UnitBook {
-    /// The scheduler's rules, with what the store says of the cluster now.
+    /// The scheduler's placement state, rebuilt from the store's current data.
     func placement() -> Placement {
         var placement = Placement(seed: 0)
         for name in machines.keys.sorted() {
@@ -110,7 +118,7 @@ extension UnitBook {
             guard let unit = try? UnitName(text) else { continue }
             var faults: [UnitFault] = []
             let demand = Demand(UnitFile(wishes[text]!.text), of: unit, &faults)
-            // Which of a job's instances are to run, only its leader knows.
+            // Only the leading scheduler knows which instances of a job should run.
             guard faults.isEmpty, !demand.isJob else { continue }
             placement.set(unit: unit, wishes[text]!.wish(demand))
         }

@@ -6,41 +6,46 @@ internal import Wire
 
 package struct UnitImportVerb: Verb {
     package static let examples = [
-        Example("Run what a file of manifests describes", "martlet unit import -f shop.yaml"),
-        Example("See the units that it is", "martlet unit import -f shop.yaml --dry-run"),
-        Example("Keep them as files", "martlet unit import -f shop.yaml --into units/"),
+        Example("Run the workloads in a manifest file", "martlet unit import -f shop.yaml"),
+        Example("Print the generated units", "martlet unit import -f shop.yaml --dry-run"),
+        Example("Save them as unit files", "martlet unit import -f shop.yaml --output-dir units/"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "import", "Make units of Kubernetes' manifests, and run them.",
+            "import", "Convert Kubernetes manifests to units and start them.",
             more: """
-                Pod, Deployment, StatefulSet, DaemonSet, Job and CronJob are taken. A container is a service that runs \
-                podman, which has to be on the machines ('apt-get install podman'); one that has to look at itself by \
-                HTTP or TCP needs curl or nc in its image. Volumes of 'emptyDir' are in memory, and go with the Pod; \
-                a claim is a volume of podman's on the machine where the Pod began, and keeps it there. Nothing is \
-                left out: what is not supported is an error with its line. 'martlet unit export kubernetes' makes the \
-                same manifests of the units.
+                Supports Pod, Deployment, StatefulSet, DaemonSet, Job and CronJob. Each container \
+                becomes a service that runs podman, which must be installed on the machines \
+                ('apt-get install podman'). A container with an HTTP or TCP probe needs curl or \
+                nc in its image. An emptyDir volume is held in memory and deleted with the Pod. A \
+                persistent volume claim becomes a podman volume on the machine where the Pod \
+                first started, and pins the Pod to that machine. Nothing is dropped silently: an \
+                unsupported field is an error with its line number. 'martlet unit export \
+                kubernetes' converts the units back to the same manifests.
                 """)
     }
     @Option(
         name: [.customShort("f"), .long],
         help: ArgumentHelp(
-            "A file of manifests; '-' is standard input. May be repeated.", valueName: "path"))
+            "A manifest file, or '-' for standard input. May be repeated.", valueName: "path"))
     package var file: [String] = []
-    @Flag(help: "Print the units, and change nothing.") package var dryRun = false
+    @Flag(help: "Print the units without submitting them.") package var dryRun = false
     @Option(
-        help: ArgumentHelp("Write the units into this folder, and run none.", valueName: "folder"))
-    package var into: String?
-    @Flag(help: "Do not wait until they run.") package var noBlock = false
+        help: ArgumentHelp(
+            "Write the unit files to this directory instead of submitting them.", valueName: "dir"))
+    package var outputDir: String?
+    /// A hidden alias of `--output-dir`.
+    @Option(help: .private) package var into: String?
+    @Flag(help: "Do not wait for the units to start.") package var noBlock = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard !file.isEmpty else { throw .misused("name a file of manifests with -f") }
+        guard !file.isEmpty else { throw .misused("specify a manifest file with -f") }
         var units: [Manifests.Unit] = []
         for path in file { units += try session.units(ofManifests: path) }
         if dryRun { return session.show(units) }
-        if let into { return try session.write(units, into: into) }
+        if let directory = outputDir ?? into { return try session.write(units, into: directory) }
         let drafts = units.map {
             UnitDraft(name: $0.name, path: $0.name.description, text: $0.text)
         }
@@ -77,13 +82,13 @@ extension Session {
         terminal.print(units.map { "# \($0.name)\n\($0.text)" }.joined(separator: "\n"))
     }
 
-    /// Files that are there already stay.
+    /// Writes nothing if one of the files already exists.
     fileprivate func write(_ units: [Manifests.Unit], into folder: String) throws(Complaint) {
         try Descriptor.makeFolder(folder)
         let base = folder.hasSuffix("/") ? folder : folder + "/"
         for unit in units where Descriptor.exists(base + unit.name.description) {
             throw .failed(
-                "'\(base)\(unit.name)' is there already and is left as it is; move it away first")
+                "'\(base)\(unit.name)' already exists; move or delete it first")
         }
         for unit in units {
             try Descriptor.writeNew(
@@ -97,7 +102,9 @@ extension Session {
 
 package struct UnitExportNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
-        noun("export", "Units as other systems have them.", [UnitExportKubernetesVerb.self])
+        noun(
+            "export", "Export units in the formats of other systems.",
+            [UnitExportKubernetesVerb.self])
     }
     @OptionGroup package var reach: Reach
     package init() {}
@@ -105,44 +112,52 @@ package struct UnitExportNoun: ParsableCommand {
 
 package struct UnitExportKubernetesVerb: Verb {
     package static let examples = [
-        Example("All units of the cluster", "martlet unit export kubernetes > cluster.yaml"),
-        Example("One of them", "martlet unit export kubernetes shop:web@.service"),
-        Example("Files, without a cluster", "martlet unit export kubernetes -f units/"),
+        Example("Export all units of the cluster", "martlet unit export kubernetes > cluster.yaml"),
+        Example("Export one unit", "martlet unit export kubernetes shop:web@.service"),
+        Example(
+            "Convert local unit files, without a cluster",
+            "martlet unit export kubernetes -f units/"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "kubernetes", "Print units as Kubernetes' manifests.",
+            "kubernetes", "Print units as Kubernetes manifests.",
             more: """
-                Units that run podman, imported or written by hand, become Deployments and their like. What a manifest \
-                cannot say is an error with its line, and nothing is printed. With --on-hosts such units become Pods \
-                with all rights that hand them to their node's own systemd: a way to go on, not one to stay on.
+                Units that run podman, whether imported or written by hand, become Deployments \
+                and other workload resources. A setting that a manifest cannot express is an \
+                error with its line number, and nothing is printed. With --host-systemd, such \
+                units become privileged Pods that run the unit under the node's own systemd. That \
+                is meant as a temporary step in a migration.
                 """)
     }
-    @Argument(help: ArgumentHelp("Units; without one, all.", valueName: "unit"))
+    @Argument(help: ArgumentHelp("The units to export. Default: all units.", valueName: "unit"))
     package var units: [String] = []
     @Option(
         name: [.customShort("f"), .long],
         help: ArgumentHelp(
-            "Files or folders in place of the cluster's units. May be repeated.", valueName: "path")
+            "Export this unit file or directory instead of the cluster's units. May be repeated.",
+            valueName: "path")
     )
     package var file: [String] = []
-    @Flag(help: "Hand units that have no counterpart to the nodes' own systemd.")
-    package var onHosts = false
+    @Flag(help: "Run units that have no Kubernetes equivalent under the nodes' systemd.")
+    package var hostSystemd = false
+    /// A hidden alias of `--host-systemd`.
+    @Flag(help: .private) package var onHosts = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let chosen = try wanted(session)
         guard !chosen.isEmpty else {
-            throw .failed("there is no unit to export. Try 'martlet unit list-files'")
+            throw .failed("no units to export. Try 'martlet unit list-files'")
         }
-        let exported = Manifests.manifests(of: chosen, onHosts: onHosts)
+        let exported = Manifests.manifests(of: chosen, onHosts: hostSystemd || onHosts)
         guard exported.refused.isEmpty else {
             let lines = exported.refused.prefix(Limits.complaints).map { refusal in
                 "  \(refusal.unit): " + refusal.faults.map(\.description).joined(separator: "; ")
             }
             throw .failed(
-                "Kubernetes has no word for \(Spelling.count(exported.refused.count, "unit")); see --on-hosts:\n"
+                "cannot convert \(Spelling.count(exported.refused.count, "unit")) to Kubernetes "
+                    + "manifests; see --host-systemd:\n"
                     + lines.joined(separator: "\n"))
         }
         session.terminal.print(exported.manifests)
@@ -150,7 +165,7 @@ package struct UnitExportKubernetesVerb: Verb {
 
     private func wanted(_ session: Session) throws(Complaint) -> [Manifests.Unit] {
         if !file.isEmpty {
-            guard units.isEmpty else { throw .misused("name units or files, not both") }
+            guard units.isEmpty else { throw .misused("specify units or --file, not both") }
             return try session.drafts(file).map { Manifests.Unit($0.name, $0.text) }
         }
         let known = try session.wishes()
@@ -167,7 +182,7 @@ package struct UnitExportKubernetesVerb: Verb {
                 $0 == name.description || $0.hasPrefix("\(name.prefix)_")
             }
             guard family.contains(name.description) else {
-                throw .failed("there is no '\(name)'. Try 'martlet unit list-files'")
+                throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'")
             }
             for text in family {
                 chosen.append(Manifests.Unit(try session.unitName(text), known[text]!.wish.asFile))
@@ -178,7 +193,7 @@ package struct UnitExportKubernetesVerb: Verb {
 }
 
 extension UnitWish {
-    /// Its text, with the number that 'martlet unit scale' gave it.
+    /// The unit file, with `Count=` as set by 'martlet unit scale'.
     fileprivate var asFile: String {
         guard count > 0 else { return text }
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)

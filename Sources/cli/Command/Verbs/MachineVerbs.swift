@@ -7,7 +7,7 @@ internal import Wire
 package struct MachineNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "machine", "The machines that run the cluster's units.",
+            "machine", "Manage the machines that run units.",
             [
                 MachineListVerb.self, MachineShowVerb.self, MachineWhyVerb.self,
                 MachineLabelVerb.self,
@@ -20,9 +20,9 @@ package struct MachineNoun: ParsableCommand {
 }
 
 package struct MachineListVerb: Verb {
-    package static let examples = [Example("All machines", "martlet machine list")]
+    package static let examples = [Example("List all machines", "martlet machine list")]
     package static var configuration: CommandConfiguration {
-        entry("list", "List the machines and what they run.", aliases: ["ls"])
+        entry("list", "List machines with their state, unit count and labels.", aliases: ["ls"])
     }
     @OptionGroup package var reach: Reach
     package init() {}
@@ -37,7 +37,7 @@ package struct MachineListVerb: Verb {
 }
 
 extension Session {
-    /// By its name, its id, or how the id begins: fleet's tools show eight letters of it.
+    /// Finds a machine by name, id or id prefix; fleetctl shows the first eight characters of an id.
     func knownMachine(_ name: String, _ book: UnitBook) throws(Complaint) -> String {
         guard !book.machineNames.contains(name) else { return name }
         let alike = book.machines.keys.sorted().filter {
@@ -45,18 +45,20 @@ extension Session {
         }
         if alike.count == 1 { return alike[0] }
         guard alike.isEmpty else {
-            throw .misused("'\(name)' may be \(alike.joined(separator: " or ")): write more of it")
+            throw .misused(
+                "machine id '\(name)' is ambiguous: it matches \(alike.joined(separator: ", ")). "
+                    + "Use a longer prefix or the name")
         }
         let near = Suggestion.nearest(to: name, among: book.machineNames)
         throw .failed(
-            "there is no machine '\(name)'. "
+            "machine '\(name)' not found. "
                 + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet machine list'"))
     }
 
     func mark(
         _ names: [String], _ done: String, _ body: (inout MachineMark) -> Void
     ) throws(Complaint) {
-        guard !names.isEmpty else { throw .misused("name at least one machine") }
+        guard !names.isEmpty else { throw .misused("specify at least one machine") }
         let book = try unitBook(ofAll: true)
         var known: [String] = []
         for name in names { known.append(try knownMachine(name, book)) }
@@ -64,7 +66,7 @@ extension Session {
             var mark = book.marks[name] ?? MachineMark()
             body(&mark)
             let key = SystemKeys.marks + Array(name.utf8)
-            let _: PutResponse = try ask("mark '\(name)'") {
+            let _: PutResponse = try ask("update machine '\(name)'") {
                 $0.put(PutRequest(key: key, value: mark.encoded), patience, then: $1)
             }
         }
@@ -75,11 +77,11 @@ extension Session {
 }
 
 package struct MachineShowVerb: Verb {
-    package static let examples = [Example("One machine and its units", "martlet machine show m1")]
+    package static let examples = [Example("Show one machine", "martlet machine show m1")]
     package static var configuration: CommandConfiguration {
-        entry("show", "Show a machine and what it runs.")
+        entry("show", "Show a machine's state, capacity and units.")
     }
-    @Argument(help: "Its name.") package var machine: String
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -92,11 +94,13 @@ package struct MachineShowVerb: Verb {
 }
 
 package struct MachineWhyVerb: Verb {
-    package static let examples = [Example("Why it has so little", "martlet machine why m1")]
+    package static let examples = [
+        Example("Find out why a machine runs few units", "martlet machine why m1")
+    ]
     package static var configuration: CommandConfiguration {
-        entry("why", "Say why a machine has the units it has, and not the others.")
+        entry("why", "Explain why units are not scheduled on a machine.")
     }
-    @Argument(help: "Its name.") package var machine: String
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -114,33 +118,34 @@ package struct MachineWhyVerb: Verb {
 
 package struct MachineLabelVerb: Verb {
     package static let examples = [
-        Example("Say what it has", "martlet machine label m1 disk=ssd"),
-        Example("Take it back", "martlet machine label m1 disk="),
+        Example("Set a label", "martlet machine label m1 disk=ssd"),
+        Example("Remove a label", "martlet machine label m1 disk="),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "label", "Give a machine labels that units can ask for.",
-            more: "They count before what it says of itself (martlet-scheduler --label).")
+            "label", "Set or remove the labels of a machine.",
+            more: "Units select machines by label with MachineMetadata=. These labels override "
+                + "those set with 'martlet-scheduler --label'.")
     }
-    @Argument(help: "Its name.") package var machine: String
-    @Argument(help: "Labels; without a value, to be taken back.") package var labels: [String]
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @Argument(help: "Labels as KEY=VALUE. KEY= removes a label.") package var labels: [String]
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard labels.count <= Limits.labels else {
-            throw .misused("a machine has at most \(Limits.labels) labels")
+            throw .misused("a machine can have at most \(Limits.labels) labels")
         }
         var changes: [(name: String, value: String)] = []
         for text in labels {
             let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard halves.count == 2, !halves[0].isEmpty else {
                 throw .misused(
-                    "'\(text)' is no label: write 'disk=ssd', or 'disk=' to take it back")
+                    "invalid label '\(text)': use KEY=VALUE, or KEY= to remove a label")
             }
             changes.append((String(halves[0]), String(halves[1])))
         }
-        try session.mark([machine], "has its labels") { mark in
+        try session.mark([machine], "labeled") { mark in
             for change in changes {
                 mark.labels.removeAll { $0.name == change.name }
                 mark.labels.append(MachineLabel(name: change.name, value: change.value))
@@ -150,30 +155,34 @@ package struct MachineLabelVerb: Verb {
 }
 
 package struct MachineCordonVerb: Verb {
-    package static let examples = [Example("Nothing new for it", "martlet machine cordon m1")]
+    package static let examples = [
+        Example("Stop scheduling new units on a machine", "martlet machine cordon m1")
+    ]
     package static var configuration: CommandConfiguration {
-        entry("cordon", "Give machines no new units; what runs there goes on.")
+        entry("cordon", "Mark machines as unschedulable; their units keep running.")
     }
-    @Argument(help: "Their names.") package var machines: [String] = []
+    @Argument(help: "The names of the machines.") package var machines: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.mark(machines, "gets no new units") { $0.cordoned = true }
+        try session.mark(machines, "cordoned") { $0.cordoned = true }
     }
 }
 
 package struct MachineUncordonVerb: Verb {
-    package static let examples = [Example("After the work on it", "martlet machine uncordon m1")]
+    package static let examples = [
+        Example("Return a machine to service after maintenance", "martlet machine uncordon m1")
+    ]
     package static var configuration: CommandConfiguration {
-        entry("uncordon", "Let machines have units again, after 'cordon' or 'drain'.")
+        entry("uncordon", "Mark machines as schedulable again after 'cordon' or 'drain'.")
     }
-    @Argument(help: "Their names.") package var machines: [String] = []
+    @Argument(help: "The names of the machines.") package var machines: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.mark(machines, "gets units again") {
+        try session.mark(machines, "uncordoned") {
             $0.cordoned = false
             $0.draining = false
             $0.deadline = 0

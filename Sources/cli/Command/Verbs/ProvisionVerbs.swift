@@ -99,7 +99,7 @@ package struct ProvisionApplyVerb: Verb {
 
     package func perform(_ session: Session) throws(Complaint) {
         guard reach.host == nil else {
-            throw .misused("'provision apply' changes only this machine; leave out --host")
+            throw .misused("'provision apply' changes only this machine; omit --host")
         }
         let text = try readCloudConfig(file, session)
         let outcome = try openProvisioner(root, session).apply(
@@ -148,7 +148,7 @@ package struct ProvisionStatusVerb: Verb {
 
     package func perform(_ session: Session) throws(Complaint) {
         guard reach.host == nil else {
-            throw .misused("'provision status' shows only this machine; leave out --host")
+            throw .misused("'provision status' shows only this machine; omit --host")
         }
         let provisioner = try openProvisioner(root, session)
         let state: ProvisionState?

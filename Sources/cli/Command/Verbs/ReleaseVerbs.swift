@@ -66,7 +66,7 @@ package struct ReleaseBuildVerb: Verb {
     }
 
     private func signingKey() throws(Complaint) -> SigningKey {
-        guard let path = reach.key else { throw .misused("name the release key with --key") }
+        guard let path = reach.key else { throw .misused("specify the release key with --key") }
         guard let key = SigningKey(pem: try Descriptor.readAll(path: path)) else {
             throw .failed(
                 "cannot sign with '\(path)': it is not an Ed25519 private key in PEM form without "

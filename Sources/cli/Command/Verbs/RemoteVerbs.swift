@@ -9,24 +9,26 @@ internal import Wire
 
 package struct UnitJournalVerb: Verb {
     package static let examples = [
-        Example("What it said last", "martlet unit journal web.service"),
-        Example("Go on, wherever it goes", "martlet unit journal -f web.service"),
-        Example("All instances of a template", "martlet unit journal --lines 100 worker@.service"),
+        Example("Show the most recent logs of a unit", "martlet unit journal web.service"),
+        Example("Follow the logs", "martlet unit journal -f web.service"),
+        Example(
+            "Show the logs of all instances of a template",
+            "martlet unit journal --lines 100 worker@.service"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "journal", "Show what a unit says, wherever it runs.",
+            "journal", "Show the logs of a unit from the machines that run it.",
             more: """
-                With --follow it goes on until Ctrl-C, also when the unit moves to another machine. --json gives \
-                one object for each entry, with the journal's own fields.
+                With --follow, new entries are printed until Ctrl-C, even if the unit moves to \
+                another machine. With --json, each entry is one object with the journal's fields.
                 """)
     }
-    @Argument(help: "Its name, or that of a template.") package var unit: String
-    @Flag(name: .shortAndLong, help: "Go on with what it says from now on.") package var follow =
-        false
-    @Option(name: [.customShort("n"), .long], help: "So many lines of what it said before.")
+    @Argument(help: "The name of the unit or template.") package var unit: String
+    @Flag(name: .shortAndLong, help: "Keep printing new log entries.")
+    package var follow = false
+    @Option(name: [.customShort("n"), .long], help: "The number of recent log lines to show.")
     package var lines: UInt32 = 10
-    @Option(help: "What it said on this machine, also when it runs there no more.")
+    @Option(help: "Read the logs on this machine, even if the unit no longer runs there.")
     package var machine: String?
     @OptionGroup package var reach: Reach
     package init() {}
@@ -45,7 +47,8 @@ package struct UnitJournalVerb: Verb {
         reader.look(at: book, on: machine)
         if reader.isDone, reader.failures.isEmpty, !follow {
             throw .failed(
-                "\(Rendering.reason(name.description, book)). With --machine it is read where it was"
+                "\(Rendering.reason(name.description, book)). "
+                    + "Use --machine to read its logs on a machine where it ran"
             )
         }
         func isOver() -> Bool {
@@ -71,26 +74,40 @@ package struct UnitJournalVerb: Verb {
     }
 }
 
+/// The options that `unit exec` and `machine shell` share.
+package struct TTYOptions: ParsableArguments {
+    @Flag(name: .customLong("no-tty"), help: "Do not allocate a TTY, even on a terminal.")
+    package var noTTY = false
+    /// A hidden alias of `--no-tty`.
+    @Flag(help: .private) package var noTerminal = false
+    package init() {}
+
+    var isAllowed: Bool { !noTTY && !noTerminal }
+}
+
 package struct UnitExecVerb: Verb {
     package static let examples = [
-        Example("A shell beside it", "martlet unit exec web.service"),
-        Example("One command", "martlet unit exec web.service -- ls -l /var/lib/web"),
-        Example("With a file as its input", "martlet unit exec db.service -- psql <dump.sql"),
+        Example("Open a shell in a unit", "martlet unit exec web.service"),
+        Example("Run one command", "martlet unit exec web.service -- ls -l /var/lib/web"),
+        Example(
+            "Run a command with a file as its input",
+            "martlet unit exec db.service -- psql <dump.sql"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "exec", "Run a command beside a unit, where it runs.",
+            "exec", "Run a command inside a running unit.",
             more: """
-                It runs in the unit's cgroup and namespaces, as its user, with its environment and no more rights \
-                than it has; only a filter of system calls does not hold for it. Its exit code is handed on. On a \
-                terminal it has one, too; there, Ctrl-] three times leaves a command that does not listen.
+                The command runs in the unit's cgroup and namespaces, with the unit's user and \
+                environment and no additional privileges. The unit's system call filter does not \
+                apply to it. martlet exits with the command's exit code. If standard input and \
+                output are a terminal, a TTY is allocated; press Ctrl-] three times to \
+                disconnect.
                 """)
     }
-    @Argument(help: "Its name.") package var unit: String
-    @Option(help: "Where, if it runs on several machines.") package var machine: String?
-    @Flag(name: .customLong("no-terminal"), help: "Pipes, though this is a terminal.")
-    package var noTerminal = false
-    @Argument(parsing: .postTerminator, help: "What to run, after '--'; a shell when left out.")
+    @Argument(help: "The name of the unit.") package var unit: String
+    @Option(help: "The machine to use if the unit runs on several.") package var machine: String?
+    @OptionGroup package var tty: TTYOptions
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'. Default: a shell.")
     package var command: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
@@ -101,40 +118,40 @@ package struct UnitExecVerb: Verb {
         let running = book.kept(name.description).filter { $0.report?.active == "active" }
             .map(\.machine)
         guard let place = machine ?? running.first else {
-            throw .failed("'\(name)' does not run now. Try 'martlet unit why \(name)'")
+            throw .failed("'\(name)' is not running. Try 'martlet unit why \(name)'")
         }
         guard running.contains(place) else {
-            throw .failed("'\(name)' does not run on '\(place)'. Try 'martlet unit status \(name)'")
+            throw .failed(
+                "'\(name)' is not running on '\(place)'. Try 'martlet unit status \(name)'")
         }
         guard machine != nil || running.count == 1 else {
             throw .misused(
-                "'\(name)' runs on \(running.joined(separator: ", ")): say which with --machine")
+                "'\(name)' runs on \(running.joined(separator: ", ")): choose one with --machine")
         }
         let remote = try RemoteCommand(
-            session, "run a command beside '\(name)'", on: place, book, wantsTerminal: !noTerminal)
+            session, "run a command in '\(name)'", on: place, book, wantsTerminal: tty.isAllowed)
         try remote.run(.exec(name), command)
     }
 }
 
 package struct MachineShellVerb: Verb {
     package static let examples = [
-        Example("A shell", "martlet machine shell m1"),
-        Example("One command", "martlet machine shell m1 -- df -h"),
+        Example("Open a shell on a machine", "martlet machine shell m1"),
+        Example("Run one command", "martlet machine shell m1 -- df -h"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
             "shell", "Run a shell or a command on a machine, as root.",
             more: """
-                It goes through the machine's martlet-scheduler, and needs no account there: who may is decided by \
-                the store ('martlet store role grant ROLE --call shell'), which writes down who did. A scheduler \
-                that runs a user's units runs it as that user. On a terminal, Ctrl-] three times leaves a command \
-                that does not listen.
+                The machine's martlet-scheduler runs the command, so you need no account there. \
+                The store authorizes the call ('martlet store role grant ROLE --call shell') and \
+                records it in its audit log. A scheduler started with --user runs the command as \
+                its own user. On a terminal, press Ctrl-] three times to disconnect.
                 """)
     }
-    @Argument(help: "Its name.") package var machine: String
-    @Flag(name: .customLong("no-terminal"), help: "Pipes, though this is a terminal.")
-    package var noTerminal = false
-    @Argument(parsing: .postTerminator, help: "What to run, after '--'; a shell when left out.")
+    @Argument(help: "The name of the machine.") package var machine: String
+    @OptionGroup package var tty: TTYOptions
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'. Default: a shell.")
     package var command: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
@@ -143,7 +160,8 @@ package struct MachineShellVerb: Verb {
         let book = try session.unitBook(ofAll: true)
         let machine = try session.knownMachine(machine, book)
         let remote = try RemoteCommand(
-            session, "run a command on '\(machine)'", on: machine, book, wantsTerminal: !noTerminal)
+            session, "run a command on '\(machine)'", on: machine, book,
+            wantsTerminal: tty.isAllowed)
         try remote.run(.shell, command)
     }
 }

@@ -7,7 +7,7 @@ internal import Wire
 package struct SecretNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "secret", "What units are given to know, and nobody else is shown.",
+            "secret", "Manage secrets that are passed to units as credentials.",
             [SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -15,7 +15,7 @@ package struct SecretNoun: ParsableCommand {
 }
 
 extension Session {
-    /// Of a name that a unit can ask for; before a colon stands whose units those are.
+    /// The store key of `[NAMESPACE:]NAME`. Throws unless `Secret=` would accept each part.
     fileprivate func key(ofSecret name: String) throws(Complaint) -> [UInt8] {
         let words = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         for word in words {
@@ -25,8 +25,8 @@ extension Session {
                 Demand(wish, of: unit, &faults).secrets == [String(word)]
             else {
                 throw .misused(
-                    "'\(name)' is no name of a secret: letters, digits and '-' are possible, and before a "
-                        + "colon the namespace of its units")
+                    "invalid secret name '\(name)': use letters, digits and '-', "
+                        + "optionally after 'NAMESPACE:'")
             }
         }
         return SystemKeys.secrets + Array(name.utf8)
@@ -35,20 +35,23 @@ extension Session {
 
 package struct SecretPutVerb: Verb {
     package static let examples = [
-        Example("From a file", "martlet secret put db-password password.txt"),
-        Example("From another program", "pwgen -s 32 1 | martlet secret put db-password"),
+        Example("Read a secret from a file", "martlet secret put db-password password.txt"),
+        Example(
+            "Read a secret from standard input", "pwgen -s 32 1 | martlet secret put db-password"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "put", "Keep a secret for units.",
+            "put", "Create or replace a secret.",
             more: """
-                A unit with 'Secret=NAME' in [X-Martlet] finds it in the file $CREDENTIALS_DIRECTORY/NAME, \
-                byte for byte. One that runs already does so after its next start. Units of a namespace have \
-                secrets of their own: 'shop:db-password' is for 'shop:web.service'.
+                A unit with 'Secret=NAME' in its [X-Martlet] section reads the exact bytes from \
+                the file $CREDENTIALS_DIRECTORY/NAME. A running unit gets a new value when it is \
+                next started. Each namespace has its own secrets: 'shop:web.service' uses \
+                'shop:db-password'.
                 """)
     }
-    @Argument(help: "Its name, as in 'db-password' or 'shop:db-password'.") package var name: String
-    @Argument(help: "The file that holds it. Default: standard input.") package var file: String?
+    @Argument(help: "The name of the secret, such as 'db-password' or 'shop:db-password'.")
+    package var name: String
+    @Argument(help: "The file with the value. Default: standard input.") package var file: String?
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -62,18 +65,18 @@ package struct SecretPutVerb: Verb {
         }
         guard (1...Limits.secret).contains(value.count) else {
             throw .failed(
-                "cannot keep '\(name)': a secret has 1 to \(Limits.secret) bytes, and this has "
-                    + "\(value.count)")
+                "cannot store secret '\(name)': its size must be 1 to \(Limits.secret) bytes, "
+                    + "not \(value.count)")
         }
-        let _: PutResponse = try session.ask("keep '\(name)'") {
+        let _: PutResponse = try session.ask("store secret '\(name)'") {
             $0.put(PutRequest(key: key, value: value), session.patience, then: $1)
         }
-        session.print(.string(name), or: "'\(name)' is kept")
+        session.print(.string(name), or: "stored secret '\(name)'")
     }
 }
 
 package struct SecretListVerb: Verb {
-    package static let examples = [Example("Their names", "martlet secret list")]
+    package static let examples = [Example("List all secrets", "martlet secret list")]
     package static var configuration: CommandConfiguration {
         entry("list", "List the names of all secrets.", aliases: ["ls"])
     }
@@ -92,31 +95,33 @@ package struct SecretListVerb: Verb {
         }
         session.print(
             .array(names.map { .string($0) }),
-            or: names.isEmpty ? "there are no secrets" : names.joined(separator: "\n"))
+            or: names.isEmpty ? "no secrets found" : names.joined(separator: "\n"))
     }
 }
 
 package struct SecretRemoveVerb: Verb {
     package static let examples = [
-        Example("Units that run keep theirs", "martlet secret remove db-password --yes")
+        Example(
+            "Delete a secret; running units keep their copy",
+            "martlet secret remove db-password --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("remove", "Forget a secret.", aliases: ["rm"])
+        entry("remove", "Delete a secret.", aliases: ["rm"])
     }
-    @Argument(help: "Its name.") package var name: String
-    @Flag(help: "Do not ask.") package var yes = false
+    @Argument(help: "The name of the secret.") package var name: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let key = try session.key(ofSecret: name)
-        try session.confirm(yes, "forget '\(name)'")
-        let answer: DeleteRangeResponse = try session.ask("forget '\(name)'") {
+        try session.confirm(yes, "delete secret '\(name)'")
+        let answer: DeleteRangeResponse = try session.ask("delete secret '\(name)'") {
             $0.delete(DeleteRangeRequest(key: key), session.patience, then: $1)
         }
         guard answer.deleted > 0 else {
-            throw .failed("there is no secret '\(name)'. Try 'martlet secret list'")
+            throw .failed("secret '\(name)' not found. Try 'martlet secret list'")
         }
-        session.print(.string(name), or: "'\(name)' is forgotten")
+        session.print(.string(name), or: "deleted secret '\(name)'")
     }
 }

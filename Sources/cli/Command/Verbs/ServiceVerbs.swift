@@ -9,7 +9,7 @@ internal import Wire
 package struct ServiceNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "service", "What programs offer to one another, and how they fare.",
+            "service", "Inspect, register and drain services.",
             [
                 ServiceListVerb.self, ServiceShowVerb.self, ServiceWatchVerb.self,
                 ServiceRegisterVerb.self, ServiceDeregisterVerb.self, ServiceDrainVerb.self,
@@ -25,7 +25,7 @@ extension Session {
         var catalog = Catalog()
         let request = RangeRequest(
             key: SystemKeys.services, rangeEnd: SystemKeys.end(of: SystemKeys.services))
-        let _: RangeResponse = try ask("read the services") { client, then in
+        let _: RangeResponse = try ask("read the service catalog") { client, then in
             client.scan(
                 request, patience,
                 onPart: { part in
@@ -35,13 +35,13 @@ extension Session {
         return catalog
     }
 
-    /// Of all, or of this one, which then must be there.
+    /// Reads one service, and throws if it is not in the catalog.
     fileprivate func service(_ name: String) throws(Complaint) -> Service {
         let catalog = try catalog()
         guard catalog.names.contains(name) else {
             let near = Suggestion.nearest(to: name, among: catalog.names)
             throw .failed(
-                "nobody offers '\(name)'. "
+                "service '\(name)' not found. "
                     + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet service list'"))
         }
         return catalog[name]
@@ -49,9 +49,9 @@ extension Session {
 }
 
 package struct ServiceListVerb: Verb {
-    package static let examples = [Example("All services", "martlet service list")]
+    package static let examples = [Example("List all services", "martlet service list")]
     package static var configuration: CommandConfiguration {
-        entry("list", "List the services, and how many of each are well.", aliases: ["ls"])
+        entry("list", "List services and their numbers of healthy instances.", aliases: ["ls"])
     }
 
     @OptionGroup package var reach: Reach
@@ -67,13 +67,13 @@ package struct ServiceListVerb: Verb {
 
 package struct ServiceShowVerb: Verb {
     package static let examples = [
-        Example("Who offers it, and why one is failing", "martlet service show web")
+        Example("Find out why an instance is failing", "martlet service show web")
     ]
     package static var configuration: CommandConfiguration {
-        entry("show", "Show who offers a service.")
+        entry("show", "Show the instances of a service and their health.")
     }
 
-    @Argument(help: "Its name.") package var name: String
+    @Argument(help: "The name of the service.") package var name: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -85,43 +85,46 @@ package struct ServiceShowVerb: Verb {
 
 package struct ServiceCheckVerb: Verb {
     package static let examples = [
-        Example("In a script: 0 when somebody is well", "martlet service check web"),
-        Example("A unit's section, before it is used", "martlet service check --file web.service"),
+        Example("Check a service in a script", "martlet service check web"),
+        Example(
+            "Validate the [X-Service] sections of a unit file",
+            "martlet service check --file web.service"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "check", "Fail unless somebody offers a service and is well.",
-            more: "With --file it reads the [X-Service] sections of a unit, and says what is wrong."
+            "check", "Exit with 0 if the service has a healthy instance.",
+            more: "With --file, validates the [X-Service] sections of a unit file instead."
         )
     }
 
-    @Argument(help: "Its name.") package var name: String?
-    @Option(help: ArgumentHelp("Read this unit's file instead.", valueName: "path"))
+    @Argument(help: "The name of the service.") package var name: String?
+    @Option(help: ArgumentHelp("The unit file to validate.", valueName: "path"))
     package var file: String?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         if let file { return try read(file, session) }
-        guard let name else { throw .misused("which service? Name one, or a unit with --file") }
+        guard let name else { throw .misused("specify a service, or a unit file with --file") }
         let service = try session.service(name)
         let well = service.instances.count { $0.condition == .healthy }
         guard well > 0 else {
             let why = service.instances.first { !$0.reason.isEmpty }?.reason
-            throw .failed("nobody who offers '\(name)' is well" + (why.map { ": \($0)" } ?? ""))
+            throw .failed(
+                "service '\(name)' has no healthy instance" + (why.map { ": \($0)" } ?? ""))
         }
         session.print(
             Rendering.json(name, service),
-            or: "\(well) of \(Spelling.count(service.instances.count, "instance")) well")
+            or: "\(well) of \(Spelling.count(service.instances.count, "instance")) healthy")
     }
 
     private func read(_ file: String, _ session: Session) throws(Complaint) {
-        guard name == nil else { throw .misused("a name and --file exclude one another") }
+        guard name == nil else { throw .misused("specify a service or --file, not both") }
         let unit = String(file.split(separator: "/").last ?? "")
         let text = UnitText([(file, try Descriptor.readAll(path: file))], unit: unit)
         if let fault = text.faults.first { throw .failed("\(fault)") }
         guard !text.offers.isEmpty else {
-            throw .failed("'\(file)' has no section [X-Service]")
+            throw .failed("'\(file)' has no [X-Service] section")
         }
         session.print(
             .array(
@@ -130,38 +133,40 @@ package struct ServiceCheckVerb: Verb {
                         ("name", .string($0.name)), ("port", .integer(Int64($0.port))),
                     ])
                 }),
-            or: text.offers.map { "offers '\($0.name)' on port \($0.port)" }.joined(separator: "\n")
+            or: text.offers.map { "declares service '\($0.name)' on port \($0.port)" }.joined(
+                separator: "\n")
         )
     }
 }
 
 package struct ServiceWatchVerb: Verb {
     package static let examples = [
-        Example("Who comes, who goes, who fails", "martlet service watch"),
-        Example("Of one service", "martlet service watch web --json"),
+        Example("Watch all services", "martlet service watch"),
+        Example("Watch one service, as JSON", "martlet service watch web --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "watch", "Print what changes among the services, until Ctrl-C.",
+            "watch", "Print changes to service instances until Ctrl-C.",
             more: """
-                Each line has a service, where it is, its condition and perhaps a reason, with tabs \
-                between; 'gone' is said of who offers it no more.
+                Each line has tab-separated fields: the instance's id, its address, its state \
+                and, if there is one, a reason. For a deregistered instance, the id is followed \
+                by 'removed'.
                 """)
     }
 
-    @Argument(help: "Its name; else all.") package var name: String?
-    @Option(help: ArgumentHelp("End after so many changes.", valueName: "count"))
+    @Argument(help: "The name of the service. Default: all services.") package var name: String?
+    @Option(help: ArgumentHelp("Exit after this many changes.", valueName: "count"))
     package var limit: Int?
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        guard limit ?? 1 > 0 else { throw .misused("--limit must be above 0") }
+        guard limit ?? 1 > 0 else { throw .misused("--limit must be greater than 0") }
         let prefix = SystemKeys.services + Array((name.map { "\($0)/" } ?? "").utf8)
         let listening = Listening(session)
         var rest = limit ?? .max
         let request = WatchRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        try listening.follow("follow the services", request) { event in
+        try listening.follow("watch the services", request) { event in
             guard rest > 0, let pair = event.kv else { return }
             rest -= 1
             let id = String(decoding: pair.key.dropFirst(SystemKeys.services.count), as: UTF8.self)
@@ -184,15 +189,17 @@ extension Listening {
     }
 }
 
-/// Whose discovery is asked.
+/// Selects the machine whose martlet-discovery handles a registration or a drain.
 package struct MachineWords: ParsableArguments {
-    @Option(help: ArgumentHelp("On which machine. Else on this one.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp("The machine of the instance. Default: this machine.", valueName: "name")
+    )
     package var machine: String?
     package init() {}
 
     var name: String { machine ?? MachineWords.own }
 
-    /// This machine's name, without a domain.
+    /// This machine's host name, without the domain.
     private static var own: String {
         var bytes = [CChar](repeating: 0, count: 256)
         guard unsafe gethostname(&bytes, bytes.count - 1) == 0 else { return "" }
@@ -202,7 +209,9 @@ package struct MachineWords: ParsableArguments {
 
     func key(_ kind: String, _ unit: String) throws(Complaint) -> [UInt8] {
         guard !unit.isEmpty, !unit.contains("/"), !name.contains("/") else {
-            throw .misused("'\(unit)' on '\(name)': names are not empty and have no '/'")
+            throw .misused(
+                "invalid unit '\(unit)' or machine '\(name)': names must not be empty or contain '/'"
+            )
         }
         return SystemKeys.wishes + Array("\(name)/\(kind)/\(unit)".utf8)
     }
@@ -210,25 +219,32 @@ package struct MachineWords: ParsableArguments {
 
 package struct ServiceRegisterVerb: Verb {
     package static let examples = [
-        Example("A program that is no unit", "martlet service register web --port 8080"),
         Example(
-            "A database elsewhere, looked at from here",
+            "Register a program that does not run as a unit",
+            "martlet service register web --port 8080"),
+        Example(
+            "Register an external database, health-checked from this machine",
             "martlet service register db --port 5432 --set Address=10.0.0.9 --set Tags=main"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "register", "Offer a service that no unit of systemd declares.",
+            "register", "Register a service that no systemd unit declares.",
             more: """
-                martlet-discovery on that machine looks after it until it is deregistered. --set takes \
-                all that an [X-Service] section of a unit does, but for programs as checks.
+                martlet-discovery on the machine publishes and health-checks the instance until \
+                it is deregistered. --set accepts every option of a unit's [X-Service] section, \
+                except exec health checks.
                 """)
     }
 
-    @Argument(help: "Its name.") package var name: String
-    @Option(help: ArgumentHelp("Where it listens.", valueName: "port")) package var port: UInt16
-    @Option(help: ArgumentHelp("What it is called there. Else as the service.", valueName: "name"))
+    @Argument(help: "The name of the service.") package var name: String
+    @Option(help: ArgumentHelp("The port of the service.", valueName: "port")) package var port:
+        UInt16
+    @Option(
+        help: ArgumentHelp(
+            "The name of the instance on its machine. Default: the name of the service.",
+            valueName: "name"))
     package var unit: String?
-    @Option(help: ArgumentHelp("One more setting; may be repeated.", valueName: "key=value"))
+    @Option(help: ArgumentHelp("An [X-Service] option. May be repeated.", valueName: "key=value"))
     package var set: [String] = []
     @OptionGroup package var machine: MachineWords
     @OptionGroup package var reach: Reach
@@ -237,14 +253,15 @@ package struct ServiceRegisterVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let unit = unit ?? name
         guard !unit.hasSuffix(".service") else {
-            throw .misused("a unit declares its services itself, in an [X-Service] section")
+            throw .misused(
+                "cannot register '\(unit)': declare a unit's services in its [X-Service] section")
         }
         let lines = ["[X-Service]", "Name=\(name)", "Port=\(port)"] + set
         let text = Array(lines.joined(separator: "\n").utf8)
         let read = UnitText([("--set", text)], unit: unit)
         if let fault = read.faults.first { throw .misused(fault.message) }
         if case .exec? = read.offers.first?.check {
-            throw .misused("programs as checks stand in unit files only")
+            throw .misused("exec health checks are allowed only in unit files")
         }
         let request = PutRequest(key: try machine.key("offer", unit), value: text)
         let answer: PutResponse = try session.ask("register '\(name)'") {
@@ -252,19 +269,19 @@ package struct ServiceRegisterVerb: Verb {
         }
         session.print(
             Rendering.json(answer),
-            or: "'\(machine.name)' offers '\(name)' on port \(port) as '\(unit)'")
+            or: "registered service '\(name)' on '\(machine.name)', port \(port), as '\(unit)'")
     }
 }
 
 package struct ServiceDeregisterVerb: Verb {
     package static let examples = [
-        Example("Take it back", "martlet service deregister web")
+        Example("Deregister an instance on this machine", "martlet service deregister web")
     ]
     package static var configuration: CommandConfiguration {
-        entry("deregister", "Offer no more what was registered by hand.")
+        entry("deregister", "Remove an instance that was added with 'service register'.")
     }
 
-    @Argument(help: "What it is called on its machine.") package var unit: String
+    @Argument(help: "The name of the instance on its machine.") package var unit: String
     @OptionGroup package var machine: MachineWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -275,26 +292,27 @@ package struct ServiceDeregisterVerb: Verb {
             $0.delete(request, session.patience, then: $1)
         }
         guard answer.deleted > 0 else {
-            throw .failed("nobody has registered '\(unit)' on '\(machine.name)' by hand")
+            throw .failed("no manual registration of '\(unit)' found on '\(machine.name)'")
         }
         session.print(
-            Rendering.json(answer), or: "'\(machine.name)' does not offer '\(unit)' any more")
+            Rendering.json(answer), or: "deregistered '\(unit)' on '\(machine.name)'")
     }
 }
 
 package struct ServiceDrainVerb: Verb {
     package static let examples = [
-        Example("Before work on it", "martlet service drain web.service"),
-        Example("When it is done", "martlet service drain web.service --undo"),
+        Example("Drain a unit before maintenance", "martlet service drain web.service"),
+        Example("Send it traffic again", "martlet service drain web.service --undo"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "drain", "Keep new callers away from all that a unit offers.",
-            more: "What has begun goes on. It stays so, over restarts of the unit, until --undo.")
+            "drain", "Stop sending new connections to a unit's services.",
+            more: "Existing connections stay open. The drain lasts until --undo, even if the "
+                + "unit restarts.")
     }
 
-    @Argument(help: "The unit, as in 'web.service'.") package var unit: String
-    @Flag(help: "Let callers come again.") package var undo = false
+    @Argument(help: "The name of the unit, such as 'web.service'.") package var unit: String
+    @Flag(help: "End the drain and send new connections again.") package var undo = false
     @OptionGroup package var machine: MachineWords
     @OptionGroup package var reach: Reach
     package init() {}
@@ -306,17 +324,23 @@ package struct ServiceDrainVerb: Verb {
                 $0.delete(DeleteRangeRequest(key: key), session.patience, then: $1)
             }
             return session.print(
-                Rendering.json(answer), or: "'\(unit)' on '\(machine.name)' is sent callers again")
+                Rendering.json(answer), or: "'\(unit)' on '\(machine.name)' is no longer draining")
         }
         let answer: PutResponse = try session.ask("drain '\(unit)'") {
             $0.put(PutRequest(key: key), session.patience, then: $1)
         }
         session.print(
-            Rendering.json(answer), or: "'\(unit)' on '\(machine.name)' is sent no new callers")
+            Rendering.json(answer), or: "'\(unit)' on '\(machine.name)' is draining")
     }
 }
 
 extension Rendering {
+    /// An instance's state in text output.
+    static func label(_ condition: ServiceCondition) -> String {
+        condition == .healthy ? "healthy" : word(condition)
+    }
+
+    /// An instance's state in JSON.
     static func word(_ condition: ServiceCondition) -> String {
         switch condition {
         case .healthy: "well"
@@ -355,8 +379,8 @@ extension Rendering {
     }
 
     static func words(_ services: [(String, Service)]) -> String {
-        guard !services.isEmpty else { return "nobody offers anything yet" }
-        var table = Table(["service", "well", "of", "where"], right: [1, 2])
+        guard !services.isEmpty else { return "no services found" }
+        var table = Table(["SERVICE", "HEALTHY", "TOTAL", "ADDRESSES"], right: [1, 2])
         for (name, service) in services {
             let all = service.instances
             table.add([
@@ -369,9 +393,9 @@ extension Rendering {
     }
 
     static func words(_ service: Service) -> String {
-        var table = Table(["machine", "unit", "address", "condition", "reason"])
+        var table = Table(["MACHINE", "UNIT", "ADDRESS", "STATE", "REASON"])
         for one in service.instances {
-            table.add([one.machine, one.unit, place(one), word(one.condition), one.reason])
+            table.add([one.machine, one.unit, place(one), label(one.condition), one.reason])
         }
         return table.text
     }
@@ -384,8 +408,8 @@ extension Rendering {
     }
 
     static func words(_ id: String, _ instance: Instance?) -> String {
-        guard let instance else { return "\(id)\tgone" }
+        guard let instance else { return "\(id)\tremoved" }
         let reason = instance.reason.isEmpty ? "" : "\t\(instance.reason)"
-        return "\(id)\t\(place(instance))\t\(word(instance.condition))\(reason)"
+        return "\(id)\t\(place(instance))\t\(label(instance.condition))\(reason)"
     }
 }

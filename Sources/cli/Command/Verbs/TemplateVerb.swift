@@ -9,49 +9,53 @@ package struct TemplateNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         CommandConfiguration(
             commandName: "template",
-            abstract: "Files of this machine, made of templates and of what the cluster knows.",
+            abstract: "Render configuration files from templates and cluster data.",
             discussion: """
-                'martlet-discovery --templates /etc/martlet/templates' keeps them up to date: it has a \
-                file NAME.conf there for each, with lines 'key = value':
+                'martlet-discovery --templates /etc/martlet/templates' keeps the rendered files \
+                up to date. Each is described by a file NAME.conf in that directory, with 'key = \
+                value' lines:
 
-                template = FILE: the text with gaps, beside the .conf or anywhere.
+                template = FILE: the template, as an absolute path or relative to the .conf file.
 
-                target = FILE: what is made of it. It is replaced in one movement, and stays as it is \
-                when anything is wrong.
+                target = FILE: the file to write. It is replaced atomically, and left unchanged \
+                on any error.
 
-                keys = PATH: a directory or file of the tree ('martlet keys') that the template may look \
-                up, and with which it changes. May be repeated.
+                keys = PATH: a key or directory of 'martlet keys' that the template may read. A \
+                change to it renders the template again. May be repeated.
 
-                store-keys = PREFIX: the same for keys of 'martlet store' that begin like this.
+                store-keys = PREFIX: the same for the keys of 'martlet store' with this prefix.
 
-                prefix = TEXT: stands before all of these, and is not seen in the template.
+                prefix = TEXT: prepended to all of these keys, and hidden from the template.
 
-                check = COMMAND: says whether the new file is good; {{.src}} is its path until then.
+                check = COMMAND: validates the new file before it replaces the target; {{.src}} \
+                is its temporary path.
 
-                reload = COMMAND: tells a program of the new file. It is tried until it succeeds, also \
-                after a restart.
+                reload = COMMAND: runs after the target has changed. It is retried until it \
+                succeeds, even across a restart.
 
-                owner = USER:GROUP, mode = 0644: else they stay, or are ours and 0644. timeout = 30s: \
-                for each command.
+                owner = USER:GROUP, mode = 0644: the target's owner and mode. Default: those of \
+                the existing file, or the daemon's user and 0644.
 
-                In a template {{ }} encloses what confd's users know: {{getv "/key"}}, {{getv "/key" \
-                "default"}}, {{range gets "/dir/*"}}{{.Key}} {{.Value}}{{end}}, {{if exists "/key"}} … \
-                {{else}} … {{end}}, {{with}}, {{$name := …}}, {{a | b}}, {{/* remarks */}}, and {{- -}} \
-                to leave out blanks.
+                timeout = 30s: the time limit for each command.
 
-                {{range service "web"}}{{.Address}}:{{.Port}}{{end}} goes through those who offer a \
-                service and are well; each has .Name, .Address, .Port, .Machine, .Unit, .Zone, .Weight, \
-                .Tags and .Meta. {{range services}} goes through their names.
+                Templates use confd's syntax: {{getv "/key"}}, {{getv "/key" "default"}}, {{range \
+                gets "/dir/*"}}{{.Key}} {{.Value}}{{end}}, {{if exists "/key"}} … {{else}} … \
+                {{end}}, {{with}}, {{$name := …}}, {{a | b}}, {{/* comments */}}, and {{- -}} to \
+                trim whitespace.
 
-                Functions: getv get gets getvs exists ls lsdir service services base dir split join \
-                toUpper toLower contains replace trimSuffix base64Encode base64Decode json atoi add sub \
-                mul div mod seq len index reverse and or not eq ne lt le gt ge. A key that is not there \
-                is a mistake, and never an empty text.
+                {{range service "web"}}{{.Address}}:{{.Port}}{{end}} iterates over the healthy \
+                instances of a service; each has .Name, .Address, .Port, .Machine, .Unit, .Zone, \
+                .Weight, .Tags and .Meta. {{range services}} iterates over the service names.
 
-                A template has at most \(Templates::Limits.template >> 20) MiB and makes at most \
-                \(Templates::Limits.output >> 20) MiB, in \(Templates::Limits.steps) steps: one for \
-                each round of a loop, each value and each item that a function makes, and more for long \
-                texts and searches among many keys.
+                Functions: getv get gets getvs exists ls lsdir service services base dir split \
+                join toUpper toLower contains replace trimSuffix base64Encode base64Decode json \
+                atoi add sub mul div mod seq len index reverse and or not eq ne lt le gt ge. A \
+                missing key is an error, never an empty string.
+
+                Limits: \(Templates::Limits.template >> 20) MiB per template, \
+                \(Templates::Limits.output >> 20) MiB of output and \(Templates::Limits.steps) \
+                evaluation steps. Each loop iteration, each value and each item that a function \
+                produces costs one step; long strings and searches over many keys cost more.
                 """, subcommands: [TemplateRenderVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -61,19 +65,19 @@ package struct TemplateNoun: ParsableCommand {
 package struct TemplateRenderVerb: Verb {
     package static let examples = [
         Example(
-            "What the file would be", "martlet template render /etc/martlet/templates/web.conf"),
+            "Print the rendered file", "martlet template render /etc/martlet/templates/web.conf"),
         Example(
-            "What would change in it",
+            "Show how the target would change",
             "martlet template render /etc/martlet/templates/web.conf --diff"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "render", "Print what a template makes now, and change nothing.",
-            more: "No command of the file is run, and its target stays as it is.")
+            "render", "Render a template to standard output.",
+            more: "Does not write the target, and runs neither the check nor the reload command.")
     }
 
-    @Argument(help: "The .conf file that describes it.") package var file: String
-    @Flag(help: "Only what would change in the target.") package var diff = false
+    @Argument(help: "The template's .conf file.") package var file: String
+    @Flag(help: "Print a diff against the current target instead.") package var diff = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -115,8 +119,8 @@ package struct TemplateRenderVerb: Verb {
         let patience = session.patience.timeout ?? Limits.timeout
         guard session.loop.run(for: patience, until: { gathering.isWhole }) else {
             throw OrderFault(
-                message: "cannot read what the template needs: "
-                    + (gathering.staleness ?? "no answer in time"))
+                message: "cannot read the template's data: "
+                    + (gathering.staleness ?? "timed out"))
         }
         do throws(TemplateFault) {
             return try template.filled(with: gathering.facts)

@@ -7,7 +7,7 @@ internal import Wire
 package struct TokenNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "token", "Where the members of a new etcd cluster find each other.",
+            "token", "Create discovery tokens for bootstrapping etcd clusters.",
             [
                 TokenNewVerb.self
             ])
@@ -18,38 +18,45 @@ package struct TokenNoun: ParsableCommand {
 
 package struct TokenNewVerb: Verb {
     package static let examples = [
-        Example("For five members", "martlet token new --size 5"),
+        Example("Create a token for five members", "martlet token new --size 5"),
         Example(
-            "For members on other machines",
-            "martlet token new --at 10.0.0.1:4003"),
+            "Create a token for members on other machines",
+            "martlet token new --endpoint 10.0.0.1:4003"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "new", "Print an address that etcd takes with --discovery.",
+            "new", "Create a discovery token and print its URL for 'etcd --discovery'.",
             more: """
-                martlet-discovery serves it on every machine of this cluster, and with --registry \
-                for others. A token stays until it is deleted: martlet keys rm --recursive \
-                /_etcd/registry/TOKEN. A member that lost its data may come back with the same name \
-                and addresses.
+                martlet-discovery serves the URL locally on every machine of this cluster, and to \
+                other machines if it runs with --registry. A token does not expire; delete it \
+                with 'martlet keys rm --recursive /_etcd/registry/TOKEN'. A member that has lost \
+                its data can register again with the same name and addresses.
                 """)
     }
 
-    @Option(help: ArgumentHelp("How many members found the cluster.", valueName: "count"))
+    @Option(help: ArgumentHelp("The initial number of members.", valueName: "count"))
     package var size = Registry.usualSize
-    @Option(help: ArgumentHelp("Where martlet-discovery is asked.", valueName: "host:port"))
-    package var at = "127.0.0.1:4001"
+    @Option(
+        help: ArgumentHelp(
+            "The address of martlet-discovery in the URL. Default: 127.0.0.1:4001.",
+            valueName: "host:port"))
+    package var endpoint: String?
+    /// A hidden alias of `--endpoint`.
+    @Option(help: .private) package var at: String?
     @OptionGroup package var reach: Reach
     package init() {}
+
+    func url(of token: String) -> String { "http://\(endpoint ?? at ?? "127.0.0.1:4001")/\(token)" }
 
     package func perform(_ session: Session) throws(Complaint) {
         guard Registry.sizes.contains(size) else {
             throw .misused("--size is \(size); it must be 1 to \(Registry.sizes.upperBound)")
         }
         let token = Registry.token(Loop.seed(), Loop.seed())
-        _ = try session.askTree("make a token") {
+        _ = try session.askTree("create a token") {
             $0.tree(Registry.founding(token, size: size), session.patience, then: $1)
         }
-        let address = "http://\(at)/\(token)"
+        let address = url(of: token)
         session.print(
             Rendering.object([
                 ("token", .string(token)), ("size", .integer(Int64(size))),

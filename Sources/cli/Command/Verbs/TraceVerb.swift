@@ -8,25 +8,26 @@ internal import Wire
 
 package struct TraceVerb: Verb {
     package static let examples = [
-        Example("Why does nobody reach 'web'?", "martlet trace web")
+        Example("Find out why a service is unreachable", "martlet trace web")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "trace", "Show each step from a service's name to a connection.",
+            "trace", "Trace each step from a service name to a connection.",
             more: """
-                The steps are those of martlet-discovery: who is in the catalog, who of them may be \
-                sent to, whose turn it is, and who takes a connection, tried from here. The exit \
-                code is 0 when somebody does, else 1.
+                Follows the same steps as martlet-discovery: it lists the instances in the \
+                catalog, selects those that can receive traffic, picks one by the load-balancing \
+                policy, and connects to it from this machine. Exits with 0 if an instance accepts \
+                the connection, and with 1 otherwise.
                 """)
     }
 
-    @Argument(help: "The service.") package var name: String
+    @Argument(help: "The name of the service.") package var name: String
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         guard !name.isEmpty, !name.contains("/") else {
-            throw .misused("'\(name)' is no name of a service: it must not be empty or have a '/'")
+            throw .misused("invalid service name '\(name)': it must not be empty or contain '/'")
         }
         let prefix = SystemKeys.services + Array("\(name)/".utf8)
         let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
@@ -96,7 +97,7 @@ private struct Trace {
             return Attempt(
                 address: address.description, took: took, failure: "\(failure.reason)")
         case nil:
-            return Attempt(address: address.description, took: took, failure: "it did not answer")
+            return Attempt(address: address.description, took: took, failure: "timed out")
         }
     }
 
@@ -105,29 +106,29 @@ private struct Trace {
     func words(_ paint: (String, Terminal.Colour) -> String) -> String {
         guard !service.instances.isEmpty else {
             return
-                "catalog    nobody offers '\(name)'. Try 'martlet service list' for what is there"
+                "catalog    service '\(name)' not found. Try 'martlet service list'"
         }
         let count = Spelling.count(service.instances.count, "instance")
         var lines = ["catalog    \(count) of '\(name)'", instances]
-        lines.append("condition  \(condition)")
+        lines.append("health     \(condition)")
         lines.append("route      \(route)")
-        lines.append("choice     \(choice)")
+        lines.append("selected   \(choice)")
         lines += attempts.map { attempt in
             let time = Trace.milliseconds(attempt.took)
             return attempt.failure.map {
-                "connect    " + paint("\(attempt.address) did not take it: \($0)", .red)
-            } ?? "connect    " + paint("\(attempt.address) took it after \(time) ms", .green)
+                "connect    " + paint("\(attempt.address) failed: \($0)", .red)
+            } ?? "connect    " + paint("\(attempt.address) connected in \(time) ms", .green)
         }
         return lines.joined(separator: "\n")
     }
 
     private var instances: String {
-        var table = Table(["             machine", "unit", "address", "condition"])
+        var table = Table(["             MACHINE", "UNIT", "ADDRESS", "STATE"])
         for instance in service.instances {
             let reason = instance.reason.isEmpty ? "" : ": \(instance.reason)"
             table.add([
                 "             \(instance.machine)", instance.unit, Trace.address(instance),
-                Trace.name(of: instance.condition) + reason,
+                Rendering.label(instance.condition) + reason,
             ])
         }
         return table.text
@@ -135,22 +136,24 @@ private struct Trace {
 
     private var condition: String {
         let routable = service.routable.count
-        let doubt = service.isDoubted ? "; most look dead, so the last good ones are kept" : ""
+        let doubt =
+            service.isDoubted ? "; most are failing, so the last healthy set stays in use" : ""
         return routable == 0
-            ? "nobody may be sent to" : "\(Spelling.count(routable)) may be sent to\(doubt)"
+            ? "no instance can receive traffic"
+            : "\(Spelling.count(routable, "instance")) can receive traffic\(doubt)"
     }
 
     private var route: String {
         switch wish {
-        case .route(let frontend)?: "\(frontend.address), as the service asks"
-        case .refused(let why)?: "not as the service asks: \(why)"
-        case nil: "none by the service's wish; a machine may have one by --route"
+        case .route(let frontend)?: "\(frontend.address), declared by the service"
+        case .refused(let why)?: "the declared route was rejected: \(why)"
+        case nil: "none declared; a machine may have one from 'martlet-discovery --route'"
         }
     }
 
     private var choice: String {
         guard let first = attempts.first else {
-            return service.routable.isEmpty ? "nobody" : "not tried: it is no TCP service"
+            return service.routable.isEmpty ? "none" : "skipped: not a TCP service"
         }
         return "\(first.address) by \(policy.rawValue)"
     }

@@ -8,13 +8,13 @@ internal import Templates
 internal import UnitFiles
 internal import Wire
 
-/// A unit's file, read and found sound.
+/// A unit file that was read locally and has passed validation.
 struct UnitDraft {
     var name: UnitName
     var path: String
     var text: String
 
-    /// Where it wants podman to be; nil when it runs none.
+    /// The path of podman in `ExecStart=`; nil if the unit does not run podman.
     var podman: String? {
         UnitFile(text).settings.lazy.filter { $0.section == "Service" && $0.key == "ExecStart" }
             .compactMap { $0.value.drop { "-@:+!".contains($0) }.split(separator: " ").first }
@@ -23,15 +23,16 @@ struct UnitDraft {
 }
 
 extension Session {
-    /// Files, and all units' files of folders.
+    /// Reads the given files, and all unit files in the given directories.
     func drafts(_ paths: [String]) throws(Complaint) -> [UnitDraft] {
-        guard !paths.isEmpty else { throw .misused("name at least one file or folder") }
+        guard !paths.isEmpty else { throw .misused("specify at least one file or directory") }
         var drafts: [UnitDraft] = []
         for path in paths {
             for file in try Session.unitFiles(at: path) {
                 let name = try unitFile(file).name
                 if let other = drafts.first(where: { $0.name == name }) {
-                    throw .failed("'\(name)' is there twice: '\(other.path)' and '\(file)'")
+                    throw .failed(
+                        "unit '\(name)' is defined twice: in '\(other.path)' and in '\(file)'")
                 }
                 drafts.append(
                     UnitDraft(name: name, path: file, text: try Session.read(file, as: name)))
@@ -45,7 +46,7 @@ extension Session {
         let units = names.sorted().filter { name in
             UnitName.kinds.contains { name.hasSuffix("." + $0) }
         }
-        guard !units.isEmpty else { throw .failed("there is no unit's file in '\(path)'") }
+        guard !units.isEmpty else { throw .failed("no unit files found in '\(path)'") }
         return units.map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
     }
 }
@@ -54,19 +55,20 @@ extension Session {
 
 package struct UnitVerifyVerb: Verb {
     package static let examples = [
-        Example("Before it is submitted", "martlet unit verify web.service"),
-        Example("All of a folder", "martlet unit verify units/"),
+        Example("Check a unit file before submitting it", "martlet unit verify web.service"),
+        Example("Check all unit files in a directory", "martlet unit verify units/"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "verify", "Say what is wrong with units' files, without sending them.",
+            "verify", "Check unit files for errors without submitting them.",
             more: """
-                Where systemd is installed, it is asked, too ('systemd-analyze verify'). Programs that are not on this \
-                machine are no fault: they are looked for where the unit will run. That podman is missing is told, as \
-                whole folders of units may need it ('martlet unit import').
+                If systemd is installed, this also runs 'systemd-analyze verify'. An executable \
+                that is missing on this machine is not an error, because it is only needed where \
+                the unit runs. A missing podman is reported as a note, because all units from \
+                'martlet unit import' need it.
                 """)
     }
-    @Argument(help: "Files, or folders with such files.") package var paths: [String] = []
+    @Argument(help: "Unit files, or directories of unit files.") package var paths: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -83,26 +85,28 @@ package struct UnitVerifyVerb: Verb {
                     ("missing", .array(missing.map { [.string($0)] } ?? [])),
                 ]),
                 or: complaints.isEmpty
-                    ? "\(draft.path) is sound"
-                        + (missing.map { "; it needs '\($0)', which is not on this machine" } ?? "")
+                    ? "\(draft.path) is valid"
+                        + (missing.map {
+                            "; it needs '\($0)', which is not installed on this machine"
+                        } ?? "")
                     : complaints.map { "\(draft.path): \($0)" }.joined(separator: "\n"))
         }
-        if !isSound { throw .failed("systemd would not take all of it as it stands") }
+        if !isSound { throw .failed("verification failed: systemd-analyze reported problems") }
     }
 }
 
-/// What this machine's systemd says of a file, which it sees in a folder of its own.
+/// Runs `systemd-analyze verify` on a copy of a unit file in a temporary directory.
 private struct Systemd {
     private let session: Session
     private static let program = "/usr/bin/systemd-analyze"
 
     init(_ session: Session) { self.session = session }
 
-    /// None, too, where there is no systemd.
+    /// The problems that systemd reports; empty if systemd is not installed.
     func complaints(of draft: UnitDraft) throws(Complaint) -> [String] {
         guard Descriptor.exists(Systemd.program) else { return [] }
         let folder = try Descriptor.makeTemporaryFolder()
-        // A template is looked at as one of its instances.
+        // A template is verified as its first instance.
         let name = draft.name.isTemplate ? draft.name.instance(1) : draft.name
         let file = "\(folder)/\(name)"
         defer {
@@ -131,13 +135,13 @@ private struct Systemd {
 
 package struct UnitDiffVerb: Verb {
     package static let examples = [
-        Example("What 'apply' would change", "martlet unit diff units/"),
-        Example("One file", "martlet unit diff web.service"),
+        Example("Show what 'martlet unit apply' would change", "martlet unit diff units/"),
+        Example("Compare one file", "martlet unit diff web.service"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("diff", "Show how files differ from what the cluster has.")
+        entry("diff", "Compare local unit files with those in the cluster.")
     }
-    @Argument(help: "Files, or folders with such files.") package var paths: [String] = []
+    @Argument(help: "Unit files, or directories of unit files.") package var paths: [String] = []
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -165,29 +169,32 @@ package struct UnitDiffVerb: Verb {
 
 package struct UnitApplyVerb: Verb {
     package static let examples = [
-        Example("The cluster is to be as this folder says", "martlet unit apply -f units/"),
-        Example("What that would change", "martlet unit apply -f units/ --dry-run"),
-        Example("What is not in it goes", "martlet unit apply -f units/ --prune"),
+        Example("Apply all unit files in a directory", "martlet unit apply -f units/"),
+        Example("Preview the changes", "martlet unit apply -f units/ --dry-run"),
+        Example(
+            "Also destroy units that are not in the directory",
+            "martlet unit apply -f units/ --prune"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "apply", "Make the cluster's units what files say.",
+            "apply", "Create or update units from unit files.",
             more: """
-                New units are started, templates where they have Count=; others keep what they were told, and begin \
-                anew with another text. Units that are as their files say are left alone.
+                New units are started; new templates only if they set Count=. A unit whose file \
+                has changed keeps its desired state and, if it is running, is restarted with the \
+                new file. Unchanged units are not touched.
                 """)
     }
     @Option(
         name: [.customShort("f"), .long],
         help: ArgumentHelp(
-            "A file, or a folder with such files. May be repeated.", valueName: "path")
+            "A unit file, or a directory of unit files. May be repeated.", valueName: "path")
     )
     package var file: [String] = []
-    @Flag(help: "Say what would change, and change nothing.") package var dryRun = false
-    @Flag(help: "Destroy units of the same owner that are in none of the files.")
+    @Flag(help: "Print the changes without applying them.") package var dryRun = false
+    @Flag(help: "Destroy units in the same namespaces that are not among the files.")
     package var prune = false
-    @Flag(help: "Do not ask.") package var yes = false
-    @Flag(help: "Do not wait until it is so.") package var noBlock = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @Flag(help: "Do not wait for the units to start.") package var noBlock = false
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -203,7 +210,7 @@ package struct UnitApplyVerb: Verb {
         guard !dryRun, !steps.isEmpty else { return }
         let lost = steps.filter { $0.wish == nil }.map { "'\($0.name)'" }
         if !lost.isEmpty {
-            try session.confirm(yes, "stop and forget \(lost.joined(separator: ", "))")
+            try session.confirm(yes, "stop and delete \(lost.joined(separator: ", "))")
         }
         try session.carryOut(steps, noBlock: noBlock)
     }
@@ -222,7 +229,7 @@ package struct UnitApplyVerb: Verb {
 }
 
 extension Session {
-    /// Makes the cluster's units what the drafts say.
+    /// Creates or updates the cluster's units from these files.
     func apply(_ drafts: [UnitDraft], noBlock: Bool) throws(Complaint) {
         let known = try wishes()
         let steps = drafts.compactMap { UnitStep($0, known[$0.name.description]) }
@@ -247,18 +254,18 @@ extension Session {
     }
 }
 
-/// What the cluster has, and since when.
+/// A unit's stored spec, and the revision at which it was last modified.
 struct KnownWish {
     var wish: UnitWish
     var revision: Int64
 }
 
-/// One change of `apply`.
+/// One change that `unit apply` makes.
 private struct UnitStep {
     var name: UnitName
-    /// Nil: it is to be gone.
+    /// The new spec; nil to destroy the unit.
     var wish: UnitWish?
-    /// Of what was seen; 0: nothing.
+    /// The mod revision that was read; 0 if the unit did not exist.
     var revision: Int64
     var isNew: Bool
 
@@ -269,7 +276,7 @@ private struct UnitStep {
         self.isNew = isNew
     }
 
-    /// Nil when nothing is to change.
+    /// Fails if the unit file is unchanged.
     init?(_ draft: UnitDraft, _ known: KnownWish?) {
         guard known?.wish.text != draft.text else { return nil }
         var wish = known?.wish ?? UnitWish()
@@ -306,7 +313,7 @@ extension Session {
     func wishes() throws(Complaint) -> [String: KnownWish] {
         let prefix = UnitBook.sources(of: namespace)[0]
         var known: [String: KnownWish] = [:]
-        let _: RangeResponse = try ask("read the cluster's units") { client, then in
+        let _: RangeResponse = try ask("read the unit files") { client, then in
             client.scan(
                 RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix)), patience,
                 onPart: { part in
@@ -321,23 +328,24 @@ extension Session {
         return known
     }
 
-    /// All of them, or none where somebody else has changed one meanwhile.
+    /// Commits the changes in one transaction, which fails if another client has changed any unit.
     fileprivate func take(_ steps: [UnitStep]) throws(Complaint) {
         let request = TxnRequest(
             compare: steps.map { Compare(target: .mod, key: $0.key, number: $0.revision) },
             success: steps.map(\.operation))
-        let answer: TxnResponse = try ask("change the cluster's units") {
+        let answer: TxnResponse = try ask("apply the unit files") {
             $0.transact(request, patience, then: $1)
         }
         guard answer.succeeded else {
             throw .failed(
-                "somebody else changes the same units just now: look again, then repeat it")
+                "cannot apply the unit files: another client changed the same units. "
+                    + "Check 'martlet unit diff' and try again")
         }
     }
 }
 
 extension Session {
-    /// What a program says, to either side.
+    /// Runs a program and returns its standard output and standard error together.
     fileprivate func output(of program: String, _ arguments: [String]) throws(Complaint) -> String {
         var said: [UInt8] = []
         var open = 3
@@ -360,7 +368,7 @@ extension Session {
         for stream in [child.output, child.errors] { stream?.close() }
         if !isOver {
             child.kill(9)
-            throw .failed("'\(program)' does not come to an end")
+            throw .failed("timed out waiting for '\(program)'")
         }
         return String(decoding: said, as: UTF8.self)
     }

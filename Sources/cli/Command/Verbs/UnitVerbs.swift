@@ -8,7 +8,7 @@ internal import Wire
 package struct UnitNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "unit", "systemd's units, run by the cluster.",
+            "unit", "Run and manage systemd units in the cluster.",
             [
                 UnitStartVerb.self, UnitStopVerb.self, UnitRestartVerb.self, UnitSubmitVerb.self,
                 UnitLoadVerb.self, UnitUnloadVerb.self, UnitDestroyVerb.self, UnitListVerb.self,
@@ -25,14 +25,15 @@ package struct UnitNoun: ParsableCommand {
 package struct UnitArguments: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
-            "Units, as in 'web.service' or 'web@1.service', or their files. '.service' may be left out.",
+            "Unit names, such as 'web.service' or 'web@1.service', or paths of unit files. "
+                + "The suffix '.service' is optional.",
             valueName: "unit"))
     package var units: [String] = []
     package init() {}
 
-    /// Their names, and the files they may be in.
+    /// The unit names, each with the path at which its local file may exist.
     func named(_ session: Session) throws(Complaint) -> [(name: UnitName, path: String)] {
-        guard !units.isEmpty else { throw .misused("name at least one unit") }
+        guard !units.isEmpty else { throw .misused("specify at least one unit") }
         var named: [(UnitName, String)] = []
         for word in units { named.append(try session.unitFile(word)) }
         return named
@@ -40,7 +41,7 @@ package struct UnitArguments: ParsableArguments {
 }
 
 extension Session {
-    /// Whose units are meant where a name does not say.
+    /// The default namespace for unit names that have none.
     var namespace: String? { reach.namespace ?? variable("MARTLET_NAMESPACE") }
 
     func unitName(_ text: String) throws(Complaint) -> UnitName {
@@ -57,7 +58,8 @@ extension Session {
         }
     }
 
-    /// A unit and the file it may be in, which may say itself whose it is.
+    /// The unit name and local path for an argument. The file's `Namespace=` applies if no other
+    /// namespace is given.
     func unitFile(_ word: String) throws(Complaint) -> (name: UnitName, path: String) {
         let base = word.split(separator: "/").last.map(String.init) ?? word
         let plain = try Session.unitName(base, of: nil)
@@ -71,7 +73,7 @@ extension Session {
 }
 
 extension UnitName {
-    /// Without whose it is, as its file is called.
+    /// The name without its namespace, which is the name of the local file.
     fileprivate var own: Substring {
         description[
             (description.firstIndex(of: ":").map(description.index(after:))
@@ -79,39 +81,43 @@ extension UnitName {
     }
 }
 
+/// The options that `unit start`, `unit load` and `unit submit` share.
 package struct BlockWords: ParsableArguments {
-    @Flag(help: "Do not wait until it is so.") package var noBlock = false
-    @Flag(help: "Take the file in place of what the cluster has under this name.")
+    @Flag(help: "Do not wait for the operation to finish.") package var noBlock = false
+    @Flag(help: "Replace the unit file stored in the cluster with the local file.")
     package var replace = false
     package init() {}
 }
 
-// MARK: Wishes
+// MARK: Desired state
 
 extension Session {
     static func read(_ path: String, as name: UnitName) throws(Complaint) -> String {
         let bytes = try Descriptor.readAll(path: path)
         guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw .failed("cannot take '\(path)' as a unit: it is no text")
+            throw .failed("invalid unit file '\(path)': it is not valid UTF-8")
         }
         var faults: [UnitFault] = []
         _ = Demand(UnitFile(text), of: name, &faults)
         guard faults.isEmpty else {
             throw .failed(
-                "cannot take '\(path)' as a unit: " + faults.map { "\($0)" }.joined(separator: "; ")
+                "invalid unit file '\(path)': " + faults.map { "\($0)" }.joined(separator: "; ")
             )
         }
         return text
     }
 
-    /// What the cluster has under this name, else the file, else a template of either; fleet's order.
+    /// The unit file to use, in fleet's order: the cluster's, the local one, the cluster's template,
+    /// the local template.
     fileprivate func text(
         _ name: UnitName, _ path: String, _ known: UnitWish?, replace: Bool
     ) throws(Complaint) -> String {
         let isFile = Descriptor.exists(path)
         if let known, !replace {
             if isFile, try Session.read(path, as: name) != known.text {
-                note("'\(path)' differs from what the cluster has, which stays: see --replace")
+                note(
+                    "ignoring '\(path)', which differs from the unit file in the cluster. "
+                        + "Add --replace to use it")
             }
             return known.text
         }
@@ -124,13 +130,13 @@ extension Session {
             if Descriptor.exists(file) { return try Session.read(file, as: name) }
         }
         throw .failed(
-            "there is no '\(name)': the cluster has none, and there is no file '\(path)'. Try 'martlet "
-                + "unit list-files'")
+            "unit '\(name)' not found in the cluster, and there is no file '\(path)'. "
+                + "Try 'martlet unit list-files'")
     }
 
     func wish(_ name: UnitName) throws(Complaint) -> UnitWish? {
         let key = SystemKeys.units + Array(name.description.utf8)
-        let answer: RangeResponse = try ask("read '\(name)'") {
+        let answer: RangeResponse = try ask("read unit '\(name)'") {
             $0.range(RangeRequest(key: key), patience, then: $1)
         }
         return answer.kvs.first.flatMap { try? UnitWish(decoding: $0.value.span) }
@@ -138,13 +144,13 @@ extension Session {
 
     fileprivate func put(_ name: UnitName, _ wish: UnitWish) throws(Complaint) {
         let key = SystemKeys.units + Array(name.description.utf8)
-        let _: PutResponse = try ask("write down what is to become of '\(name)'") {
+        let _: PutResponse = try ask("set the desired state of '\(name)'") {
             $0.put(PutRequest(key: key, value: wish.encoded), patience, then: $1)
         }
     }
 
-    /// Sets what is to become of each, and waits until it is so. Nothing changes when one of them cannot be
-    /// taken.
+    /// Sets the desired state of each unit and waits until it is reached. Nothing changes if one of
+    /// the units is invalid.
     fileprivate func want(
         _ target: UnitTarget, _ units: UnitArguments, _ block: BlockWords
     ) throws(Complaint) {
@@ -158,8 +164,8 @@ extension Session {
                 let demand = Demand(UnitFile(wish.text), of: name, &faults)
                 guard demand.count != nil else {
                     throw .misused(
-                        "'\(name)' is a template: start an instance, as in '\(name.instance(1))', or say how "
-                            + "many there are to be with Count= or 'martlet unit scale'")
+                        "'\(name)' is a template: specify an instance, such as '\(name.instance(1))', "
+                            + "or set the number of instances with Count= or 'martlet unit scale'")
                 }
             }
             // Submitting again does not stop what runs.
@@ -172,7 +178,7 @@ extension Session {
             return print(
                 .array(names.map { .string($0) }),
                 or: wishes.map { name, known, wish in
-                    "\(name) " + (wish == known ? "is there already" : target.word)
+                    "\(name) " + (wish == known ? "unchanged" : target.acknowledgement)
                 }.joined(separator: "\n"))
         }
         try waitFor(names, target)
@@ -184,7 +190,7 @@ extension Session {
         let (book, isOver) = try watchUnits(for: span) { book in
             let open = names.filter { book.outcome($0, target) == nil }
             let bar =
-                "\(names.count - open.count) of \(names.count) \(target.word); next: \(open.first ?? "")"
+                "\(names.count - open.count) of \(names.count) \(target.label); waiting for \(open.first ?? "")"
             if bar != shown, !open.isEmpty { terminal.show(bar: bar) }
             shown = bar
             return open.isEmpty
@@ -195,11 +201,12 @@ extension Session {
             case .success(let words)?:
                 terminal.print(isJSON ? Rendering.json(name, book).line : words)
             case .failure(let failure)?: failures.append(failure.words)
-            case nil: failures.append("'\(name)' is not \(target.word) yet")
+            case nil: failures.append("'\(name)' is not \(target.label) yet")
             }
         }
         guard failures.isEmpty else {
-            let advice = isOver ? "" : ". It goes on; see 'martlet unit status'"
+            let advice =
+                isOver ? "" : ". Timed out, but the cluster keeps trying: see 'martlet unit status'"
             throw .failed(failures.joined(separator: "; ") + advice)
         }
     }
@@ -208,6 +215,15 @@ extension Session {
 private struct UnitFailure: Error { var words: String }
 
 extension UnitTarget {
+    /// The desired state in text output.
+    fileprivate var label: String { self == .launched ? "started" : word }
+
+    /// What a command reports when it sets this state and does not wait for it.
+    fileprivate var acknowledgement: String {
+        self == .inactive ? label : "will be \(label)"
+    }
+
+    /// The desired state in JSON.
     fileprivate var word: String {
         switch self {
         case .inactive: "submitted"
@@ -219,33 +235,33 @@ extension UnitTarget {
 }
 
 extension UnitBook {
-    /// Nil until it is known.
+    /// Whether the unit has reached the desired state or failed to; nil while that is undecided.
     fileprivate func outcome(_ name: String, _ target: UnitTarget) -> Result<String, UnitFailure>? {
         if name.contains("@.") {
             let instances = places.keys.filter {
                 (try? UnitName($0))?.template?.description == name
             }
             guard !instances.isEmpty else { return nil }
-            return .success("\(name) has \(instances.count) instances")
+            return .success("\(name) has \(Spelling.count(instances.count, "instance"))")
         }
         if let reason = verdicts[name] {
-            return .failure(UnitFailure(words: "'\(name)' waits: \(reason)"))
+            return .failure(UnitFailure(words: "'\(name)' is pending: \(reason)"))
         }
         let hash = wish(of: name).map { Hash64.of(Array($0.text.utf8)) }
         for place in kept(name) {
             guard let report = place.report, report.hash == hash else { continue }
             if report.hopeless || !report.trouble.isEmpty {
-                let why = report.trouble.isEmpty ? "it fails" : report.trouble
+                let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
                 return .failure(UnitFailure(words: "'\(name)' on '\(place.machine)': \(why)"))
             }
             if target == .loaded { return .success("\(name) loaded on \(place.machine)") }
             if report.active == "active" {
-                return .success("\(name) launched on \(place.machine)")
+                return .success("\(name) started on \(place.machine)")
             }
             if report.active == "failed" {
                 return .failure(
                     UnitFailure(
-                        words: "'\(name)' has failed on '\(place.machine)', and is tried again"))
+                        words: "'\(name)' failed on '\(place.machine)' and will be retried"))
             }
         }
         return nil
@@ -255,11 +271,11 @@ extension UnitBook {
 package struct UnitStartVerb: Verb {
     package static let examples = [
         Example(
-            "A file of this folder, somewhere in the cluster", "martlet unit start web.service"),
-        Example("Two instances of a template", "martlet unit start worker@1 worker@2"),
+            "Start a unit from a file in the current directory", "martlet unit start web.service"),
+        Example("Start two instances of a template", "martlet unit start worker@1 worker@2"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("start", "Run units somewhere in the cluster, and wait until they do.")
+        entry("start", "Start units in the cluster and wait until they are active.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var block: BlockWords
@@ -273,10 +289,10 @@ package struct UnitStartVerb: Verb {
 
 package struct UnitLoadVerb: Verb {
     package static let examples = [
-        Example("Ready on a machine, not started", "martlet unit load web.service")
+        Example("Load a unit without starting it", "martlet unit load web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("load", "Bring units to a machine without starting them.")
+        entry("load", "Schedule units onto machines without starting them.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var block: BlockWords
@@ -290,11 +306,12 @@ package struct UnitLoadVerb: Verb {
 
 package struct UnitSubmitVerb: Verb {
     package static let examples = [
-        Example("Keep a template in the cluster", "martlet unit submit worker@.service"),
-        Example("Another text for one that runs", "martlet unit submit --replace web.service"),
+        Example("Store a template in the cluster", "martlet unit submit worker@.service"),
+        Example(
+            "Replace the file of an existing unit", "martlet unit submit --replace web.service"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("submit", "Keep units in the cluster, and start none.")
+        entry("submit", "Store unit files in the cluster without starting them.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var block: BlockWords
@@ -309,12 +326,12 @@ package struct UnitSubmitVerb: Verb {
 extension Session {
     fileprivate func present(_ name: UnitName) throws(Complaint) -> UnitWish {
         guard let wish = try wish(name) else {
-            throw .failed("there is no '\(name)'. Try 'martlet unit list-files'")
+            throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'")
         }
         return wish
     }
 
-    /// Changes what the cluster has. Nothing changes when one of them is not there.
+    /// Modifies the specs of existing units. Nothing changes if one of them is not found.
     fileprivate func change(
         _ units: UnitArguments, _ done: String, _ body: (inout UnitWish) -> Void
     ) throws(Complaint) {
@@ -341,18 +358,18 @@ extension UnitWish {
 
 package struct UnitStopVerb: Verb {
     package static let examples = [
-        Example("It stays on its machine, stopped", "martlet unit stop web.service")
+        Example("Stop a unit", "martlet unit stop web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("stop", "Stop units where they run.")
+        entry("stop", "Stop units and leave them loaded on their machines.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.change(units, "is to be stopped") {
-            // systemd may have started a loaded unit as a dependency; its machine needs a new order.
+        try session.change(units, "will be stopped") {
+            // systemd may have started a loaded unit as a dependency; its machine needs a new assignment.
             // A job would take that for a new run.
             if $0.target == .loaded, !$0.isJob { $0.restarts += 1 }
             $0.target = .loaded
@@ -362,33 +379,33 @@ package struct UnitStopVerb: Verb {
 
 package struct UnitUnloadVerb: Verb {
     package static let examples = [
-        Example("The cluster keeps its file", "martlet unit unload web.service")
+        Example("Unload a unit; its file stays in the cluster", "martlet unit unload web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("unload", "Stop units and take them from their machines.")
+        entry("unload", "Stop units and remove them from their machines.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.change(units, "is to be unloaded") { $0.target = .inactive }
+        try session.change(units, "will be unloaded") { $0.target = .inactive }
     }
 }
 
 package struct UnitRestartVerb: Verb {
     package static let examples = [
-        Example("Where it is", "martlet unit restart web.service")
+        Example("Restart a unit", "martlet unit restart web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("restart", "Stop and start units where they are.")
+        entry("restart", "Restart units on their current machines.")
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
-        try session.change(units, "is to be restarted") {
+        try session.change(units, "will be restarted") {
             $0.target = .launched
             $0.restarts += 1
         }
@@ -397,31 +414,32 @@ package struct UnitRestartVerb: Verb {
 
 package struct UnitScaleVerb: Verb {
     package static let examples = [
-        Example("Five instances, 1 to 5", "martlet unit scale worker@.service 5")
+        Example("Run the instances worker@1 to worker@5", "martlet unit scale worker@.service 5")
     ]
     package static var configuration: CommandConfiguration {
-        entry("scale", "Say how many instances of a template there are to be.")
+        entry("scale", "Set the number of instances of a template.")
     }
-    @Argument(help: "The template, as in 'worker@.service'.") package var template: String
-    @Argument(help: "How many instances.") package var count: UInt32
+    @Argument(help: "The template, such as 'worker@.service'.") package var template: String
+    @Argument(help: "The desired number of instances.") package var count: UInt32
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let name = try session.unitName(template)
         guard name.isTemplate else {
-            throw .misused("'\(template)' is no template: its name ends with '@.service'")
+            throw .misused("'\(template)' is not a template: use a name such as 'worker@.service'")
         }
         guard count <= UnitFiles.Limits.count else {
-            throw .misused("a template has at most \(UnitFiles.Limits.count) instances")
+            throw .misused("a template can have at most \(UnitFiles.Limits.count) instances")
         }
         guard var wish = try session.wish(name) else {
-            throw .failed("there is no '\(name)'. Submit it first: 'martlet unit submit \(name)'")
+            throw .failed(
+                "unit '\(name)' not found. Submit it first: 'martlet unit submit \(name)'")
         }
         var faults: [UnitFault] = []
         guard !Demand(UnitFile(wish.text), of: name, &faults).isGlobal else {
             throw .failed(
-                "'\(name)' runs on every machine (Global=): it cannot be counted")
+                "cannot scale '\(name)': it runs on every machine (Global=)")
         }
         wish.count = count
         wish.target = count == 0 ? .inactive : .launched
@@ -430,26 +448,26 @@ package struct UnitScaleVerb: Verb {
             Rendering.object([
                 ("unit", .string(name.description)), ("count", .integer(Int64(count))),
             ]),
-            or: "\(name) is to have \(Spelling.count(Int(count), "instance"))")
+            or: "\(name) scaled to \(Spelling.count(Int(count), "instance"))")
     }
 }
 
 package struct UnitDestroyVerb: Verb {
     package static let examples = [
-        Example("Stopped, and forgotten", "martlet unit destroy web.service --yes")
+        Example("Destroy a unit without confirmation", "martlet unit destroy web.service --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("destroy", "Stop units and forget them.")
+        entry("destroy", "Stop units and delete them from the cluster.")
     }
     @OptionGroup package var units: UnitArguments
-    @Flag(help: "Do not ask.") package var yes = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var reach: Reach
     package init() {}
 
     package func perform(_ session: Session) throws(Complaint) {
         let names = try units.named(session).map(\.name)
         let all = names.map { "'\($0)'" }.joined(separator: ", ")
-        try session.confirm(yes, "stop and forget \(all)")
+        try session.confirm(yes, "stop and delete \(all)")
         let keys = names.map { SystemKeys.units + Array($0.description.utf8) }
         let request = TxnRequest(
             compare: keys.map { Compare(result: .greater, target: .version, key: $0) },
@@ -459,20 +477,22 @@ package struct UnitDestroyVerb: Verb {
         }
         guard answer.succeeded else {
             for name in names { _ = try session.present(name) }
-            throw .failed("somebody else has just changed \(all). Look again, then repeat it")
+            throw .failed(
+                "cannot destroy \(all): another client made a conflicting change. Try again")
         }
         session.print(
             .array(names.map { .string($0.description) }),
-            or: names.map { "\($0) is to be gone" }.joined(separator: "\n"))
+            or: names.map { "\($0) destroyed" }.joined(separator: "\n"))
     }
 }
 
-// MARK: Looks
+// MARK: Inspection
 
 /// Which units a list shows.
 package struct UnitFilter: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("Only those with such names, as in 'web*'.", valueName: "pattern"))
+        help: ArgumentHelp(
+            "List only units that match a glob pattern, such as 'web*'.", valueName: "pattern"))
     package var patterns: [String] = []
     package init() {}
 
@@ -484,7 +504,7 @@ package struct UnitFilter: ParsableArguments {
             do throws(Glob.Fault) {
                 globs.append(try Glob(Array(((owner.map { $0 + ":" } ?? "") + pattern).utf8)))
             } catch {
-                throw .misused("'\(pattern)': \(error)")
+                throw .misused("invalid pattern '\(pattern)': \(error)")
             }
         }
         return all.filter { name in
@@ -497,15 +517,20 @@ package struct UnitFilter: ParsableArguments {
 
 package struct UnitListVerb: Verb {
     package static let examples = [
-        Example("Who runs what", "martlet unit list"),
-        Example("What has failed on one machine", "martlet unit list --state failed --machine m1"),
+        Example("List all units", "martlet unit list"),
+        Example(
+            "List the failed units of one machine", "martlet unit list --state failed --machine m1"),
     ]
     package static var configuration: CommandConfiguration {
         entry("list", "List units and where they run.", aliases: ["ls"])
     }
     @OptionGroup package var filter: UnitFilter
-    @Option(help: "Only those on this machine.") package var machine: String?
-    @Option(help: "Only those that are so: active, failed, …, or waits.") package var state: String?
+    @Option(help: "List only units on this machine.") package var machine: String?
+    @Option(
+        help: ArgumentHelp(
+            "List only units in this state: a systemd active state, such as 'active' or "
+                + "'failed', or 'pending' (not assigned to a machine)."))
+    package var state: String?
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -514,9 +539,11 @@ package struct UnitListVerb: Verb {
         let machine = try machine.map { name throws(Complaint) in
             try session.knownMachine(name, book)
         }
+        // "waits" is a hidden alias of "pending".
+        let wantsPending = [nil, "pending", "waits"].contains(state)
         let names = try filter.names(book.units, session).filter { name in
             let places = book.kept(name).filter { (machine ?? $0.machine) == $0.machine }
-            if places.isEmpty { return machine == nil && (state ?? "waits") == "waits" }
+            if places.isEmpty { return machine == nil && wantsPending }
             return state == nil || places.contains { $0.report?.active == state }
         }
         session.print(
@@ -525,9 +552,9 @@ package struct UnitListVerb: Verb {
 }
 
 package struct UnitListFilesVerb: Verb {
-    package static let examples = [Example("All that was submitted", "martlet unit list-files")]
+    package static let examples = [Example("List all unit files", "martlet unit list-files")]
     package static var configuration: CommandConfiguration {
-        entry("list-files", "List what was submitted, and what is to become of it.")
+        entry("list-files", "List the submitted unit files and their desired states.")
     }
     @OptionGroup package var filter: UnitFilter
     @OptionGroup package var reach: Reach
@@ -536,11 +563,11 @@ package struct UnitListFilesVerb: Verb {
     package func perform(_ session: Session) throws(Complaint) {
         let book = try session.unitBook()
         let names = try filter.names(book.wishes.keys.sorted(), session)
-        var table = Table(["unit", "hash", "is to be", "instances"])
+        var table = Table(["UNIT", "HASH", "DESIRED", "INSTANCES"])
         for name in names {
             let wish = book.wishes[name]!
             table.add([
-                name, Rendering.hash(wish.text), wish.target.word,
+                name, Rendering.hash(wish.text), wish.target.label,
                 name.contains("@.") ? "\(wish.count)" : "-",
             ])
         }
@@ -553,7 +580,7 @@ package struct UnitListFilesVerb: Verb {
                         ("target", .string(wish.target.word)),
                         ("count", .integer(Int64(wish.count))),
                     ])
-                }), or: names.isEmpty ? "nothing was submitted yet" : table.text)
+                }), or: names.isEmpty ? "no unit files found" : table.text)
     }
 }
 
@@ -564,7 +591,7 @@ extension Session {
         guard all.contains(name.description) else {
             let near = Suggestion.nearest(to: name.description, among: all)
             throw .failed(
-                "there is no '\(name)'. "
+                "unit '\(name)' not found. "
                     + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet unit list'"))
         }
         return name
@@ -573,13 +600,13 @@ extension Session {
 
 package struct UnitStatusVerb: Verb {
     package static let examples = [
-        Example("Where it runs, and how it fares", "martlet unit status web.service")
+        Example("Show the status of a unit", "martlet unit status web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("status", "Show one unit, and what it said last.")
+        entry("status", "Show the state of a unit and its most recent logs.")
     }
-    @Argument(help: "Its name.") package var unit: String
-    @Option(name: [.customShort("n"), .long], help: "So many lines of what it said.")
+    @Argument(help: "The name of the unit.") package var unit: String
+    @Option(name: [.customShort("n"), .long], help: "The number of log lines to show.")
     package var lines: UInt32 = 10
     @OptionGroup package var reach: Reach
     package init() {}
@@ -597,14 +624,14 @@ package struct UnitStatusVerb: Verb {
 
 package struct UnitWhyVerb: Verb {
     package static let examples = [
-        Example("Why it waits, or why it is where it is", "martlet unit why web.service")
+        Example("Find out why a unit is pending", "martlet unit why web.service")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "why", "Say why a unit runs where it does, or not at all.",
-            more: "With what speaks against each machine, found by the rules that place units.")
+            "why", "Explain where a unit is scheduled, or why it is pending.",
+            more: "Applies the scheduler's rules to each machine and shows what rules it out.")
     }
-    @Argument(help: "Its name.") package var unit: String
+    @Argument(help: "The name of the unit.") package var unit: String
     @OptionGroup package var reach: Reach
     package init() {}
 
@@ -620,12 +647,12 @@ package struct UnitWhyVerb: Verb {
 
 package struct UnitCatVerb: Verb {
     package static let examples = [
-        Example("The file that the cluster has", "martlet unit cat web.service")
+        Example("Print the file of a unit", "martlet unit cat web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("cat", "Print a unit's file.")
+        entry("cat", "Print a unit file as it is stored in the cluster.")
     }
-    @Argument(help: "Its name.") package var unit: String
+    @Argument(help: "The name of the unit.") package var unit: String
     @OptionGroup package var reach: Reach
     package init() {}
 

@@ -1,0 +1,22 @@
+import Client
+import EventLoop
+import Testing
+
+@testable import Command
+
+/// What `martlet update` advises when it cannot connect to the local socket.
+@Suite struct UpdateTargetTests {
+    private let target = UpdateTarget(name: "this machine", address: .unix("/run/update.sock"))
+
+    private func advice(_ reason: LoopFailure.Reason) -> String {
+        let failure = LoopFailure(reason, "connect to", target.address.description)
+        return target.reason(.unreachable([.init(target.address, failure.description)]))
+    }
+
+    @Test func missingPermissionIsNotReportedAsAStoppedDaemon() {
+        #expect(
+            advice(.notPermitted)
+                == "permission denied on unix:/run/update.sock. Run this command as root")
+        #expect(advice(.refused).contains("Check that martlet-update is running"))
+    }
+}
