@@ -64,7 +64,10 @@ private func demand(
         let text = "[X-Martlet]\nNamespace=shop"
         #expect(try demand(text, "shop:web").1.isEmpty)
         #expect(try demand(text, "web").1.first?.message.contains("shop:web.service") == true)
-        #expect(try demand(text, "mail:web").1.count == 1)
+        #expect(
+            try demand(text, "mail:web").1.map(\.message) == [
+                "Namespace=shop requires the unit name 'shop:web.service'"
+            ])
     }
 }
 
@@ -117,6 +120,30 @@ private func demand(
             let lines = text.split(separator: "\n", omittingEmptySubsequences: false).count
             #expect(faults.allSatisfy { (0...lines).contains($0.line) }, "\(text)")
         }
+    }
+}
+
+@Suite struct SchedulingOptionTests {
+    /// Every option in the table has a parser, and is accepted in exactly its documented sections.
+    @Test(arguments: SchedulingOption.all)
+    func theParserMatchesTheTable(option: SchedulingOption) throws {
+        let unit = "shop:web@.service"
+        for name in [option.name, option.legacyName].compactMap({ $0 }) {
+            let (parsed, faults) = try demand("[X-Martlet]\n\(name)=\(option.example)", unit)
+            #expect(faults.isEmpty && parsed != Demand(), "\(faults)")
+            let inFleet = try demand("[X-Fleet]\n\(name)=\(option.example)", unit)
+            #expect(inFleet.1.isEmpty == option.isFromFleet)
+        }
+    }
+
+    @Test(arguments: [
+        "Global", "CPU", "Memory", "Pack", "Priority", "Update", "Retry", "Exclusive", "Sticky",
+        "Drain", "Job",
+    ])
+    func documentedDefaultsAreTheDefaults(name: String) throws {
+        let option = try #require(SchedulingOption.all.first { $0.name == name })
+        let (parsed, faults) = try demand("[X-Martlet]\n\(name)=\(option.defaultValue)")
+        #expect(faults.isEmpty && parsed == Demand(), "\(faults)")
     }
 }
 
@@ -185,26 +212,28 @@ private func demand(
     }
 
     @Test(arguments: [
-        ("[X-Martlet]\nUpdate=2 surge", "not understood"),
-        ("[X-Martlet]\nUpdate=2 healthy=soon", "no time"),
-        ("[X-Martlet]\nRetry=often", "no number"), ("[X-Martlet]\nHealth=http:/", "no port"),
-        ("[X-Martlet]\nHealth=80 look", "no check"), ("[X-Martlet]\nSecret=a/b", "no name"),
+        ("[X-Martlet]\nUpdate=2 surge", "invalid parameter 'surge'"),
+        ("[X-Martlet]\nUpdate=2 healthy=soon", "invalid duration"),
+        ("[X-Martlet]\nRetry=often", "invalid number"),
+        ("[X-Martlet]\nHealth=http:/", "needs a port"),
+        ("[X-Martlet]\nHealth=80 look", "invalid health check"),
+        ("[X-Martlet]\nSecret=a/b", "invalid name"),
         ("[X-Martlet]\nExclusive=maybe", "yes or no"),
-        ("[X-Martlet]\nSchedule=now and then", "no time that comes again"),
-        ("[X-Martlet]\nJob=yes\nGlobal=yes", "has an end"),
+        ("[X-Martlet]\nSchedule=now and then", "invalid schedule"),
+        ("[X-Martlet]\nJob=yes\nGlobal=yes", "cannot be combined with Global="),
         ("[X-Fleet]\nMachineMetdata=a=b", "did you mean 'MachineMetadata'?"),
-        ("[X-Fleet]\nCPU=1", "has no setting 'CPU'"),
-        ("[X-Martlet]\nCPU=much", "no part of a machine's cores"),
-        ("[X-Martlet]\nCPU=-99999999999999999", "no part of a machine's cores"),
-        ("[X-Martlet]\nCPU=1.-5", "no part of a machine's cores"),
-        ("[X-Martlet]\nMemory=12Q", "no amount of memory"),
-        ("[X-Martlet]\nPorts=0", "no port"), ("[X-Martlet]\nCount=3", "only a template"),
-        ("[X-Fleet]\nMachineMetadata=region", "says nothing of a label"),
-        ("[X-Fleet]\nMachineMetadata=cores>=many", "no number"),
-        ("[X-Fleet]\nMachineID=m1\nGlobal=true", "nothing to choose"),
-        ("[X-Fleet]\nGlobal=true\nMachineOf=db", "every machine"),
-        ("[X-Fleet]\nConflicts=a\nReplaces=b", "do not go together"),
-        ("[X-Fleet]\nMachineOf=db\nConflicts=d*", "not wanted there"),
+        ("[X-Fleet]\nCPU=1", "unknown option 'CPU' in [X-Fleet]"),
+        ("[X-Martlet]\nCPU=much", "invalid CPU amount"),
+        ("[X-Martlet]\nCPU=-99999999999999999", "invalid CPU amount"),
+        ("[X-Martlet]\nCPU=1.-5", "invalid CPU amount"),
+        ("[X-Martlet]\nMemory=12Q", "invalid memory size"),
+        ("[X-Martlet]\nPorts=0", "invalid port"), ("[X-Martlet]\nCount=3", "requires a template"),
+        ("[X-Fleet]\nMachineMetadata=region", "expected LABEL=VALUE"),
+        ("[X-Fleet]\nMachineMetadata=cores>=many", "expected a number after '>='"),
+        ("[X-Fleet]\nMachineID=m1\nGlobal=true", "MachineID= cannot be combined"),
+        ("[X-Fleet]\nGlobal=true\nMachineOf=db", "Global= cannot be combined"),
+        ("[X-Fleet]\nConflicts=a\nReplaces=b", "Conflicts= cannot be combined"),
+        ("[X-Fleet]\nMachineOf=db\nConflicts=d*", "also matches Conflicts="),
         ("[X-Fleet]\nConflicts=[a", "no end"),
     ])
     func whatIsWrongIsSaid(text: String, words: String) throws {

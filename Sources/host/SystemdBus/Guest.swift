@@ -1,22 +1,22 @@
 internal import CSystemd
 
 extension SystemdBus {
-    /// A command that systemd runs once for somebody who waits for it, as a service that nobody has written
-    /// down. It is no child of ours, so none of our own limits hold for it.
+    /// A command that systemd runs once as a transient service, for an exec session. It is not a
+    /// child of this process, so this process's sandbox and limits do not apply to it.
     package struct Guest: Equatable, Sendable {
-        /// What stands behind its first three descriptors.
+        /// What the command's standard input, output and error are connected to.
         package enum Line: Equatable, Sendable {
-            /// As in "/dev/pts/7".
+            /// The path of a terminal, such as "/dev/pts/7".
             case terminal(String)
             case pipes(input: Int32, output: Int32, errors: Int32)
         }
 
-        /// With ".service".
+        /// The unit's name, including ".service".
         package var unit: String
         package var command: [String]
         package var environment: [String]
         package var line: Line
-        /// Nil: who runs the units of this systemd.
+        /// Nil: the default user of this systemd instance.
         package var user: String?
 
         package init(
@@ -31,19 +31,20 @@ extension SystemdBus {
         }
     }
 
-    /// What is known of a guest's process, as waitid(2) has it.
+    /// How a transient command's main process ended, in the terms of waitid(2).
     package struct Leave: Equatable, Sendable {
-        /// 1: it ended by itself; 2 and 3: by a signal; 0: it never began.
+        /// 1: exited; 2 and 3: killed by a signal; 0: never started.
         package var how: Int32
         package var status: Int32
     }
 
-    /// `then` hears why systemd does not take it. How it fares is told by `onUnit`.
+    /// Starts the command. `then` receives an error if systemd rejects it; `onUnit` reports its
+    /// state.
     package func begin(_ guest: Guest, then: @escaping (String?) -> Void) {
         launch(guest.unit, guest.properties, then: then)
     }
 
-    /// How its process ended.
+    /// Reads how the unit's main process ended.
     package func leave(of unit: String, then: @escaping (Leave) -> Void) {
         var leave = Leave(how: 0, status: 0)
         get(unit, "ExecMainCode") { leave.how = Int32(truncatingIfNeeded: $0.number("i") ?? 0) }
@@ -53,7 +54,7 @@ extension SystemdBus {
         }
     }
 
-    /// The process that a service is, and where its cgroup is; nil when it has none.
+    /// Reads a service's main PID and cgroup; nil if it has no main process.
     package func home(
         of unit: String, then: @escaping ((process: Int32, group: String)?) -> Void
     ) {
@@ -62,7 +63,7 @@ extension SystemdBus {
         group(of: unit) { group in then(process > 0 ? group.map { (process, $0) } : nil) }
     }
 
-    /// To its process.
+    /// Sends a signal to the unit's main process.
     package func signal(_ unit: String, _ number: Int32) {
         ask(
             SystemdBus.root, "\(SystemdBus.manager).Manager", "KillUnit", [unit, "main"],
@@ -72,7 +73,7 @@ extension SystemdBus {
             }, then: { _ in })
     }
 
-    /// Nobody asks about it any more.
+    /// Drops this connection's reference, so that systemd can unload the unit.
     package func forget(_ unit: String) {
         ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "UnrefUnit", [unit]) { _ in }
     }
@@ -85,14 +86,14 @@ extension SystemdBus {
 }
 
 extension SystemdBus.Guest {
-    /// How long it may take to end when it was asked to, in microseconds.
+    /// The time between SIGTERM and SIGKILL, in microseconds.
     private static let patience: UInt64 = 5_000_000
 
     fileprivate var properties: [SystemdBus.Property] {
         var all: [SystemdBus.Property] = [
-            .init("Description", .text("A command for somebody who waits")),
+            .init("Description", .text("Martlet exec session")),
             .init("Type", .text("exec")),
-            // It stays known until it was asked how it went.
+            // Keep the unit loaded until its exit status has been read.
             .init("AddRef", .flag(true)),
             .init("CollectMode", .text("inactive-or-failed")),
             .init("SendSIGHUP", .flag(true)),

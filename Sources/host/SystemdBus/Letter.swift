@@ -24,7 +24,7 @@ extension SystemdBus {
     }
 }
 
-/// A message that is written from front to back. After the first mistake nothing more is written.
+/// Appends arguments to a D-Bus message. After the first error, further calls do nothing.
 @safe final class Letter {
     private let message: OpaquePointer?
     private(set) var status: Int32 = 0

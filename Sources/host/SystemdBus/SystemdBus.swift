@@ -1,16 +1,17 @@
-/// This machine's systemd: which units there are, how they fare, and where they are written down.
+/// An asynchronous D-Bus client for the local systemd: lists units, follows their state, finds
+/// their files, and starts and stops them.
 ///
-/// Picture the caretaker's telephone. Whoever rings is told of every door that opens or closes from then
-/// on, may ask for the paper that hangs behind a door, and may have one opened or closed.
-///
-/// Why this library: libsystemd is systemd's own, and its bus lives inside one epoll descriptor.
+/// It uses libsystemd because that is systemd's own library, and its connection can be driven
+/// through a single epoll descriptor.
 ///
 /// Invariants:
-/// - `onUnit` is told of every change after `subscribe`, in order; `list` says how things are.
-/// - Each question is answered once, in a later turn, unless the line was closed.
-/// - When the line is lost, `onLost` is told once, and this object is of no more use.
+/// - After `subscribe`, `onUnit` is called for every state change, in order. `list` returns the
+///   current state.
+/// - Each call completes once, in a later turn of the event loop, unless the connection is closed
+///   first.
+/// - When the connection is lost, `onLost` is called once and the object cannot be used again.
 ///
-/// Imports: `CSystemd`, `EventLoop`. Never: what a unit is for.
+/// Imports: `CSystemd`, `EventLoop`. Never: what a unit is used for.
 internal import CSystemd
 package import EventLoop
 internal import Glibc
@@ -65,11 +66,12 @@ internal import Glibc
     package init(on loop: Loop, of owner: Owner = .machine) throws(Failure) {
         self.loop = loop
         do throws(Failure) {
-            try SystemdBus.check(unsafe sd_event_new(&event), "make an event loop")
+            try SystemdBus.check(unsafe sd_event_new(&event), "create an sd-event loop")
             try SystemdBus.check(
                 unsafe owner == .machine ? sd_bus_open_system(&bus) : sd_bus_open_user(&bus),
-                "connect to the \(owner == .machine ? "system" : "user's") bus")
-            try SystemdBus.check(unsafe sd_bus_attach_event(bus, event, 0), "listen to the bus")
+                "connect to the \(owner == .machine ? "system" : "user") bus")
+            try SystemdBus.check(
+                unsafe sd_bus_attach_event(bus, event, 0), "attach the bus to the event loop")
             readiness = try wait()
         } catch {
             close()
@@ -135,7 +137,7 @@ internal import Glibc
     private func lose() {
         let told = onLost
         close()
-        told?("the system bus has closed the connection")
+        told?("the D-Bus connection was closed")
     }
 
     /// Once all that is asked in this turn was written down.
@@ -280,16 +282,17 @@ internal import Glibc
         ) { then($0.variant().flatMap { $0.isEmpty ? nil : $0 }) }
     }
 
-    // MARK: Deeds
+    // MARK: Commands
 
-    /// What is to be done with a unit; org.freedesktop.systemd1(5).
+    /// A job to queue for a unit; org.freedesktop.systemd1(5).
     package enum Order: String, Sendable {
         case start = "StartUnit"
         case stop = "StopUnit"
         case restart = "RestartUnit"
     }
 
-    /// `then` hears why it was not begun; how it goes is told by `onUnit`.
+    /// Queues the job. `then` receives an error if systemd rejects it; `onUnit` reports its
+    /// progress.
     package func order(
         _ order: Order, _ unit: String, then: @escaping (String?) -> Void
     ) {

@@ -33,7 +33,7 @@ package struct Calendar: Equatable, Sendable {
 
     package init(_ text: String) throws(UnitFault) {
         guard text.utf8.count <= Limits.calendar else {
-            throw UnitFault("a time has at most \(Limits.calendar) letters")
+            throw UnitFault("a schedule must be at most \(Limits.calendar) bytes long")
         }
         var words = text.split(separator: " ", omittingEmptySubsequences: true).map(String.init)
         if words.count > 1, words.last == "UTC" { words.removeLast() }
@@ -55,8 +55,8 @@ package struct Calendar: Equatable, Sendable {
 
     private static func fault(_ text: String) -> UnitFault {
         UnitFault(
-            "'\(text)' is no time that comes again: write 'daily', 'Mon..Fri 03:30' or '*-*-01 *:0/15'; "
-                + "systemd.time(7) has it all, here in UTC and whole seconds")
+            "invalid schedule '\(text)': expected a systemd.time(7) calendar event in UTC "
+                + "and whole seconds, such as 'daily', 'Mon..Fri 03:30' or '*-*-01 *:0/15'")
     }
 
     // MARK: Reading

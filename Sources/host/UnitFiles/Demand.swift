@@ -1,68 +1,72 @@
 package import Base
 
-/// What a unit asks of the cluster: the sections `[X-Fleet]`, with fleet's meaning, and `[X-Martlet]`.
+/// The parsed `[X-Fleet]` and `[X-Martlet]` sections of a unit file. `SchedulingOption.all`
+/// documents each option.
 ///
-/// Where fleet was wrong it is not followed: a wish without exactly one sign is an error in place of
-/// nothing, an unknown setting too, and what conflicts does so wherever it stands.
+/// `[X-Fleet]` options mean what they did in fleet, with three differences: an unknown option is an
+/// error, so is a label requirement without exactly one operator, and `Conflicts=` applies in both
+/// directions.
 package struct Demand: Equatable, Sendable {
-    /// A machine's id, the first 8 letters of it, or its name.
+    /// A machine's name, its ID, or the first 8 characters of its ID.
     package var machine: String?
-    /// Where all these units are.
+    /// Units that must be on the same machine.
     package var beside: [UnitName] = []
     package var metadata: [Requirement] = []
-    /// Names of units, with wildcards, that must not be on the same machine; it holds both ways.
+    /// Patterns of unit names that must not be on the same machine. Applies in both directions.
     package var conflicts: [Glob] = []
-    /// The same, but those give way.
+    /// Like `conflicts`, but the matching units are moved away.
     package var replaces: [Glob] = []
-    /// On every machine that suits.
+    /// Runs on every eligible machine.
     package var isGlobal = false
-    /// Thousandths of a core; bytes.
+    /// Requests, in millicores and in bytes.
     package var cpu = 0
     package var memory = 0
-    /// Of the machine; two units with the same one do not go together.
+    /// Host ports. Two units with the same port never share a machine.
     package var ports: [UInt16] = []
-    /// Instances of a template.
+    /// The number of instances of a template.
     package var count: Int?
-    /// Instances go to machines that differ in this label, as far as they can.
+    /// The machine label to spread instances over, as far as possible.
     package var spread: String?
-    /// It goes to the fullest machine with room for it, so that others stay empty.
+    /// Prefers the fullest machine with enough capacity, so that other machines stay empty.
     package var packs = false
     package var prefer: [Requirement] = []
     package var avoid: [Requirement] = []
     package var update = UpdatePolicy()
     package var retry = RetryPolicy()
     package var health: HealthPolicy?
-    /// Who waits with a higher one is placed first, and may take the place of one with a lower.
+    /// A pending unit with a higher priority is placed first, and may preempt one with a lower
+    /// priority.
     package var priority = 0
-    /// Never runs twice, not even for a moment.
+    /// Never runs on two machines at once.
     package var isExclusive = false
-    /// It waits so long for a machine that is away, and is not moved without need; nil: like all others.
+    /// How long to wait for a lost machine before rescheduling. A sticky unit is also never
+    /// preempted or rebalanced. Nil: not sticky.
     package var sticky: Instant.Span?
-    /// So many of a template's instances may be away at once because machines are emptied.
+    /// How many instances of a template may be down at once for drains and preemption.
     package var drain = 1
-    /// What the cluster keeps for it, by name; it finds them in `$CREDENTIALS_DIRECTORY`.
+    /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
     package var secrets: [String] = []
-    /// Whose it is; its name in the cluster begins with that: "shop:web.service".
+    /// The unit's namespace, which is the prefix of its name: "shop:web.service".
     package var namespace: String?
-    /// It is over when it has ended well, and is not started again.
+    /// Runs to completion and is not started again after it succeeds.
     package var isJob = false
-    /// When a job begins, as `OnCalendar=` has it, in UTC; systemd.time(7).
+    /// When a job starts, in the syntax of `OnCalendar=` and in UTC; systemd.time(7).
     package var schedule: Calendar?
 
     package init() {}
 
-    /// What the file says of the unit with this name; all that is wrong with it goes to `faults`.
+    /// Parses the options of the unit `name`, and appends every error to `faults`.
     package init(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
         faults += file.faults
         for setting in file.settings {
             let isOurs = setting.section == "X-Martlet"
             guard isOurs || setting.section == "X-Fleet" else { continue }
-            let key = Demand.old[setting.key] ?? setting.key
+            let key = SchedulingOption.currentNames[setting.key] ?? setting.key
             do throws(UnitFault) {
-                let known = isOurs ? Demand.fleet + Demand.own : Demand.fleet
+                let known = isOurs ? SchedulingOption.martletNames : SchedulingOption.fleetNames
                 guard known.contains(key) else {
                     throw UnitFault(
-                        "[\(setting.section)] has no setting '\(setting.key)'"
+                        "unknown option '\(setting.key)' in [\(setting.section)]"
                             + Suggestion.question(setting.key, among: known))
                 }
                 try set(key, name.expand(setting.value), name.namespace.map(String.init))
@@ -73,19 +77,6 @@ package struct Demand: Equatable, Sendable {
         faults += contradictions(name).map { UnitFault($0) }
         faults = Array(faults.prefix(Limits.faults))
     }
-
-    private static let fleet = [
-        "MachineID", "MachineOf", "MachineMetadata", "Conflicts", "Global", "Replaces",
-    ]
-    private static let own = [
-        "CPU", "Memory", "Ports", "Count", "Spread", "Prefer", "Avoid", "Priority", "Update",
-        "Retry", "Health", "Exclusive", "Sticky", "Drain", "Secret", "Namespace", "Job", "Schedule",
-        "Pack",
-    ]
-    private static let old = [
-        "X-ConditionMachineID": "MachineID", "X-ConditionMachineOf": "MachineOf",
-        "X-ConditionMachineMetadata": "MachineMetadata", "X-Conflicts": "Conflicts",
-    ]
 
     private mutating func set(
         _ key: String, _ value: String, _ owner: String?
@@ -104,7 +95,7 @@ package struct Demand: Equatable, Sendable {
         case "Ports":
             for word in Demand.words(value) { ports.append(try Demand.port(word)) }
         case "Count":
-            count = try Demand.number(value, 0...Limits.count, "how many instances there are")
+            count = try Demand.number(value, 0...Limits.count, "instance count")
         case "Spread": spread = value.isEmpty ? nil : value
         case "Pack": packs = try Policy.flag(value)
         case "Prefer": for word in Demand.words(value) { prefer.append(try Requirement(word)) }
@@ -123,17 +114,17 @@ package struct Demand: Equatable, Sendable {
         case "Schedule":
             schedule = value.isEmpty ? nil : try Calendar(value)
             if !value.isEmpty { isJob = true }
-        case "Priority": priority = try Demand.number(value, 0...Limits.priority, "a priority")
-        default: preconditionFailure("'\(key)' is known and not read")
+        case "Priority": priority = try Demand.number(value, 0...Limits.priority, "priority")
+        default: preconditionFailure("the option '\(key)' is in the table but has no parser")
         }
         let longest = max(
             beside.count, metadata.count, conflicts.count, replaces.count, ports.count)
         guard max(longest, prefer.count, avoid.count, secrets.count) <= Limits.list else {
-            throw UnitFault("a list has at most \(Limits.list) entries")
+            throw UnitFault("too many values: a list option can have at most \(Limits.list)")
         }
     }
 
-    /// Values of one label are alternatives.
+    /// Several values for one label are alternatives.
     private mutating func add(_ wish: Requirement) {
         let place = metadata.firstIndex {
             $0.label == wish.label && $0.comparison == wish.comparison
@@ -146,31 +137,33 @@ package struct Demand: Equatable, Sendable {
     private func contradictions(_ name: UnitName) -> [String] {
         var found: [String] = []
         if machine != nil, !beside.isEmpty || !conflicts.isEmpty || isGlobal || !replaces.isEmpty {
-            found.append("with MachineID= there is nothing to choose: leave the other wishes out")
+            found.append(
+                "MachineID= cannot be combined with MachineOf=, Conflicts=, Replaces= or Global=")
         }
         if isGlobal, !beside.isEmpty || !replaces.isEmpty || count != nil {
-            found.append("Global= means every machine: leave MachineOf=, Replaces= and Count= out")
+            found.append("Global= cannot be combined with MachineOf=, Replaces= or Count=")
         }
         if !conflicts.isEmpty, !replaces.isEmpty {
-            found.append("Conflicts= and Replaces= do not go together")
+            found.append("Conflicts= cannot be combined with Replaces=")
         }
         for other in beside where (conflicts + replaces).contains(where: { $0.matches(other) }) {
-            found.append("'\(other)' is wanted on the same machine, and not wanted there")
+            found.append("'\(other)' is in MachineOf= but also matches Conflicts= or Replaces=")
         }
         if let namespace, namespace != name.namespace ?? "" {
-            found.append("it belongs to '\(namespace)': call it '\(namespace):\(name)'")
+            let rest = name.description.dropFirst(name.namespace.map { $0.count + 1 } ?? 0)
+            found.append("Namespace=\(namespace) requires the unit name '\(namespace):\(rest)'")
         }
-        if isJob, isGlobal { found.append("a job has an end: Global= is for what goes on") }
-        if isExclusive, isGlobal { found.append("Exclusive= means one machine, Global= all") }
+        if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
+        if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
         if count != nil, !name.isTemplate {
-            found.append("only a template has Count=: call it '\(name.prefix)@.\(name.kind)'")
+            found.append("Count= requires a template: name the unit '\(name.prefix)@.\(name.kind)'")
         }
         return found
     }
 
     // MARK: Values
 
-    /// Separated by blanks; what has a blank in it stands in double quotes.
+    /// Splits at white space. Double quotes keep a value with spaces together.
     private static func words(_ text: String) -> [String] {
         var words: [String] = []
         var word = ""
@@ -188,7 +181,7 @@ package struct Demand: Equatable, Sendable {
         return word.isEmpty ? words : words + [word]
     }
 
-    /// Without a colon they are about units of the same owner.
+    /// A pattern without a colon matches units of the same namespace.
     private static func patterns(
         _ text: String, of owner: String?
     ) throws(UnitFault) -> [Glob] {
@@ -198,13 +191,13 @@ package struct Demand: Equatable, Sendable {
             do throws(Glob.Fault) {
                 patterns.append(try Glob(Array(word.utf8)))
             } catch {
-                throw UnitFault("'\(word)': \(error)")
+                throw UnitFault("invalid pattern '\(word)': \(error)")
             }
         }
         return patterns
     }
 
-    /// "2", "0.25", "250m"
+    /// Parses "2", "0.25" or "250m" into millicores.
     package static func cores(_ text: String) throws(UnitFault) -> Int {
         let thousandths: Int?
         if text.contains("-") {
@@ -224,12 +217,13 @@ package struct Demand: Equatable, Sendable {
         }
         guard let thousandths, (0...Limits.cpu).contains(thousandths) else {
             throw UnitFault(
-                "'\(text)' is no part of a machine's cores: write '2', '0.25' or '250m'")
+                "invalid CPU amount '\(text)': expected cores or millicores, such as '2', "
+                    + "'0.25' or '250m'")
         }
         return thousandths
     }
 
-    /// "512M", "2GiB", as systemd has them: by 1024.
+    /// Parses "512M" or "2GiB" into bytes. As in systemd, suffixes are powers of 1024.
     package static func bytes(_ text: String) throws(UnitFault) -> Int {
         let powers = ["K": 10, "M": 20, "G": 30, "T": 40]
         let digits = text.prefix { $0.isASCII && $0.isNumber }
@@ -238,11 +232,13 @@ package struct Demand: Equatable, Sendable {
         let power = unit.isEmpty ? 0 : powers[unit]
         guard let number = Int(digits), let power, ["", "iB", "B"].contains(String(rest)),
             number <= Limits.memory >> power
-        else { throw UnitFault("'\(text)' is no amount of memory: write '512M' or '2G'") }
+        else {
+            throw UnitFault("invalid memory size '\(text)': expected a size such as '512M' or '2G'")
+        }
         return number << power
     }
 
-    /// A name of letters, digits and '-'.
+    /// Validates a name made of letters, digits and '-'.
     private static func plain(_ text: String) throws(UnitFault) -> String {
         let isPlain = text.utf8.allSatisfy { byte in
             switch byte {
@@ -252,7 +248,7 @@ package struct Demand: Equatable, Sendable {
         }
         guard isPlain, (1...Limits.word).contains(text.utf8.count) else {
             throw UnitFault(
-                "'\(text)' is no name: letters, digits and '-' are possible, at most \(Limits.word)"
+                "invalid name '\(text)': expected 1 to \(Limits.word) letters, digits or '-'"
             )
         }
         return text
@@ -260,7 +256,7 @@ package struct Demand: Equatable, Sendable {
 
     private static func port(_ text: String) throws(UnitFault) -> UInt16 {
         guard let port = UInt16(text), port > 0 else {
-            throw UnitFault("'\(text)' is no port: write a number from 1 to 65535")
+            throw UnitFault("invalid port '\(text)': expected a number from 1 to 65535")
         }
         return port
     }
@@ -270,7 +266,7 @@ package struct Demand: Equatable, Sendable {
     ) throws(UnitFault) -> Int {
         guard let number = Int(text), range.contains(number) else {
             throw UnitFault(
-                "'\(text)' does not say \(what): write a number from \(range.lowerBound) to "
+                "invalid \(what) '\(text)': expected a number from \(range.lowerBound) to "
                     + "\(range.upperBound)")
         }
         return number

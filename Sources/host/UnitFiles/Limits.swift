@@ -1,6 +1,6 @@
 package import Base
 
-/// The sizes of this room.
+/// Limits on unit names, unit files and their options.
 package enum Limits {
     /// Bytes of a unit's name; systemd's own limit.
     package static let name = 255

@@ -70,23 +70,25 @@ package struct HealthPolicy: Equatable, Sendable {
     init(_ text: String) throws(UnitFault) {
         let words = text.split(separator: " ", maxSplits: 1).map(String.init)
         guard let first = words.first else {
-            throw UnitFault("Health= is empty: write '8080 http:/' or 'exec:/program'")
+            throw UnitFault(
+                "Health= is empty: expected a check such as '8080 http:/' or 'exec:/program'")
         }
         guard first.allSatisfy(\.isNumber) else {
             guard text.hasPrefix("exec:/") else {
-                throw UnitFault("'\(text)' has no port: write it first, as in '8080 \(text)'")
+                throw UnitFault("health check '\(text)' needs a port first, as in '8080 \(text)'")
             }
             check = text
             return
         }
         guard let port = UInt16(first), port > 0 else {
-            throw UnitFault("'\(first)' is no port: write a number from 1 to 65535")
+            throw UnitFault("invalid port '\(first)': expected a number from 1 to 65535")
         }
         self.port = port
         check = words.count > 1 ? words[1] : "tcp"
         guard ["tcp", "http:/", "https:/", "dns:"].contains(where: check.hasPrefix) else {
             throw UnitFault(
-                "'\(check)' is no check: write tcp, http:/path, https:/path or dns:NAME")
+                "invalid health check '\(check)': expected tcp, http:/PATH, https:/PATH or "
+                    + "dns:NAME")
         }
     }
 }
@@ -102,14 +104,16 @@ enum Policy {
         _ take: (String, String) throws(UnitFault) -> Bool
     ) throws(UnitFault) {
         let words = text.split(separator: " ").map(String.init)
-        guard !words.isEmpty else { throw UnitFault("there is nothing after '='") }
+        guard !words.isEmpty else { throw UnitFault("missing value after '='") }
         for (place, word) in words.enumerated() {
             let halves = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 .map(String.init)
             let isBare = halves.count == 1 && place == 0
             let name = isBare ? first : halves[0]
             guard halves.count == 2 || isBare, try take(name, halves.last!) else {
-                throw UnitFault("'\(word)' is not understood: write '\(first)=…' and the like")
+                throw UnitFault(
+                    "invalid parameter '\(word)': expected a known NAME=VALUE, such as "
+                        + "'\(first)=2'; see martlet-scheduler(8)")
             }
         }
     }
@@ -117,21 +121,23 @@ enum Policy {
     static func number(_ text: String, _ range: ClosedRange<Int>) throws(UnitFault) -> Int {
         guard let number = Int(text), range.contains(number) else {
             throw UnitFault(
-                "'\(text)' is no number from \(range.lowerBound) to \(range.upperBound)")
+                "invalid number '\(text)': expected \(range.lowerBound) to \(range.upperBound)")
         }
         return number
     }
 
     static func span(_ text: String) throws(UnitFault) -> Instant.Span {
         guard let span = Quantity.span(text), span <= Limits.longestTime else {
-            throw UnitFault("'\(text)' is no time: write '500ms', '10s', '5m' or '2h'")
+            throw UnitFault(
+                "invalid duration '\(text)': expected at most 30 days, written like '500ms', "
+                    + "'10s', '5m' or '2h'")
         }
         return span
     }
 
     static func flag(_ text: String) throws(UnitFault) -> Bool {
         guard let flag = Quantity.flag(text.lowercased()) else {
-            throw UnitFault("write yes or no, not '\(text)'")
+            throw UnitFault("invalid boolean '\(text)': expected yes or no")
         }
         return flag
     }

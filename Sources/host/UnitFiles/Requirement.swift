@@ -1,4 +1,4 @@
-/// One wish for a machine's labels: `disk=ssd`, `zone!=north`, `cores>=8`.
+/// One requirement on a machine's labels: `disk=ssd`, `zone!=north`, `cores>=8`.
 package struct Requirement: Hashable, Sendable, CustomStringConvertible {
     package enum Comparison: String, Hashable, Sendable, CaseIterable {
         // Longer signs first: they begin as the shorter ones do.
@@ -21,13 +21,14 @@ package struct Requirement: Hashable, Sendable, CustomStringConvertible {
             Comparison.allCases.first { text[sign...].hasPrefix($0.rawValue) }
         }
         guard let sign, let comparison, sign != text.startIndex else {
-            throw UnitFault("'\(text)' says nothing of a label: write 'label=value'")
+            throw UnitFault("invalid label requirement '\(text)': expected LABEL=VALUE")
         }
         let value = String(text[sign...].dropFirst(comparison.rawValue.count))
         let isNumber = comparison != .equal && comparison != .unequal
         guard !value.isEmpty, !value.contains("="), !isNumber || Int(value) != nil else {
             throw UnitFault(
-                "'\(text)' has no \(isNumber ? "number" : "value") after '\(comparison.rawValue)'")
+                "invalid label requirement '\(text)': expected "
+                    + "\(isNumber ? "a number" : "one value") after '\(comparison.rawValue)'")
         }
         label = String(text[..<sign])
         self.comparison = comparison

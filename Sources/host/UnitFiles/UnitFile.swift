@@ -12,15 +12,17 @@ package struct UnitFile: Equatable, Sendable {
 
     package init(_ text: String) {
         guard text.utf8.count <= Limits.file else {
-            faults = [UnitFault("the file is longer than \(Limits.file >> 10) KiB")]
+            faults = [UnitFault("the unit file is larger than \(Limits.file >> 10) KiB")]
             return
         }
         guard !text.utf8.contains(0) else {
-            faults = [UnitFault("the file holds a zero byte: it is no text")]
+            faults = [UnitFault("the unit file contains a NUL byte")]
             return
         }
         read(text)
-        if settings.isEmpty, faults.isEmpty { faults = [UnitFault("the file says nothing")] }
+        if settings.isEmpty, faults.isEmpty {
+            faults = [UnitFault("the unit file has no settings")]
+        }
     }
 
     private mutating func read(_ text: String) {
@@ -34,13 +36,14 @@ package struct UnitFile: Equatable, Sendable {
             }
         }
         if let begun = lines.unfinished {
-            complain("the last line goes on, and nothing follows", begun)
+            complain("the last line ends with a backslash, but no line follows", begun)
         }
     }
 
     private mutating func open(_ line: String, _ number: Int) -> String? {
         guard line.hasSuffix("]"), line.utf8.count > 2 else {
-            complain("write a section as '[Service]'", number)
+            complain(
+                "invalid section header: expected a name in brackets, such as '[Service]'", number)
             return nil
         }
         return String(line.dropFirst().dropLast())
@@ -48,10 +51,10 @@ package struct UnitFile: Equatable, Sendable {
 
     private mutating func add(_ line: String, to section: String?, _ number: Int) {
         guard let section else {
-            return complain("a setting stands before the first section", number)
+            return complain("setting outside of a section", number)
         }
         guard let (key, value) = UnitLines.assignment(line), !key.isEmpty else {
-            return complain("write 'Setting=value'", number)
+            return complain("invalid line: expected KEY=VALUE", number)
         }
         settings.append(Setting(section: section, key: key, value: value, line: number))
     }

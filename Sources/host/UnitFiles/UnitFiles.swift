@@ -1,20 +1,22 @@
-/// Units as people write them: their names, their files, and what they ask of the cluster.
+/// Parses systemd unit names, unit files, and the scheduling options in them.
 ///
-/// Picture the goods office of a railway. A crate comes with its papers, and the clerk reads what concerns
-/// the journey: how heavy it is, where it must go, what must not stand beside it. What is inside he leaves
-/// to whoever opens it, which is systemd.
+/// Only the sections `[X-Fleet]`, `[X-Martlet]` and `[Install]` are interpreted. All other settings
+/// are left to systemd.
 ///
-/// - `UnitName` is a name that systemd takes; templates and their instances are told apart by it.
-/// - `UnitFile` is a file's settings with their lines, by systemd.syntax(7).
-/// - `InstallLink` is a symbolic link that `[Install]` asks for.
-/// - `Demand` is what `[X-Fleet]` and `[X-Martlet]` say; `Requirement` is one wish for a machine.
-/// - `Calendar` says when a job is due.
+/// - `UnitName` is a valid unit name; it distinguishes templates, instances and namespaces.
+/// - `UnitFile` is a file's settings with their line numbers, following systemd.syntax(7).
+/// - `InstallLink` is a symbolic link that `[Install]` requests.
+/// - `Demand` is the parsed `[X-Fleet]` and `[X-Martlet]`; `Requirement` is one condition on a
+///   machine's labels.
+/// - `SchedulingOption` is the table of those options, shared by the parser and the man page.
+/// - `Calendar` computes when a scheduled job is due.
 ///
 /// Invariants:
-/// - All that is wrong with a file is told at once, each with its line.
-/// - The same text means the same on every machine.
+/// - The errors in a file are reported together (up to `Limits.faults`), each with its line number
+///   if it has one.
+/// - A unit file is parsed the same way on every machine.
 ///
-/// Imports: `Base`. Never: systemd, files, which machines there are.
+/// Imports: `Base`. Never: systemd, the file system, the cluster's machines.
 
 /// What is wrong with a unit, and where.
 package struct UnitFault: Error, Equatable, Sendable, CustomStringConvertible {
@@ -44,13 +46,14 @@ package struct UnitName: Hashable, Comparable, Sendable, CustomStringConvertible
         let end = text.lastIndex(of: ".").map { String(text[text.index(after: $0)...]) }
         let name = end.map(UnitName.kinds.contains) == true ? text : text + ".service"
         guard text.utf8.count <= Limits.name else {
-            throw UnitFault("a unit's name has at most \(Limits.name) bytes")
+            throw UnitFault("a unit name must be at most \(Limits.name) bytes long")
         }
         guard !text.isEmpty, !text.hasPrefix("@"), !text.hasPrefix("."),
             name.utf8.allSatisfy(UnitName.isAllowed)
         else {
             throw UnitFault(
-                "'\(text)' cannot be the name of a unit: letters, digits and ':-_.\\@' are possible"
+                "invalid unit name '\(text)': use letters, digits and ':-_.\\@', and do not "
+                    + "start with '@' or '.'"
             )
         }
         description = name

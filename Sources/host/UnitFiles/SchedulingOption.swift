@@ -1,0 +1,252 @@
+/// One option of the sections `[X-Martlet]` and `[X-Fleet]`.
+///
+/// `all` is the only list of these options. `Demand` accepts exactly the names in it, and the
+/// UNIT OPTIONS section of martlet-scheduler(8) is generated from it.
+package struct SchedulingOption: Sendable {
+    /// Without the "=".
+    package let name: String
+    /// Whether the option comes from fleet, and is therefore valid in `[X-Fleet]` too.
+    package var isFromFleet = false
+    /// The name in early versions of fleet, which is still accepted.
+    package var legacyName: String?
+    package let meaning: String
+    package let values: String
+    package let defaultValue: String
+    /// A valid value other than the default.
+    package let example: String
+
+    /// The option's paragraph in the man page.
+    package var documentation: String {
+        let sections = isFromFleet ? "[X-Martlet] or [X-Fleet]" : "[X-Martlet]"
+        return "\(meaning) Section: \(sections). Values: \(values). Default: \(defaultValue). "
+            + "Example: '\(name)=\(example)'." + (legacyName.map { " Old name: \($0)=." } ?? "")
+    }
+
+    static let martletNames = all.map(\.name)
+    static let fleetNames = all.filter(\.isFromFleet).map(\.name)
+    /// The current name for each legacy name.
+    static let currentNames = Dictionary(
+        uniqueKeysWithValues: all.compactMap { option in
+            option.legacyName.map { ($0, option.name) }
+        })
+
+    package static let all = fleet + placement + lifecycle
+
+    private static let fleet = [
+        SchedulingOption(
+            name: "MachineID", isFromFleet: true, legacyName: "X-ConditionMachineID",
+            meaning: """
+                Run the unit only on this machine. If the option is repeated, the first value \
+                applies. Cannot be combined with MachineOf=, Conflicts=, Replaces= or Global=.
+                """,
+            values: "a machine's name, its ID, or the first 8 characters of its ID",
+            defaultValue: "any machine", example: "m1"),
+        SchedulingOption(
+            name: "MachineOf", isFromFleet: true, legacyName: "X-ConditionMachineOf",
+            meaning: "Run the unit on the same machine as these units, and move it when they move.",
+            values: "a list of unit names", defaultValue: "none", example: "db.service"),
+        SchedulingOption(
+            name: "MachineMetadata", isFromFleet: true, legacyName: "X-ConditionMachineMetadata",
+            meaning: """
+                Run the unit only on machines with these labels. A machine must meet every \
+                requirement, except that several '=' requirements for one label are alternatives.
+                """,
+            values: """
+                a list of LABEL=VALUE or LABEL!=VALUE; integer labels can also be compared with \
+                '<', '<=', '>' and '>='
+                """,
+            defaultValue: "none", example: "disk=ssd cores>=4"),
+        SchedulingOption(
+            name: "Conflicts", isFromFleet: true, legacyName: "X-Conflicts",
+            meaning: """
+                Never place the unit on the same machine as a matching unit. This applies in both \
+                directions. Cannot be combined with Replaces=.
+                """,
+            values: "a list of unit names, which may contain shell wildcards",
+            defaultValue: "none", example: "web@*.service"),
+        SchedulingOption(
+            name: "Global", isFromFleet: true,
+            meaning: """
+                Run the unit on every eligible machine. Cannot be combined with MachineID=, \
+                MachineOf=, Replaces=, Count=, Exclusive=, Job= or Schedule=.
+                """,
+            values: "yes, true, on, 1 or t; as in fleet, any other value means no",
+            defaultValue: "no", example: "yes"),
+        SchedulingOption(
+            name: "Replaces", isFromFleet: true,
+            meaning: """
+                Move matching units away from the machine that this unit is placed on. Two units \
+                that replace each other both stay.
+                """,
+            values: "a list of unit names, which may contain shell wildcards",
+            defaultValue: "none", example: "batch@*.service"),
+    ]
+
+    private static let placement = [
+        SchedulingOption(
+            name: "CPU",
+            meaning: """
+                Reserve this much of a machine's CPU capacity. This affects placement only; use \
+                CPUQuota= in [Service] to limit usage.
+                """,
+            values: "cores, such as 2 or 0.25, or millicores, such as 250m; at most 1024 cores",
+            defaultValue: "0", example: "250m"),
+        SchedulingOption(
+            name: "Memory",
+            meaning: """
+                Reserve this much of a machine's memory capacity. This affects placement only; use \
+                MemoryMax= in [Service] to limit usage.
+                """,
+            values: "bytes, optionally with the suffix K, M, G or T (powers of 1024); at most 16T",
+            defaultValue: "0", example: "512M"),
+        SchedulingOption(
+            name: "Ports",
+            meaning: """
+                Reserve these ports of the machine. Units that name the same port are placed on \
+                different machines.
+                """,
+            values: "a list of numbers from 1 to 65535", defaultValue: "none", example: "80 443"),
+        SchedulingOption(
+            name: "Spread",
+            meaning: """
+                Spread the instances of a template over machines with different values of this \
+                label, as far as possible.
+                """,
+            values: "a label name", defaultValue: "none", example: "zone"),
+        SchedulingOption(
+            name: "Pack",
+            meaning: """
+                Place the unit on the fullest machine that has enough capacity instead of the \
+                emptiest, so that other machines stay empty.
+                """,
+            values: "yes or no", defaultValue: "no", example: "yes"),
+        SchedulingOption(
+            name: "Prefer",
+            meaning: "Prefer machines with these labels, but use others if necessary.",
+            values: "a list of label requirements, as for MachineMetadata=",
+            defaultValue: "none", example: "disk=ssd"),
+        SchedulingOption(
+            name: "Avoid",
+            meaning: "Avoid machines with these labels, but use them if necessary.",
+            values: "a list of label requirements, as for MachineMetadata=",
+            defaultValue: "none", example: "cores<4"),
+        SchedulingOption(
+            name: "Priority",
+            meaning: """
+                Place the unit before pending units with a lower priority. If no machine has \
+                enough CPU or memory, preempt units with a lower priority, except those with \
+                Global= or Sticky=.
+                """,
+            values: "0 to \(Limits.priority)", defaultValue: "0", example: "50"),
+    ]
+
+    private static let lifecycle = [
+        SchedulingOption(
+            name: "Count",
+            meaning: """
+                Run this many instances of a template, numbered from 1. Valid only in a template. \
+                'martlet unit scale' overrides it.
+                """,
+            values: "0 to \(Limits.count)", defaultValue: "0", example: "3"),
+        SchedulingOption(
+            name: "Update",
+            meaning: """
+                Configure rolling updates. 'parallel' instances are updated at a time. 'surge' \
+                instances run in addition to Count= during the update. With 'canary', that many \
+                instances are updated first and the rest wait for approval. An instance is done \
+                once it has been up and healthy for the duration 'healthy'. If it is not done \
+                within 'deadline', or keeps failing, the update stops; with 'revert=yes' all \
+                instances return to the previous unit file. Use Type=notify or Health= to define \
+                when an instance is ready.
+                """,
+            values: """
+                any of parallel=N, surge=N, canary=N, healthy=DURATION, deadline=DURATION and \
+                revert=yes|no; a leading bare number means parallel
+                """,
+            defaultValue: "parallel=1 surge=0 canary=0 healthy=2s deadline=5m revert=no",
+            example: "parallel=2 revert=yes"),
+        SchedulingOption(
+            name: "Health",
+            meaning: """
+                Check the unit's health while it is active. Network checks connect to the port on \
+                127.0.0.1. A unit that becomes unhealthy, or passes no check within a minute of \
+                its start, is restarted according to Retry=.
+                """,
+            values: """
+                'PORT tcp' (or just PORT), 'PORT http:/PATH [STATUS] [body~TEXT]', the same with \
+                https:, 'PORT dns:NAME', or 'exec:/PROGRAM ARGUMENTS'
+                """,
+            defaultValue: "no check; an active unit counts as healthy",
+            example: "8080 http:/healthz 200"),
+        SchedulingOption(
+            name: "Retry",
+            meaning: """
+                Restart a failed unit on the same machine up to 'attempts' times before it is \
+                rescheduled. The first delay is 'pause', and it doubles with each attempt. The \
+                count is reset after ten minutes of healthy operation.
+                """,
+            values: """
+                attempts=N (0 to \(Limits.attempts)) and pause=DURATION; a leading bare number \
+                means attempts
+                """,
+            defaultValue: "attempts=5 pause=1s", example: "attempts=3 pause=500ms"),
+        SchedulingOption(
+            name: "Exclusive",
+            meaning: """
+                Never run the unit on two machines at once, not even while it moves. The machine \
+                holds a lock for it in the store. If the lock is not renewed for 9 seconds, systemd \
+                stops the unit, before another machine can start it.
+                """,
+            values: "yes or no", defaultValue: "no", example: "yes"),
+        SchedulingOption(
+            name: "Sticky",
+            meaning: """
+                Wait this long for a lost machine before rescheduling the unit, for example because \
+                its data is there. A sticky unit is never preempted or rebalanced.
+                """,
+            values: "a DURATION, yes (wait forever) or no", defaultValue: "no", example: "10m"),
+        SchedulingOption(
+            name: "Drain",
+            meaning: """
+                Limit how many instances may be down at once because of drains and preemption. It \
+                applies to instances that must stop before they can start elsewhere; others are \
+                started on the new machine first.
+                """,
+            values: "0 to \(Limits.count)", defaultValue: "1", example: "2"),
+        SchedulingOption(
+            name: "Secret",
+            meaning: """
+                Provide these secrets to the unit as files in $CREDENTIALS_DIRECTORY. They are \
+                fetched at each start by the agent. A unit in a namespace gets the secrets of that \
+                namespace. See 'martlet secret put'.
+                """,
+            values: "a list of names of up to \(Limits.word) letters, digits and '-'",
+            defaultValue: "none", example: "db-password"),
+        SchedulingOption(
+            name: "Namespace",
+            meaning: """
+                Require the unit to be in this namespace, which is the prefix of its name, as in \
+                'shop:web.service'. A namespace limits who may change the unit. It does not isolate \
+                the running unit.
+                """,
+            values: "a name of up to \(Limits.word) letters, digits and '-'",
+            defaultValue: "none; the unit's name decides", example: "shop"),
+        SchedulingOption(
+            name: "Job",
+            meaning: """
+                Run the unit to completion, and do not start it again after it succeeds. The \
+                instances of a template run as many at a time as 'parallel' in Update= allows.
+                """,
+            values: "yes or no", defaultValue: "no", example: "yes"),
+        SchedulingOption(
+            name: "Schedule",
+            meaning: """
+                Run the unit as a job at these times. Implies Job=yes. Runs do not overlap, and \
+                missed runs are made up by a single run.
+                """,
+            values: """
+                a calendar event as for OnCalendar=, in UTC and whole seconds; see systemd.time(7)
+                """,
+            defaultValue: "none", example: "Mon..Fri 03:30"),
+    ]
+}
