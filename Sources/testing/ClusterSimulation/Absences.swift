@@ -4,20 +4,20 @@ import Records
 import UnitFiles
 import Wire
 
-/// Instances that are down, or about to be, because a leader said so: by `Update=` and `Drain=` only so many
-/// of a template at once.
+/// Checks that a leader takes down no more instances of a template at once than `Update=` and
+/// `Drain=` allow.
 ///
-/// Who crashes, and who loses its machine, is not counted from the moment on at which a leader begins.
+/// Instances that crash or lose their machine during the leader's term are not counted.
 struct Absences {
     private struct Absence {
-        /// It gets another text where it is; else it leaves a machine.
+        /// True for an update in place, false for a removal from a machine.
         var isUpdate: Bool
         var since: Instant
     }
 
     private var away: [String: Absence] = [:]
 
-    /// Whoever leads anew goes on with what was begun.
+    /// A new leader inherits the updates that are in progress.
     init(_ picture: Picture, _ world: World, at now: Instant) {
         for (name, wish) in picture.wanted where name.template != nil {
             let unit = name.description
@@ -61,15 +61,15 @@ struct Absences {
             !after.places(unit).contains(where: { after.isSteady(unit, on: $0) })
         else { return }
         let isFull = siblings(of: template, isUpdate: false).count >= demand.drain
-        // Who leaves may do so to begin by another text.
+        // A removal may also be part of an update.
         let isUpdate = isUpdate || isFull
         away[unit] = Absence(isUpdate: isUpdate, since: time.now)
         let siblings = siblings(of: template, isUpdate: isUpdate)
         let budget = max(demand.update.parallel, demand.update.surge)
         if isUpdate, siblings.count > budget {
             world.fail(
-                "of '\(template)' \(siblings) are taken down, and \(budget) may be by an update, "
-                    + "\(demand.drain) by drains")
+                "\(siblings) of '\(template)' are down at once; the budget is \(budget) for "
+                    + "updates and \(demand.drain) for drains")
         }
     }
 
@@ -79,13 +79,13 @@ struct Absences {
         }.keys.sorted()
     }
 
-    /// It is up again, or it has had its time, or nobody wants it any more; or it has lost its machine, which
-    /// nobody decided.
+    /// Whether the instance is up again, is past its deadline, is no longer desired, or has lost
+    /// its machine.
     private static func isOver(
         _ unit: String, _ absence: Absence, _ picture: Picture, _ world: World, at time: Time
     ) -> Bool {
         let name = try! UnitName(unit)
-        // Jobs have no budget, and who was one in between is not waited for.
+        // Jobs have no budget, so a unit that has become a job no longer counts.
         guard let wish = picture.wish(of: name), let demand = world.demand(wish.text, of: name),
             !demand.isJob
         else { return true }

@@ -1,35 +1,35 @@
 import Base
 import Simulation
 
-/// What goes wrong.
+/// The faults that can be injected. The case names are the values of `--without`.
 enum Accident: CaseIterable {
-    /// Of one machine, or of all in a zone.
+    /// Power loss of one machine, or of a whole zone.
     case power, zone
-    /// A machine is there and cannot be reached; or all of a zone.
+    /// A network partition of one machine, or of a whole zone.
     case cut, zoneCut
-    /// The daemon alone; its machine's units go on.
+    /// The daemon is killed; its machine's units keep running.
     case kill
-    /// All daemons, one after the other, as when they are updated.
+    /// All daemons restart one after another, as in an upgrade.
     case restartAll
     case store
-    /// The leader, while what it decided is under way.
+    /// The leader is killed while it commits its decisions.
     case leader
-    /// It stands still; it is far away; its systemd does not answer.
+    /// The daemon is paused; the network is slow; the connection to systemd is lost.
     case freeze, lag, bus
-    /// A unit ends by itself.
+    /// A unit crashes.
     case crash
-    /// Messages that are lost or come twice; starts that fail.
+    /// Messages are lost or duplicated; unit starts fail.
     case loss, failure
-    /// A machine's clock on the wall is set, and later set right.
+    /// A machine's wall clock jumps, and is corrected later.
     case clock
-    /// Some daemon, while systemd may not have read what it was just told.
+    /// A daemon is killed while a request to systemd may still be unread.
     case order
 }
 
 final class Accidents {
     private unowned let world: World
     private var chance: Chance
-    /// Those that wait until somebody has something under way, who dies of it.
+    /// Faults that fire the next time a daemon has a matching operation in flight.
     private var lurking: Set<Accident> = []
 
     init(_ world: World, _ chance: Chance) {
@@ -52,7 +52,7 @@ final class Accidents {
         }
     }
 
-    /// All that was broken is mended at once.
+    /// Ends all faults at once.
     func heal() {
         lurking = []
         world.store.comeBack(at: world.now)
@@ -66,7 +66,7 @@ final class Accidents {
         world.storeChanged()
     }
 
-    /// What is under way now is lost with its sender.
+    /// If this fault is armed, kills the process while its operation is in flight.
     func lurk(_ accident: Accident, for process: Process) {
         guard lurking.remove(accident) != nil else { return }
         let pause = Instant.Span.milliseconds(accident == .leader ? 5 : 2)
@@ -91,14 +91,14 @@ final class Accidents {
         case .store: closeStore()
         case .leader, .order: lurking.insert(accident)
         case .freeze:
-            world.note("\(node.name): the scheduler stands still")
+            world.note("\(node.name): scheduler paused")
             node.daemon?.process.standsUntil = world.now + chance.around(.seconds(8))
         case .lag:
-            world.note("\(node.name): far away")
+            world.note("\(node.name): high network latency")
             node.lag = chance.around(.milliseconds(1_000))
             later(.seconds(20)) { node.lag = .zero }
         case .bus:
-            world.note("\(node.name): systemd does not answer")
+            world.note("\(node.name): connection to systemd lost")
             node.daemon?.desk.loseBus()
         case .crash:
             let running = node.systemd.units.keys.sorted()
@@ -106,7 +106,7 @@ final class Accidents {
         case .clock:
             let error = chance.pick(Limits.clocks)
             node.error = chance.coin() ? error : -error
-            world.note("\(node.name): its clock is wrong by \(node.error) s")
+            world.note("\(node.name): clock skewed by \(node.error) s")
             later(.seconds(20)) { node.error = 0 }
         case .loss, .failure: break
         }
@@ -122,7 +122,7 @@ final class Accidents {
     }
 
     private func cut(_ nodes: [Node]) {
-        world.note("cut off: \(nodes.map(\.name))")
+        world.note("partitioned: \(nodes.map(\.name))")
         for node in nodes { node.isCutOff = true }
         later(.seconds(15)) { for node in nodes { node.isCutOff = false } }
     }
@@ -133,10 +133,10 @@ final class Accidents {
     }
 
     private func closeStore() {
-        world.note("the store is away")
+        world.note("store unavailable")
         world.store.goAway(at: world.now)
         later(chance.coin() ? .seconds(2) : .seconds(30)) { [self] in
-            world.note("the store is back")
+            world.note("store available again")
             world.store.comeBack(at: world.now)
             world.storeChanged()
         }

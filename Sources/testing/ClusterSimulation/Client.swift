@@ -2,7 +2,7 @@ import Base
 import Simulation
 import Wire
 
-/// Keys with one prefix, kept up as the store has them; see `Client.Replica`.
+/// A hand-written copy of `Client.Replica`: a watched copy of the keys under one prefix.
 final class Replica {
     enum Notice {
         case whole([KeyValue])
@@ -12,7 +12,7 @@ final class Replica {
     private let process: Process
     private let prefix: [UInt8]
     private var onNotice: (Notice) -> Void
-    /// Changes of the store that were told; nil while all is read.
+    /// How many of the store's changes have been delivered; nil during a full read.
     private var seen: Int?
     private var isBusy = false
     private var isOver = false
@@ -48,7 +48,7 @@ final class Replica {
         }
     }
 
-    /// There is something new; all until now travels together.
+    /// Delivers all new changes in one batch.
     func hear() {
         guard !isOver, !isBusy, let seen else { return }
         let changes = process.world.store.changes
@@ -65,7 +65,7 @@ final class Replica {
         guard !isOver, let seen else { return }
         let world = process.world
         guard !world.isLost(process.node) else {
-            // What was missed is still there when the line is, but for what was compacted.
+            // Missed changes are delivered after reconnecting, unless they were compacted.
             isBusy = true
             return process.after(.milliseconds(100)) { [self] in
                 isBusy = false
@@ -78,7 +78,8 @@ final class Replica {
     }
 }
 
-/// Keeps a lease alive, and says when it may have ended; see `Client.LeaseKeeper`.
+/// A hand-written copy of `Client.LeaseKeeper`: renews a lease, and reports when it may have
+/// expired.
 final class LeaseKeeper {
     private let process: Process
     private let lease: Int64
@@ -133,11 +134,12 @@ final class LeaseKeeper {
     }
 }
 
-/// Records that only this machine writes, on one lease; see `Client.OwnRecords`.
+/// A hand-written copy of `Client.OwnRecords`: the records that only this machine writes, on one
+/// lease.
 final class OwnRecords {
     private let process: Process
     private var wanted: [[UInt8]: [UInt8]] = [:]
-    /// Keys whose last word the store has not heard, in the order in which they changed.
+    /// Keys whose latest value is not in the store yet, in the order in which they changed.
     private var unsaid: [[UInt8]] = []
     private var lease: Int64?
     private var keeper: LeaseKeeper?

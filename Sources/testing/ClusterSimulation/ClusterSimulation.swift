@@ -1,25 +1,32 @@
-package import Base
-/// A cluster that runs units, in a world where nothing is left to chance and everything goes wrong.
+/// A deterministic simulation of the scheduler, with fault injection.
 ///
-/// Picture a flight simulator. The pilots are real: a `Controller` decides which machine runs what, and a
-/// `Reconciler` on each machine does it. The rest is stage: a store that answers late, twice or not at
-/// all, machines that lose power, units that hang, people who change their minds. A referee who knows all of
-/// it, which no pilot does, stops the world at the first broken promise, and its seed brings it back.
+/// The decision code is the code that ships: `Controller` with `Placement`, `Reconciler`, and the
+/// conversions and batches of `Records`. The code around it is not. `Dispatcher`, `Desk` and
+/// `Fence` are hand-written copies of martlet-scheduler's dispatcher, agent and fence, and the
+/// store, its client and systemd are models. A bug in the shipped dispatcher, agent or fence is
+/// therefore not found here, and a change to one of them must be repeated in its copy. Reachability
+/// probes, the leader's audit, health checks, secrets and load reports are not simulated.
 ///
-/// - `World` is clock and stage; `Scenario` is what a seed makes of it.
-/// - `Store`, `Client`, `Systemd` stand for the real ones; `Dispatcher` and `Desk` for the daemon's two halves.
-/// - `People` want units, `Accidents` happen. `Picture` judges what a leader decides by what it knew, with
-///   `Absences` for what updates and drains may take down; `Referee` sees what really happens.
-/// - `Metropolis` is the big one: 10,000 machines without accidents of their own.
+/// The store replies late, twice or never, machines lose power, units hang, and users change the
+/// desired state. A run stops at the first violated invariant, and its seed reproduces it.
+///
+/// - `ClusterSimulation.run` is the entry point. `World` holds the clock and the event queue;
+///   `Scenario` is the configuration drawn from the seed.
+/// - `People` changes the desired state, and `Accidents` injects faults.
+/// - `Picture` checks each decision against what the leader knew, with `Absences` for the
+///   disruption budget. `Referee` checks the actual state of all machines.
+/// - `Metropolis` is a benchmark of `Placement` alone, for 10,000 machines.
 ///
 /// Invariants:
-/// - The same seed and options make the same run.
-/// - No assignment breaks a rule that its leader could know; no `Exclusive=` unit runs twice; what runs is
-///   stopped only with a cause on record, and only so many of a template at once; each unit that waits has a
-///   reason; in each zone one machine goes down at a time; without faults all comes to rest.
+/// - The same seed and options produce the same run.
+/// - Checked in every run: no assignment violates a constraint that its leader could know; no
+///   `Exclusive=` unit runs twice; a running unit is stopped only for a recorded cause, and within
+///   its template's budget; every pending unit has a reason; one machine in a zone reboots at a
+///   time; the cluster converges once the faults end.
 ///
-/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and clock and schedule of `Simulation`.
-/// Never: sockets, files, clocks, threads.
+/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and the clock and event queue of
+/// `Simulation`. Never: sockets, files, real clocks, threads.
+package import Base
 package import Simulation
 
 package struct ClusterSimulation {
@@ -29,7 +36,7 @@ package struct ClusterSimulation {
         package var machines: Int?
         /// How long faults go on, in simulated time.
         package var duration: Instant.Span?
-        /// Accidents, by name, that never happen.
+        /// The names of faults to disable.
         package var without: [String] = []
         /// A mistake on purpose, to try who looks for it.
         package var planted: Planted?

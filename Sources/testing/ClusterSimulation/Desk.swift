@@ -5,7 +5,8 @@ import Simulation
 import UnitFiles
 import Wire
 
-/// The machine's side: the real `Reconciler`, between the store and systemd as `MachineDesk` puts it there.
+/// A hand-written copy of martlet-scheduler's agent. It connects the real `Reconciler` to the
+/// simulated store and systemd.
 final class Desk {
     private let process: Process
     private let node: Node
@@ -15,7 +16,7 @@ final class Desk {
     private let alarm: Alarm
     private let fence: Fence
     private var reconciler = Reconciler()
-    /// Orders to systemd, and what it says; nil while it cannot be spoken to.
+    /// The channels to and from systemd; nil while disconnected.
     private var bus: (there: Line, back: Line)?
     private var isReady = false
     private var isPlanning = false
@@ -44,7 +45,7 @@ final class Desk {
         join()
     }
 
-    // MARK: The cluster
+    // MARK: Registration and assignments
 
     private func join() {
         let key = SystemKeys.machines + Array(node.name.utf8)
@@ -113,7 +114,8 @@ final class Desk {
         planSoon()
     }
 
-    /// The bus is gone. systemd drops orders that it has not read by then; which those are, nobody knows.
+    /// Drops the connection. systemd discards the requests that it has not read, and the agent
+    /// cannot tell which those are.
     func loseBus() {
         bus?.there.cut()
         bus?.back.cut()
@@ -134,7 +136,7 @@ final class Desk {
         }
     }
 
-    // MARK: Deeds
+    // MARK: Actions
 
     private func planSoon() {
         guard isReady, !isPlanning else { return }
@@ -195,7 +197,7 @@ final class Desk {
         }
     }
 
-    /// The report goes first: what is reported and not assigned would be taken for a stray.
+    /// The report is deleted first: a report without an assignment would look like a stray unit.
     private func finish(_ name: String) {
         let report = SystemKeys.report(of: name, by: node.name)
         let order = prefix + Array(name.utf8)
@@ -211,7 +213,7 @@ final class Desk {
         }
     }
 
-    /// While the order stays, nobody else gets the room of the unit: it is carried out again.
+    /// Retries the removal: until the assignment is deleted, the unit's capacity stays reserved.
     private func unheard(_ name: String) {
         process.after(.seconds(5)) { [self] in
             guard reconciler.terms(of: name) == nil else { return }

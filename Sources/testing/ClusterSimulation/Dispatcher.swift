@@ -5,8 +5,8 @@ import Simulation
 import UnitFiles
 import Wire
 
-/// The cluster's side: the real `Controller`, between elections and transactions as martlet-scheduler's
-/// `Dispatcher` puts it there.
+/// A hand-written copy of martlet-scheduler's dispatcher. It runs the election and connects the
+/// real `Controller` to the simulated store.
 final class Dispatcher {
     private let process: Process
     private let world: World
@@ -18,18 +18,18 @@ final class Dispatcher {
     private var controller = Controller(seed: 0)
     private var records: [String: MachineRecord] = [:]
     private var marks: [String: MachineMark] = [:]
-    /// At which revision each machine was marked last.
+    /// The modification revision of each machine's mark.
     private var marked: [String: Int64] = [:]
-    /// What is still to be written, the next part last.
+    /// Transactions that are still to be committed, in reverse order.
     private var batches: [TxnRequest] = []
     private var isWriting = false
     private var isPlanning = false
-    /// Another life, another number: what was asked in an old one is not answered.
+    /// Incremented on every reset, so that replies to earlier requests are ignored.
     private var life = 0
-    /// What it was told, kept plainly.
+    /// An independent copy of its inputs, for checking its decisions.
     private var picture = Picture()
 
-    /// What people want comes last: see `Controller`.
+    /// The desired states are read last; see `Controller`.
     static let sources = [
         SystemKeys.machines, SystemKeys.marks, SystemKeys.work, SystemKeys.reports,
         SystemKeys.verdicts, SystemKeys.rollouts, SystemKeys.jobs, SystemKeys.reboots,
@@ -43,7 +43,7 @@ final class Dispatcher {
         stand()
     }
 
-    // MARK: The election
+    // MARK: Election
 
     private func stand() {
         let asked = process.now
@@ -73,14 +73,14 @@ final class Dispatcher {
     }
 
     private func lead(_ token: Int64) {
-        world.note("\(process.node.name): leads by \(token)")
+        world.note("\(process.node.name): elected leader with token \(token)")
         world.count(\.reigns)
         self.token = token
         begin()
     }
 
     private func leave() {
-        if token != nil { world.note("\(process.node.name): leads no more") }
+        if token != nil { world.note("\(process.node.name): lost leadership") }
         token = nil
         keeper?.close()
         keeper = nil
@@ -98,7 +98,7 @@ final class Dispatcher {
         picture = Picture()
     }
 
-    // MARK: What there is
+    // MARK: Cluster state
 
     private func begin() {
         forget()
@@ -138,7 +138,7 @@ final class Dispatcher {
 
     private func note(_ key: [UInt8], _ value: [UInt8]?, _ prefix: [UInt8], isFirst: Bool) {
         let name = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
-        // What it notes itself it hears later.
+        // The leader's own writes come back later, and are already applied.
         let isOwn = prefix == SystemKeys.rollouts || prefix == SystemKeys.jobs
         if isFirst || !isOwn { picture.note(key, value, prefix) }
         switch prefix {
@@ -167,7 +167,7 @@ final class Dispatcher {
         }
     }
 
-    /// Of one unit on one machine.
+    /// Applies the assignment or the report of one unit on one machine.
     private func note(_ key: [UInt8], _ value: [UInt8]?, of prefix: [UInt8]) {
         let (machine, unit) = SystemKeys.pair(key, under: prefix)!
         if prefix == SystemKeys.work {
@@ -192,7 +192,7 @@ final class Dispatcher {
         let wish: UnitWish? = Picture.read(value)
         let fault = controller.set(
             unit: try! UnitName(text), wish?.controlled, at: process.now)
-        precondition(fault == nil, "people want only what can be read")
+        precondition(fault == nil, "simulated users submit only valid unit files")
     }
 
     private func note(machine name: String) {
@@ -201,7 +201,7 @@ final class Dispatcher {
         controller.set(machine: name, machine, deadline: deadline, at: process.now)
     }
 
-    // MARK: What is to change
+    // MARK: Planning
 
     private func planSoon() {
         guard !isPlanning else { return }
@@ -219,7 +219,7 @@ final class Dispatcher {
             decisions = planted.spoil(decisions, &world.systemd)
         }
         for decision in decisions { tell(decision) }
-        // Nobody writes down for each unit that it waits for a storm to pass.
+        // Units that are rate-limited after a mass failure have no recorded reason.
         let isFinished = controller.due.since(time.now) >= .seconds(1)
         picture.judge(decisions, world, at: time, isFinished: isFinished)
         batches = Batch.batches(decisions, at: time.clock * 1_000_000_000).reversed()
@@ -239,7 +239,8 @@ final class Dispatcher {
         }
     }
 
-    /// One part after the other, so that nothing is written whose reasons are not.
+    /// Commits the batches in order, so that no decision is written before those that it depends
+    /// on.
     private func write() {
         isWriting = false
         guard let token, let request = batches.popLast() else { return }
@@ -260,7 +261,8 @@ final class Dispatcher {
         }
     }
 
-    /// Another one leads, or a machine was marked meanwhile.
+    /// A transaction failed its comparison: either leadership was lost, or a machine's mark
+    /// changed.
     private func doubt(_ token: Int64) {
         process.ask {
             $0.leads(SystemKeys.scheduler, token)
@@ -274,7 +276,7 @@ final class Dispatcher {
         Compare(target: .create, key: SystemKeys.scheduler, number: token)
     }
 
-    /// Only when nobody has wished for something else meanwhile.
+    /// Rolls back only if the desired unit file has not changed in the meantime.
     private func revert(_ unit: String, to text: String, from hash: UInt64, _ note: RolloutNote) {
         let key = SystemKeys.units + Array(unit.utf8)
         process.ask {
@@ -295,20 +297,20 @@ final class Dispatcher {
 }
 
 extension Controller.Decision {
-    /// Without the texts.
+    /// A description for the trace, without the unit files.
     fileprivate var words: String {
         switch self {
         case .assign(let unit, let machine, let edition, let target):
-            "'\(unit)' is for \(machine), \(target) \(Hex.id(edition.version))"
-        case .release(let unit, let machine): "'\(unit)' leaves \(machine)"
-        case .explain(let unit, let reason): "'\(unit)' waits: \(reason ?? "no more")"
+            "assign '\(unit)' to \(machine), \(target) \(Hex.id(edition.version))"
+        case .release(let unit, let machine): "remove '\(unit)' from \(machine)"
+        case .explain(let unit, let reason): "'\(unit)' pending: \(reason ?? "no longer")"
         case .noteRollout(let unit, let note):
-            "'\(unit)' gets its new text: \(note?.words ?? "no more")"
+            "rolling update of '\(unit)': \(note?.words ?? "deleted")"
         case .noteRun(let unit, let run):
-            "'\(unit)' has ended through \(run?.through ?? 0), \(run?.beyond ?? [])"
-        case .revert(let unit, _, _, let note): "'\(unit)' goes back: \(note.reason)"
+            "job '\(unit)' finished through \(run?.through ?? 0), \(run?.beyond ?? [])"
+        case .revert(let unit, _, _, let note): "roll back '\(unit)': \(note.reason)"
         case .noteReboot(let machine, let note):
-            "\(machine) \(note.granted == 0 ? note.reason : "may go down")"
+            "\(machine) \(note.granted == 0 ? note.reason : "may reboot")"
         }
     }
 }

@@ -2,8 +2,8 @@ import Base
 import Simulation
 import Wire
 
-/// Claims on units with `Exclusive=`, and the timers of systemd's that end them when nobody renews a claim; see
-/// martlet-scheduler's `Fence`.
+/// A hand-written copy of martlet-scheduler's fence: the claims on `Exclusive=` units, and the
+/// systemd timers that stop a unit whose claim is not renewed.
 final class Fence {
     private enum Claim: Equatable {
         case waiting
@@ -13,13 +13,13 @@ final class Fence {
 
     private let process: Process
     var onChange: (_ unit: String, _ isHeld: Bool) -> Void = { _, _ in }
-    /// The same in each life of this machine.
+    /// The same across restarts of this machine.
     private let lease: Int64
     private var isAlive = false
     private var isAsking = false
     private var claims: [String: Claim] = [:]
     private var locking: Set<String> = []
-    /// Those that are being given back; until then none of them can be had again.
+    /// Claims that are being released. They cannot be acquired again until that completes.
     private var leaving: Set<String> = []
     private let alarm: Alarm
 
@@ -89,7 +89,7 @@ final class Fence {
         }
     }
 
-    // MARK: The lease
+    // MARK: Lease
 
     private func keep() {
         guard !isAsking, !claims.isEmpty else { return }

@@ -4,9 +4,9 @@ import Records
 import UnitFiles
 import Wire
 
-/// Whether what a leader decides keeps what was promised, by all that the leader knew.
+/// Checks a leader's decisions against the invariants, using only what that leader knew.
 extension Picture {
-    /// Takes the decisions for done, and looks whether they break a promise.
+    /// Applies the decisions and checks them.
     mutating func judge(
         _ decisions: [Controller.Decision], _ world: World, at time: Time, isFinished: Bool
     ) {
@@ -34,12 +34,12 @@ extension Picture {
         if isFinished { judgeThoseThatWait(world) }
     }
 
-    /// The record of one run of a job never loses an instance that has ended.
+    /// The record of a job's run must never lose a finished instance.
     private func judge(_ run: Run?, of job: String, _ world: World) {
         guard let run, let old = runs[job], run.version == old.version, run.due == old.due,
             run.through < old.through
         else { return }
-        world.fail("'\(job)' runs again, and has ended already")
+        world.fail("job '\(job)' runs again after it finished")
     }
 
     private func judge(
@@ -49,16 +49,16 @@ extension Picture {
         let name = try! UnitName(unit)
         guard let demand = world.demand(edition.text, of: name),
             wish(of: name, surplus: demand.update.surge) != nil
-        else { return world.fail("'\(unit)' is put on \(machine), and nobody wants it") }
+        else { return world.fail("'\(unit)' is assigned to \(machine) but is not desired") }
         if demand.isJob, wish(of: name)?.target == .launched, isDone(name) {
-            return world.fail("'\(unit)' is put on \(machine), and has ended already")
+            return world.fail("'\(unit)' is assigned to \(machine) after it finished")
         }
         if let obstacle = obstacle(name, demand, on: machine, world) {
-            world.fail("'\(unit)' is put on \(machine), but \(obstacle)")
+            world.fail("'\(unit)' is assigned to \(machine), but \(obstacle)")
         }
         let others = before.places(unit).filter { $0 != machine && before.machine($0) != nil }
         if demand.isExclusive, !others.isEmpty {
-            world.fail("'\(unit)' is exclusive, is put on \(machine), and is on \(others)")
+            world.fail("exclusive '\(unit)' is assigned to \(machine) while on \(others)")
         }
     }
 
@@ -78,26 +78,26 @@ extension Picture {
             return
         }
         if demand.isExclusive, before.places(unit).count > 1 { return }
-        // Who is to begin anew may do so elsewhere.
+        // A unit that must restart anyway may do so on another machine.
         if before.assignment(unit, on: machine)?.edition != wish.controlled.edition { return }
-        // It may have another text from now on, and still run by the one before.
+        // The running unit file may differ from the desired one.
         let own = before.assignment(unit, on: machine).flatMap { world.demand($0.text, of: name) }
         let mayGo = demand.isGlobal || demand.isExclusive || own?.isExclusive == true
         if !mayGo || obstacle(name, demand, on: machine, world) == nil, !isAsked(machine) {
-            world.fail("'\(unit)' is taken from \(machine), where it runs, without a cause")
+            world.fail("running '\(unit)' is removed from \(machine) without a cause")
         }
     }
 
-    /// What is left there then is stopped.
+    /// Whether the machine's drain deadline has passed, so that its remaining units are stopped.
     func mustLeave(_ machine: String, at time: Time) -> Bool {
         guard let deadline = marks[machine]?.deadline, deadline != 0 else { return false }
         return time.clock >= deadline / 1_000_000_000
     }
 
-    /// Whether it wants to go down, and is emptied when its turn has come.
+    /// Whether the machine has requested a reboot, for which it will be drained.
     private func isAsked(_ machine: String) -> Bool { reboots[machine] != nil }
 
-    /// To one that replaces it, or to a more pressing one that was told so.
+    /// Whether the unit is displaced by `Replaces=` or preempted by a unit with a higher priority.
     private func givesWay(
         _ name: UnitName, _ demand: Demand, on machine: String, _ world: World
     ) -> Bool {
@@ -106,7 +106,8 @@ extension Picture {
         }
         return isReplaced
             || claimants(of: machine).contains { other in
-                // It may be held back, and wait by its text from before.
+                // During a rolling update, the preempting unit may still have its previous unit
+                // file.
                 let texts = [
                     wish(of: other, surplus: .max)?.text,
                     rollouts.value(ofUnit: other.description)?.before,
@@ -121,14 +122,14 @@ extension Picture {
         let zones = Dictionary(uniqueKeysWithValues: world.nodes.map { ($0.name, $0.zone) })
         for (other, record) in reboots where other != machine && record.granted != 0 {
             if zones[other] == zones[machine] {
-                return world.fail("\(machine) and \(other) may go down, and are in one zone")
+                return world.fail("\(machine) and \(other) may both reboot in the same zone")
             }
         }
         for (name, wish) in wanted where places(name.description).contains(machine) {
             guard let demand = world.demand(wish.text, of: name), !demand.isGlobal,
                 !isStillGlobal(name, world)
             else { continue }
-            return world.fail("\(machine) may go down, and has '\(name)'")
+            return world.fail("\(machine) may reboot but still has '\(name)'")
         }
     }
 
@@ -140,12 +141,12 @@ extension Picture {
             else { continue }
             let isSomewhere = places(unit).contains { machine($0) != nil }
             if !isSomewhere, verdict(unit) == nil {
-                world.fail("'\(unit)' waits, and nobody says why")
+                world.fail("'\(unit)' is pending without a reason")
             }
         }
     }
 
-    /// It was everywhere by its text from before, and keeps that until its turn comes.
+    /// Whether its previous unit file was global, and a rolling update has not replaced it yet.
     private func isStillGlobal(_ name: UnitName, _ world: World) -> Bool {
         places(name.description).contains { machine in
             let text = assignment(name.description, on: machine)?.text ?? ""

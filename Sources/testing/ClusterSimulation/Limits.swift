@@ -1,6 +1,6 @@
 import Base
 
-/// Every bound of the room.
+/// Limits and timeouts of the simulation.
 enum Limits {
     static let machines = 1...100
     /// Machines whose scheduler stands for election; the others only run units.

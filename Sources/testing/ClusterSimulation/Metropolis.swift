@@ -5,11 +5,11 @@ import Simulation
 import UnitFiles
 import Wire
 
-/// The big world: what one leader has to carry when 10,000 machines run 1,000,000 units.
+/// A benchmark of one leader's work when 10,000 machines run 1,000,000 units.
 ///
-/// `Placement` is the real one, and hears what it would hear: wishes as texts, its own assignments back from
-/// the store, a report for each unit. The machines are lean: they do at once what they are told, and no
-/// `Reconciler` looks after them.
+/// The real `Placement` gets the inputs that it would get in a cluster: desired states parsed from
+/// unit files, its own assignments back from the store, and a report for each unit. The machines
+/// apply assignments instantly, without a `Reconciler`.
 package final class Metropolis {
     private struct Host {
         var machine: Machine
@@ -26,14 +26,14 @@ package final class Metropolis {
     private var placement: Placement
     private var hosts: [Host] = []
     private var services: [Service] = []
-    /// Where each unit is, by its service and number; -1: nowhere.
+    /// The host of each unit, indexed by service and instance; -1: unassigned.
     private var places: [Int32] = []
     private let count: Int
     private var now = Instant.zero + .seconds(1)
 
-    /// Units of one service.
+    /// Instances per service.
     private static let width = 50
-    /// Thousandths of what there is that units ask for in all.
+    /// The total requests of all units, in thousandths of the cluster's capacity.
     private static let fill = 900
 
     package init(machines: Int, units: Int, seed: UInt64) {
@@ -68,7 +68,7 @@ package final class Metropolis {
             let name = try! UnitName("s\(number)@.service")
             var faults: [UnitFault] = []
             let demand = Demand(UnitFile(text), of: name, &faults)
-            precondition(faults.isEmpty, "the big world's units are right")
+            precondition(faults.isEmpty, "the benchmark's unit files are valid")
             let wish = UnitWish(text: text, target: .launched).wish(demand)
             services.append(Service(name: name, wish: wish))
         }
@@ -76,7 +76,7 @@ package final class Metropolis {
 
     package var units: Int { places.count }
 
-    // MARK: What happens
+    // MARK: Events
 
     package func addMachines() {
         for host in hosts { placement.set(machine: host.machine.name, host.machine, at: now) }
@@ -86,7 +86,7 @@ package final class Metropolis {
         for service in services { placement.set(unit: service.name, service.wish) }
     }
 
-    /// These vanish, with all that runs there; how many units that is.
+    /// Removes these machines, and returns the number of units that ran on them.
     package func lose(_ numbers: Range<Int>) -> Int {
         now = now + .seconds(600)
         var lost = 0
@@ -98,8 +98,8 @@ package final class Metropolis {
         return lost
     }
 
-    /// Plans until there is nothing left to decide. Each plan is written down, comes back from the store, and
-    /// is done at once.
+    /// Plans until nothing is left to decide. Each decision is applied and reported back
+    /// immediately.
     package func settle() -> (assignments: Int, plans: Int, waiting: Int) {
         var (assignments, plans, waiting) = (0, 0, 0)
         while true {
@@ -154,9 +154,10 @@ package final class Metropolis {
         digits.prefix { $0 >= 48 && $0 < 58 }.reduce(0) { $0 * 10 + Int($1 - 48) }
     }
 
-    // MARK: What came of it
+    // MARK: Results
 
-    /// How full the fullest machine is beyond the mean, in thousandths of what is scarcest there.
+    /// The highest and the mean usage of a machine's scarcest resource, in thousandths, and the
+    /// number of overcommitted machines.
     package var imbalance: (most: Int, mean: Int, overfull: Int) {
         let shares = hosts.filter { !$0.isGone }.map { host in
             max(

@@ -60,21 +60,21 @@ final class Node {
 
     func startDaemon() {
         guard hasPower, daemon == nil else { return }
-        world.note("\(name): the scheduler starts")
+        world.note("\(name): scheduler starts")
         daemon = Daemon(self)
     }
 
     /// Its units go on.
     func killDaemon() {
         guard let daemon else { return }
-        world.note("\(name): the scheduler ends")
+        world.note("\(name): scheduler exits")
         daemon.process.end()
         systemd.onUnit = nil
         self.daemon = nil
     }
 }
 
-/// martlet-scheduler on one machine.
+/// The simulated martlet-scheduler of one machine.
 final class Daemon {
     let process: Process
     let desk: Desk

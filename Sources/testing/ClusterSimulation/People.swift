@@ -4,7 +4,7 @@ import Simulation
 import UnitFiles
 import Wire
 
-/// Those who want units, and change their minds.
+/// Simulated users, who submit, change and delete units, and drain and reboot machines.
 final class People {
     private unowned let world: World
     private var chance: Chance
@@ -22,7 +22,7 @@ final class People {
         goDown()
     }
 
-    /// The store looks at its leases.
+    /// Expires the store's leases periodically.
     private func expireLeases() {
         world.after(.milliseconds(500)) { [unowned self] in
             world.store.expire(at: world.now)
@@ -31,7 +31,7 @@ final class People {
         }
     }
 
-    /// Machines that may go down do so, and say when they are back.
+    /// Reboots the machines that are allowed to, and releases their locks afterwards.
     private func goDown() {
         world.after(.seconds(1)) { [unowned self] in
             for node in world.nodes where node.hasPower && world.store.away == nil {
@@ -56,7 +56,8 @@ final class People {
         }
     }
 
-    /// What cannot work gets a text that does, and machines are there for units again.
+    /// Fixes broken unit files, deletes scheduled jobs and reboot requests, and uncordons about
+    /// half of the machines.
     func heal() {
         for (name, old) in wishes {
             guard !old.text.contains("Schedule=") else {
@@ -96,7 +97,7 @@ final class People {
                 MachineMark(cordoned: true, draining: true, deadline: deadline))
         case 18:
             let node = chance.pick(world.nodes)
-            world.note("people: \(node.name) is to begin anew")
+            world.note("user: reboot \(node.name)")
             write(
                 .put(
                     SystemKeys.reboots + Array(node.name.utf8),
@@ -135,24 +136,25 @@ final class People {
         let wishes = wishes
         guard !wishes.isEmpty else { return }
         let name = chance.pick(wishes).name
-        world.note("people: '\(name)' is not wanted")
+        world.note("user: delete '\(name)'")
         write(.delete(SystemKeys.units + Array(name.utf8)))
     }
 
     private func want(_ name: String, _ wish: UnitWish) {
         guard let demand = world.demand(wish.text, of: try! UnitName(name)) else { return }
         var wish = wish
-        // What is everywhere has no number.
+        // A global unit has no instance count.
         if demand.isGlobal { wish.count = 0 }
         world.note(
-            "people: '\(name)' \(wish.target) x\(wish.count) r\(wish.restarts): "
+            "user: '\(name)' \(wish.target) x\(wish.count) r\(wish.restarts): "
                 + wish.text.split(separator: "\n").dropFirst().joined(separator: ", "))
         write(.put(SystemKeys.units + Array(name.utf8), wish.encoded))
     }
 
     private func mark(_ node: Node, _ mark: MachineMark?) {
         world.note(
-            "people: \(node.name) \(mark.map { $0.draining ? "drained" : "cordoned" } ?? "free")")
+            "user: \(node.name) "
+                + "\(mark.map { $0.draining ? "drained" : "cordoned" } ?? "uncordoned")")
         let key = SystemKeys.marks + Array(node.name.utf8)
         write(mark.map { .put(key, $0.encoded) } ?? .delete(key))
     }
@@ -167,7 +169,7 @@ final class People {
         "Update=revert=yes deadline=10s", "Drain=2", "Drain=0", "Sticky=20s", "Retry=2", "Pack=yes",
     ]
 
-    /// A unit's file, with wishes of all kinds.
+    /// Generates a unit file with random scheduling options.
     private func text(_ seed: UInt64) -> String {
         var chance = Chance(seed: seed, name: "text")
         version += 1

@@ -4,8 +4,8 @@ import Records
 import UnitFiles
 import Wire
 
-/// What a leader was told, kept plainly, to judge what it decides: nobody can be blamed for what has not
-/// reached him yet.
+/// A simple, independent copy of what a leader has received. Its decisions are checked against this
+/// view, because it cannot act on changes that have not reached it.
 struct Picture {
     private(set) var wishes: [String: UnitWish] = [:]
     private(set) var rollouts: [String: RolloutRecord] = [:]
@@ -13,7 +13,7 @@ struct Picture {
     private var records: [String: MachineRecord] = [:]
     private(set) var marks: [String: MachineMark] = [:]
     private(set) var reboots: [String: RebootRecord] = [:]
-    /// By unit and machine.
+    /// Keyed by unit, then by machine.
     private var work: [String: [String: Assignment]] = [:]
     private var reports: [String: [String: UnitReport]] = [:]
     private var verdicts: [String: Verdict] = [:]
@@ -41,7 +41,7 @@ struct Picture {
         }
     }
 
-    /// What is to go runs by its text until it has gone.
+    /// A unit that is being removed keeps its unit file until it is gone.
     private mutating func set(_ unit: String, on machine: String, _ new: Assignment?) {
         var new = new
         if new?.target == .gone { new!.text = work[unit]?[machine]?.text ?? "" }
@@ -52,7 +52,7 @@ struct Picture {
         value.flatMap { try? Message(decoding: $0.span) }
     }
 
-    /// Takes a decision for done.
+    /// Applies a decision as if it had been committed.
     mutating func apply(_ decision: Controller.Decision) {
         switch decision {
         case .assign(let unit, let machine, let edition, let target):
@@ -76,9 +76,9 @@ struct Picture {
         records[name].map { Machine($0, marks[name], name: name) }
     }
 
-    // MARK: Where units are
+    // MARK: Assignments
 
-    /// Where it is, or will be.
+    /// The machines on which the unit is assigned, or runs without an assignment.
     func places(_ unit: String) -> [String] {
         let assigned = (work[unit] ?? [:]).filter { $0.value.target != .gone }.map(\.key)
         let strays = (reports[unit] ?? [:]).filter {
@@ -87,7 +87,7 @@ struct Picture {
         return (assigned + strays).sorted()
     }
 
-    /// One that was told to go, and has not said yet that it has.
+    /// A removal that its machine has not confirmed yet.
     var leaver: (unit: String, machine: String)? {
         for unit in work.keys.sorted() {
             let machine = work[unit]!.filter { $0.value.target == .gone }.keys.min()
@@ -106,7 +106,7 @@ struct Picture {
         condition(unit, on: machine) == .up
     }
 
-    /// It is up, and by what it is to run by.
+    /// Whether the unit is up with its assigned version.
     func isSteady(_ unit: String, on machine: String) -> Bool {
         guard isUp(unit, on: machine), let assignment = work[unit]?[machine] else { return false }
         return assignment.target == .running
@@ -116,13 +116,13 @@ struct Picture {
 
     func verdict(_ unit: String) -> String? { verdicts[unit]?.reason }
 
-    /// Those for whom others make room there.
+    /// The units for which others are being preempted on the machine.
     func claimants(of machine: String) -> [UnitName] {
         verdicts.filter { $0.value.reason.hasSuffix("for it on '\(machine)'") }.keys.sorted()
             .map { try! UnitName($0) }
     }
 
-    /// All that a machine has, by the texts that it has it by.
+    /// All units on the machine, with the options of the unit files that they have there.
     func neighbours(on machine: String, _ world: World) -> [(name: UnitName, demand: Demand)] {
         Set(work.keys).union(reports.keys).sorted().compactMap { unit in
             let isLeaving =
@@ -134,16 +134,16 @@ struct Picture {
         }
     }
 
-    /// Of what runs there though nobody has assigned it, only one text is known: the one that is wanted.
+    /// The unit file of an unassigned running unit is known only if it is the desired version.
     private func strayText(_ unit: String, on machine: String) -> String? {
         wishes.value(ofUnit: unit).flatMap {
             $0.controlled.edition.version == reports[unit]?[machine]?.version ? $0.text : nil
         }
     }
 
-    // MARK: What is wanted
+    // MARK: Desired state
 
-    /// Units by their own names, instances of templates among them, with what is wanted of each.
+    /// Every unit with its desired state, with templates expanded into instances.
     var wanted: [(name: UnitName, wish: UnitWish)] {
         wishes.keys.sorted().flatMap { text -> [(name: UnitName, wish: UnitWish)] in
             let (name, wish) = (try! UnitName(text), wishes[text]!)
@@ -153,7 +153,7 @@ struct Picture {
         }
     }
 
-    /// The wish that a unit is of, unless it is to be nowhere; `surplus` instances more than there are to be.
+    /// The unit's desired state, or nil if it is inactive. `surplus` allows for surge instances.
     func wish(of name: UnitName, surplus: Int = 0) -> UnitWish? {
         if let own = wishes[name.description] { return own.target == .inactive ? nil : own }
         guard let number = name.instance.flatMap({ Int($0) }),
@@ -162,13 +162,13 @@ struct Picture {
         return number - surplus <= Int(wish.count) ? wish : nil
     }
 
-    /// Whether it is an instance of a job that is not to run, or not any more.
+    /// Whether this is a job instance that has finished or is not due.
     func isDone(_ name: UnitName) -> Bool {
         guard let run = runs.value(ofUnit: name.description) else { return false }
         return run.ended != 0 || run.hasEnded(name.instance.flatMap { Int($0) } ?? 1)
     }
 
-    /// Whether one there wants the unit gone; when both do, they are left alone.
+    /// Whether a unit on the machine replaces this one. Units that replace each other both stay.
     func isReplaced(_ unit: UnitName, _ demand: Demand, on name: String, _ world: World) -> Bool {
         neighbours(on: name, world).contains { other in
             other.name != unit && other.demand.replaces.contains { $0.matches(unit) }
@@ -176,14 +176,14 @@ struct Picture {
         }
     }
 
-    /// Why the unit cannot be on the machine, looked up the long way; nil when it can.
+    /// Why the unit cannot be on the machine, or nil. It is computed independently of `Placement`.
     func obstacle(_ unit: UnitName, _ demand: Demand, on name: String, _ world: World) -> String? {
-        guard let machine = machine(name) else { return "the machine is gone" }
-        if machine.isCordoned || machine.isDraining { return "the machine takes nothing" }
-        if reboots[name].map({ $0.granted != 0 }) == true { return "the machine goes down" }
+        guard let machine = machine(name) else { return "the machine is lost" }
+        if machine.isCordoned || machine.isDraining { return "the machine is cordoned" }
+        if reboots[name].map({ $0.granted != 0 }) == true { return "the machine is rebooting" }
         for wish in demand.metadata {
             let values = machine.labels.filter { $0.name == wish.label }.map(\.value)
-            if !wish.isMet(by: values) { return "it lacks \(wish)" }
+            if !wish.isMet(by: values) { return "the machine does not match \(wish)" }
         }
         for other in demand.beside where !places(other.description).contains(name) {
             return "'\(other)' is not there"
@@ -191,7 +191,7 @@ struct Picture {
         return shortage(unit, demand, on: machine, world)
     }
 
-    /// What it needs there and others have, whatever people say of the machine.
+    /// A conflict over ports, names or capacity, regardless of cordons and labels.
     func shortage(
         _ unit: UnitName, _ demand: Demand, on machine: Machine, _ world: World
     ) -> String? {
@@ -202,7 +202,7 @@ struct Picture {
             cpu += other.demand.cpu
             memory += other.demand.memory
             if demand.ports.contains(where: other.demand.ports.contains) {
-                return "'\(other.name)' has a port of its"
+                return "'\(other.name)' uses the same port"
             }
             let isBarred =
                 demand.conflicts.contains { $0.matches(other.name) }
@@ -210,11 +210,12 @@ struct Picture {
             if isBarred { return "'\(other.name)' conflicts" }
         }
         if demand.cpu > 0, cpu > machine.cpu {
-            return "it has \(machine.cpu) thousandths of a core, and would need \(cpu) with "
+            return "the machine has \(machine.cpu)m CPU and would need \(cpu)m with "
                 + "\(others.filter { $0.demand.cpu > 0 }.map(\.name.description))"
         }
         if demand.memory > 0, memory > machine.memory {
-            return "it has \(machine.memory >> 20) MiB, and would need \(memory >> 20) with "
+            return
+                "the machine has \(machine.memory >> 20) MiB and would need \(memory >> 20) with "
                 + "\(others.filter { $0.demand.memory > 0 }.map(\.name.description))"
         }
         return nil

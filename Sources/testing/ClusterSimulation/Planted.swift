@@ -2,28 +2,28 @@ import Base
 import Placement
 import Simulation
 
-/// Mistakes that are made on purpose, to see that somebody notices.
+/// Deliberate bugs, used to test that the checks detect them.
 package enum Planted: String, CaseIterable, Sendable {
-    /// A unit is put on another machine than was found for it.
+    /// A unit is assigned to a machine other than the chosen one.
     case wrongMachine
-    /// Something that runs is taken away for no reason.
+    /// A running unit is removed without a reason.
     case eagerRelease
-    /// Nobody hears why a unit waits.
+    /// The reason why a unit is pending is not recorded.
     case silence
-    /// A machine forgets what it has started when its daemon begins anew.
+    /// An agent forgets which units it has started when it restarts.
     case amnesia
-    /// Claims on exclusive units are given to whoever asks.
+    /// Claims on exclusive units are granted without a lock.
     case noClaims
-    /// What a machine says of its units does not reach the leader.
+    /// The leader ignores the machines' reports.
     case deafness
-    /// A leader takes whoever was told to run for one who does so well.
+    /// The leader treats every assigned unit as healthy.
     case trust
-    /// A leader forgets which jobs have ended.
+    /// The leader forgets which jobs have finished.
     case forgetfulness
 }
 
 extension Planted {
-    /// What a leader with this mistake would have decided.
+    /// Changes the decisions as a leader with this bug would.
     func spoil(
         _ decisions: [Controller.Decision], _ chance: inout Chance
     ) -> [Controller.Decision] {

@@ -92,11 +92,10 @@ final class Process {
     }
 }
 
-/// What is sent one after the other arrives one after the other; what has not arrived when its sender ends is
-/// lost.
+/// Delivers messages in order. Messages in flight are lost when the process exits.
 final class Line {
     private let process: Process
-    /// It goes to somebody else, who reads it while this process stands still.
+    /// The receiver is another process, which keeps reading while this one is paused.
     private let leadsOut: Bool
     private var waiting: [() -> Void] = []
     private(set) var isCut = false

@@ -4,22 +4,24 @@ import Records
 import UnitFiles
 import Wire
 
-/// Sees what really happens, on all machines at once.
+/// Checks invariants against the actual state of all machines.
 struct Referee {
-    /// A unit has another state than it had.
+    /// Called when a unit changes state.
     func changed(_ world: World, _ node: Node, _ name: String, _ old: Systemd.Unit) {
         let unit = node.systemd.units[name]!
         guard unit.isRunning, !old.isRunning, unit.running?.contains("Exclusive=yes") == true else {
             return
         }
-        // By a text that does not say so it may run elsewhere: nothing ends that on a machine that is cut off.
+        // A copy with a non-exclusive unit file may run elsewhere: nothing stops it on a
+        // partitioned machine.
         let places = world.nodes.filter {
             $0.systemd.units[name]?.running?.contains("Exclusive=yes") == true
         }.map(\.name)
-        if places.count > 1 { world.fail("'\(name)' is exclusive, and runs on \(places)") }
+        if places.count > 1 { world.fail("exclusive '\(name)' runs on \(places)") }
     }
 
-    /// systemd is told to stop a unit, or to begin it anew: somebody must have wanted that since it began.
+    /// Called before systemd stops or restarts a unit. Its assignment must have changed since it
+    /// started.
     func willStop(_ world: World, _ node: Node, _ name: String) {
         guard let unit = node.systemd.units[name], unit.isRunning, unit.isHeard,
             let order = unit.order, !order.text.contains("Exclusive=yes")
@@ -30,11 +32,12 @@ struct Referee {
         }
         let since = words.drop { $0.revision != order.revision }
         if !since.isEmpty, since.allSatisfy({ $0.revision == order.revision }) {
-            world.fail("'\(name)' is stopped on \(node.name), and nobody has asked for it")
+            world.fail("'\(name)' is stopped on \(node.name) without a change of its assignment")
         }
     }
 
-    /// What is not yet as people want it; for a world without faults.
+    /// A difference between the actual and the desired state, or nil. Used after the faults have
+    /// ended.
     func complaint(_ world: World) -> String? {
         var picture = Picture()
         for prefix in Dispatcher.sources {
@@ -47,25 +50,26 @@ struct Referee {
             if let trouble = complaint(name, wish, demand, picture, world) { return trouble }
         }
         if let (unit, machine) = picture.leaver {
-            return "'\(unit)' is to go from \(machine), which does not say that it has gone"
+            return "\(machine) has not confirmed the removal of '\(unit)'"
         }
         for node in world.nodes {
             for (name, unit) in node.systemd.units.sorted(by: { $0.key < $1.key })
             where unit.isRunning && !wanted.contains(name)
                 && !isHeldBack(try! UnitName(name), picture)
             {
-                return "'\(name)' runs on \(node.name), and nobody wants it"
+                return "'\(name)' runs on \(node.name) but is not desired"
             }
         }
         return nil
     }
 
-    /// An update has failed: nobody else gets the new text, and those beyond the number stay.
+    /// Whether its rolling update has stopped, so that old and surge instances may remain.
     private func isHeldBack(_ name: UnitName, _ picture: Picture) -> Bool {
         picture.rollouts.value(ofUnit: name.description)?.phase == .stopped
     }
 
-    /// Its new text needs more than there is anywhere: it goes on by the one from before, and people know why.
+    /// Whether its new unit file fits on no machine, so that it keeps the old one, with a recorded
+    /// reason.
     private func isCramped(
         _ name: UnitName, _ demand: Demand, on place: String, _ picture: Picture, _ world: World
     ) -> Bool {
@@ -84,10 +88,10 @@ struct Referee {
         let unit = name.description
         let running = world.nodes.filter { $0.systemd.units[unit]?.isRunning == true }
         if wish.target == .loaded {
-            return running.isEmpty ? nil : "'\(unit)' runs, and is only to be held"
+            return running.isEmpty ? nil : "'\(unit)' runs but should only be loaded"
         }
         if demand.isJob, picture.isDone(name) {
-            return running.isEmpty ? nil : "'\(unit)' has ended, and runs"
+            return running.isEmpty ? nil : "'\(unit)' runs after it finished"
         }
         if running.count == 1, running[0].systemd.units[unit]!.running != wish.text,
             isCramped(name, demand, on: running[0].name, picture, world)
@@ -96,21 +100,21 @@ struct Referee {
         }
         for node in running
         where node.systemd.units[unit]!.running != wish.text && !isHeldBack(name, picture) {
-            return "'\(unit)' has an old text on \(node.name)"
+            return "'\(unit)' has an old unit file on \(node.name)"
         }
         if demand.isGlobal { return nil }
-        if demand.isJob, !running.isEmpty { return "'\(unit)' has not ended" }
+        if demand.isJob, !running.isEmpty { return "job '\(unit)' has not finished" }
         guard running.isEmpty else {
             return running.count == 1 ? nil : "'\(unit)' runs on \(running.map(\.name))"
         }
         let places = picture.places(unit)
-        // It keeps its text from before, by which it was to end.
+        // It keeps its previous unit file, which ran to completion.
         let hasEnded = places.contains { picture.condition(unit, on: $0) == .ended }
         if hasEnded, isHeldBack(name, picture) { return nil }
         let isKnownToFail =
             picture.verdict(unit) != nil
             || places.contains { picture.condition(unit, on: $0) == .hopeless }
-        // An update that was stopped leaves it the text from before, which may suit nowhere.
+        // A stopped update leaves it with its previous unit file, which may fit on no machine.
         if isHeldBack(name, picture), isKnownToFail { return nil }
         if Manner(wish.text).isBroken, isKnownToFail { return nil }
         let free = world.nodes.first {
@@ -121,8 +125,8 @@ struct Referee {
                     || picture.obstacle(name, demand, on: $0.name, world) == nil)
         }
         return free.map {
-            "'\(unit)' does not run, put on \(places), "
-                + "'\(picture.verdict(unit) ?? "nobody knows why")'; \($0.name) would suit"
+            "'\(unit)' is not running, assigned to \(places), "
+                + "'\(picture.verdict(unit) ?? "no reason recorded")'; \($0.name) is eligible"
         }
     }
 }

@@ -2,9 +2,10 @@ import Base
 import Simulation
 import Wire
 
-/// The store as its clients see it: keys at revisions, leases, and a place in an election.
+/// A model of the store as its clients see it: keys with revisions, leases, locks and elections.
 ///
-/// The real one has a simulation of its own; here it is one value that is there or not.
+/// The real store has its own simulation. Here it is a single value that is either available or
+/// not.
 struct Store {
     struct Entry {
         var value: [UInt8]
@@ -15,7 +16,7 @@ struct Store {
     struct Change {
         var revision: Int64
         var key: [UInt8]
-        /// Nil: it is gone.
+        /// Nil: the key was deleted.
         var value: [UInt8]?
     }
 
@@ -36,9 +37,9 @@ struct Store {
     private(set) var changes: [Change] = []
     private var leases: [Int64: Lease] = [:]
     private var lastLease: Int64 = 0
-    /// Who stands in line for a name; the first one has it.
+    /// The wait queue of each lock or election. The first entry is the holder.
     private var lines: [[UInt8]: [(lease: Int64, token: Int64)]] = [:]
-    /// Since then nobody is answered.
+    /// When the store became unavailable; nil while it is available.
     private(set) var away: Moment?
 
     func range(_ prefix: [UInt8]) -> [KeyValue] {
@@ -49,7 +50,7 @@ struct Store {
 
     subscript(key: [UInt8]) -> [UInt8]? { entries[key]?.value }
 
-    /// All or nothing.
+    /// Applies the writes atomically.
     mutating func commit(_ writes: [Write], lease: Int64 = 0) -> Outcome {
         if lease != 0, leases[lease] == nil { return .leaseNotFound }
         revision += 1
@@ -57,7 +58,7 @@ struct Store {
         return .done
     }
 
-    /// All of it, when all that is asked about holds: false when it does not.
+    /// Applies the transaction if all its comparisons hold; otherwise returns false.
     mutating func transact(_ request: TxnRequest) -> Bool {
         guard request.compare.allSatisfy(holds) else { return false }
         _ = commit(
@@ -71,20 +72,20 @@ struct Store {
         return true
     }
 
-    /// Who was first in a line, when a key was written last, or whether it is there; leaders ask for nothing
-    /// else.
+    /// Supports only the comparisons that leaders use: the election's holder, a key's modification
+    /// revision, and a key's existence.
     private func holds(_ compare: Compare) -> Bool {
         switch compare.target {
         case .create: leads(compare.key, compare.number)
         case .mod: (entries[compare.key]?.modified ?? 0) == compare.number
         case .version: entries[compare.key] != nil
-        default: preconditionFailure("no leader asks for that")
+        default: preconditionFailure("leaders do not use this comparison")
         }
     }
 
     func leads(_ name: [UInt8], _ token: Int64) -> Bool { lines[name]?.first?.token == token }
 
-    /// Only when it is still that value.
+    /// Deletes the key only if it still has this value.
     mutating func delete(_ key: [UInt8], _ value: [UInt8]) {
         if self[key] == value { _ = commit([.delete(key)]) }
     }
@@ -102,7 +103,7 @@ struct Store {
 
     // MARK: Leases
 
-    /// Whoever says which one it is to be gets it only when there is none of that number.
+    /// A lease with a requested ID is granted only if that ID is unused.
     mutating func grant(seconds: UInt64, id: Int64? = nil, at now: Moment) -> Int64? {
         if let id, leases[id] != nil { return nil }
         lastLease += 1
@@ -125,7 +126,7 @@ struct Store {
         if !keys.isEmpty { _ = commit(keys.map { .delete($0) }) }
     }
 
-    /// Nobody's lease ends while nobody could renew it.
+    /// Leases do not expire because of time during which the store was unavailable.
     mutating func expire(at now: Moment) {
         guard away == nil else { return }
         for lease in leases.filter({ $0.value.end <= now }).map(\.key).sorted() { revoke(lease) }
@@ -141,7 +142,8 @@ struct Store {
 
     // MARK: Locks and elections
 
-    /// The place in the line for a name, and whether it is the first; nil when there is no such lease.
+    /// Joins the queue of a lock or election, and returns the token and whether it is the holder;
+    /// nil if the lease does not exist.
     mutating func stand(for name: [UInt8], _ lease: Int64) -> (token: Int64, isFirst: Bool)? {
         guard leases[lease] != nil else { return nil }
         if !(lines[name] ?? []).contains(where: { $0.lease == lease }) {

@@ -3,24 +3,25 @@ import Placement
 import Simulation
 import Wire
 
-/// A machine's systemd, as far as its bus tells of it.
+/// A model of a machine's systemd, as seen over D-Bus.
 ///
-/// Starts take time and may fail, what runs may end by itself, and some units hang when they are stopped.
+/// Starts take time and may fail, running units may exit, and some units hang when they are
+/// stopped.
 final class Systemd {
     struct Unit {
-        /// What was read last, and what runs by it.
+        /// The loaded unit file, and the one that the running process was started from.
         var text: String?
         var running: String?
-        /// What the daemon had been told when it gave the order to begin.
+        /// The agent's assignment at the time when it requested the start.
         var order: Assignment?
         var fact = Reconciler.Fact(active: "inactive", sub: "dead")
-        /// The daemon knows that the last order was taken; if not, it may give it again.
+        /// The agent has received the reply to its last request. If not, it may repeat the request.
         var isHeard = true
-        /// Anew with each start.
+        /// Changes with every start.
         var invocation = 0
-        /// It ends to begin anew, unless it is stopped meanwhile.
+        /// It is stopping as part of a restart, unless a stop is requested in the meantime.
         var isReturning = false
-        /// What is under way is over when another order has come.
+        /// The current job. A new request cancels the previous one.
         var job = 0
 
         var isRunning: Bool { fact.active != "inactive" && fact.active != "failed" }
@@ -28,18 +29,18 @@ final class Systemd {
 
     private unowned let world: World
     private unowned let node: Node
-    /// Its folder, which is empty after each boot.
+    /// The unit directory, which is empty after every boot.
     var files: [String: String] = [:]
-    /// Units that the daemon knows to have begun; kept beside them.
+    /// The agent's start markers, which are kept in the same runtime directory.
     var taken: Set<String> = []
     private(set) var units: [String: Unit] = [:]
     private var boot = 0
     private var invocations = 0
     var onUnit: ((String, Reconciler.Fact) -> Void)?
-    /// Its timer has ended a unit.
+    /// Called when a fence timer has stopped a unit.
     var onFuse: ((String) -> Void)?
     private var fuses: [String: Int] = [:]
-    /// Units that their timers have ended, until those are wound up again.
+    /// Units whose fence timer has fired and has not been restarted since.
     private(set) var blown: Set<String> = []
     private(set) var burning: Set<String> = []
     private static let fuse = Instant.Span.seconds(9)
@@ -69,23 +70,23 @@ final class Systemd {
         }
     }
 
-    /// Whether its daemon knows of the last order for a unit that it was taken.
+    /// Records whether the agent has received the reply to its last request for the unit.
     func setHeard(_ name: String, _ isHeard: Bool) { units[name]?.isHeard = isHeard }
 
-    // MARK: Orders
+    // MARK: Requests
 
-    /// Why it is not begun.
+    /// Returns an error if the start is rejected.
     func start(_ name: String) -> String? {
         guard let unit = units[name], unit.text != nil else { return "Unit \(name) not found." }
         guard unit.fact.active != "active", unit.fact.active != "activating" else { return nil }
         units[name]!.order = node.notes[name]
         if unit.fact.active == "deactivating" {
-            // The one job takes the place of the other when that is done.
+            // The start job runs after the stop job has finished.
             later(name, .milliseconds(200)) { [self] in
                 if !units[name]!.isRunning { begin(name) } else { _ = start(name) }
             }
         } else {
-            // It answers first, and begins then.
+            // systemd replies first and starts the unit afterwards.
             later(name, world.systemd.around(.milliseconds(2))) { [self] in begin(name) }
         }
         return nil
@@ -116,7 +117,7 @@ final class Systemd {
         }
     }
 
-    /// It has done what it is for.
+    /// The unit exits successfully.
     private func end(_ name: String) {
         later(name, world.systemd.around(.seconds(3))) { [self] in set(name, "inactive", "dead") }
     }
@@ -132,7 +133,7 @@ final class Systemd {
         set(name, "deactivating", "stop-sigterm")
         let hangs = manner.hangs && !world.isHealed
         later(name, hangs ? .seconds(20) : world.systemd.around(.milliseconds(100))) { [self] in
-            // What had to be killed has failed.
+            // A unit that had to be killed counts as failed.
             if hangs { fail(name) } else { set(name, "inactive", "dead") }
             if units[name]!.text == nil { units[name] = nil }
         }
@@ -154,9 +155,9 @@ final class Systemd {
         return nil
     }
 
-    // MARK: Fuses
+    // MARK: Fence timers
 
-    /// A timer that ends a unit when it is not wound up again in time.
+    /// Restarts or stops the timer that stops the unit when it fires.
     func setFuse(_ name: String, _ isBurning: Bool) {
         fuses[name, default: 0] += 1
         burning.remove(name)
@@ -170,13 +171,13 @@ final class Systemd {
     }
 
     private func blow(_ name: String) {
-        world.note("\(node.name): nobody has wound up the timer of '\(name)'")
+        world.note("\(node.name): the fence timer of '\(name)' fired")
         blown.insert(name)
         burning.remove(name)
         onFuse?(name)
         _ = stop(name)
         let boot = boot
-        // What does not go is killed.
+        // A unit that does not stop is killed.
         world.after(.seconds(2)) { [self] in
             guard self.boot == boot, blown.contains(name) else { return }
             if let unit = units[name], unit.isRunning {
@@ -187,14 +188,14 @@ final class Systemd {
         }
     }
 
-    /// An accident: it ends by itself.
+    /// An injected fault: the unit crashes.
     func crash(_ name: String) {
         guard units[name]?.fact.active == "active" else { return }
         units[name]!.job += 1
         fail(name)
     }
 
-    // MARK: What becomes of them
+    // MARK: State changes
 
     private func later(_ name: String, _ span: Instant.Span, _ event: @escaping () -> Void) {
         units[name]!.job += 1
@@ -215,7 +216,7 @@ final class Systemd {
     }
 }
 
-/// How a unit behaves, which stands in its text.
+/// How a simulated unit behaves, derived from its `ExecStart=`.
 struct Manner {
     var isBroken: Bool
     var flaps: Bool
@@ -233,7 +234,7 @@ struct Manner {
         start = text.contains("/slow") ? .seconds(4) : .milliseconds(150)
     }
 
-    /// One machine in three does not have what it needs.
+    /// Whether the unit always fails on this machine, as it does on one in three.
     func dislikes(_ machine: String) -> Bool {
         isChoosy && Hash64.of(Array(machine.utf8)) % 3 == 0
     }

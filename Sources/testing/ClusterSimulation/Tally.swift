@@ -1,7 +1,7 @@
 package import Base
 
 extension ClusterSimulation {
-    /// What happened, in numbers.
+    /// The counters of a run.
     package struct Tally: Equatable, Sendable {
         package var events: UInt64 = 0
         package var reigns = 0
@@ -12,7 +12,7 @@ extension ClusterSimulation {
         package var stops = 0
         package var wishes = 0
         package var accidents = 0
-        /// From the end of all faults until nothing changed any more.
+        /// The time from the end of the faults until the cluster converged.
         package var rest = Instant.Span(nanoseconds: 0)
 
         package init() {}

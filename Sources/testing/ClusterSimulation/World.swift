@@ -48,7 +48,7 @@ final class World {
             now = time
             tally.events += 1
             event()
-            if tally.events > Limits.events { fail("it runs in circles") }
+            if tally.events > Limits.events { fail("too many events: the simulation is in a loop") }
         }
         for node in nodes { node.killDaemon() }
         // What is planned holds on to those who planned it.
@@ -89,7 +89,7 @@ final class World {
     // MARK: The end
 
     private func heal() {
-        note("all is healed")
+        note("all faults end")
         isHealed = true
         accidents.heal()
         people.heal()
@@ -106,7 +106,7 @@ final class World {
                 tally.rest = calm.since(start)
                 isOver = true
             } else if now.since(start) > Limits.convergence {
-                fail("it does not come to rest: \(trouble ?? "records change without end")")
+                fail("the cluster does not converge: \(trouble ?? "records keep changing")")
             } else {
                 watch(since: start, calm: calm, store.revision)
             }
