@@ -185,6 +185,8 @@ import Wire
     @Test func metricsCountUnits() {
         let text = House.ask(House.book(), "GET", "/metrics").text ?? ""
         #expect(text.contains("martlet_scheduler_machines 2\n"))
+        #expect(text.contains("\nmartlet_scheduler_units_waiting 0\n"))
+        #expect(text.contains("# TYPE martlet_scheduler_units gauge\n"))
         #expect(text.contains("martlet_scheduler_units{state=\"active\"} 3\n"))
     }
 

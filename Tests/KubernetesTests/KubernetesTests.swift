@@ -60,11 +60,11 @@ import YAML
     @Test(arguments: [
         (
             pod(top: "status: {phase: Running}"),
-            "line 4: 'status' is not supported: it is what a cluster found, not what somebody wants: leave it out"
+            "line 4: 'status' is not supported: it is set by Kubernetes; remove it"
         ),
         (
             pod(spec: "serviceAccountName: robot"),
-            "line 6: 'spec.serviceAccountName' is not supported: there is no API server to speak to: leave it out"
+            "line 6: 'spec.serviceAccountName' is not supported: there is no Kubernetes API server; remove it"
         ),
         (
             pod(spec: "restartpolicy: Never"),
@@ -72,19 +72,19 @@ import YAML
         ),
         (
             pod("envFrom: [{configMapRef: {name: x}}]"),
-            "line 10: 'spec.containers[0].envFrom[0].configMapRef' is not supported: write the values in 'env'"
+            "line 10: 'spec.containers[0].envFrom[0].configMapRef' is not supported: set the values in 'env'"
         ),
         (
             pod("env: [{name: PORT, value: 80}]"),
-            "line 10: 'spec.containers[0].env[0].value' is not a text: put it in quotes"
+            "line 10: 'spec.containers[0].env[0].value' must be a string: put it in quotes"
         ),
         (
             pod("ports: [{containerPort: http}]"),
-            "line 10: 'spec.containers[0].ports[0].containerPort' is not a whole number that is not below zero"
+            "line 10: 'spec.containers[0].ports[0].containerPort' must be a non-negative integer"
         ),
         (
             pod("resources: {limits: {memory: lots}}"),
-            "line 10: 'spec.containers[0].resources.limits.memory' is not an amount of memory, as '512Mi' or '2G'"
+            "line 10: 'spec.containers[0].resources.limits.memory' must be a memory size, such as '512Mi' or '2G'"
         ),
         (
             pod("resources: {limits: {nvidia.com/gpu: 1}}"),
@@ -92,39 +92,39 @@ import YAML
         ),
         (
             "apiVersion: v1\nkind: Pod\nmetadata: {name: a, labels: {&app : b}}",
-            "line 3: 'metadata.labels' has the key '': write a name without '='"
+            "line 3: invalid key '' in 'metadata.labels': expected a name without '='"
         ),
         (
             pod(spec: "nodeSelector: {a=b: c}"),
-            "line 6: 'spec.nodeSelector' has the key 'a=b': write a name without '='"
+            "line 6: invalid key 'a=b' in 'spec.nodeSelector': expected a name without '='"
         ),
-        (pod("volumeMounts: [{name: x, mountPath: /x}]"), "line 8: there is no volume 'x'"),
+        (pod("volumeMounts: [{name: x, mountPath: /x}]"), "line 8: volume 'x' not found"),
         (
             pod(spec: "volumes: [{name: x, nfs: {server: s, path: /}}]"),
-            "line 6: 'spec.volumes[0].nfs' is not supported: mount it by a unit of its own, and use 'hostPath'"
+            "line 6: 'spec.volumes[0].nfs' is not supported: mount it with a separate unit and use 'hostPath'"
         ),
         (
             pod("args: [$(HOST)]\n    env: [{name: HOST, value: h}]"),
-            "line 8: container 'a': '$(HOST)' is not replaced here: write its value"
+            "line 8: container 'a': the variable reference '$(HOST)' is not supported: use its value"
         ),
         (
             pod("securityContext: {runAsNonRoot: true}"),
-            "line 8: container 'a': with 'runAsNonRoot' say who it is, in 'runAsUser'"
+            "line 8: container 'a': 'runAsNonRoot' requires a non-zero 'runAsUser'"
         ),
         (
             pod("livenessProbe: {httpGet: {path: /, port: web}}"),
-            "line 8: container 'a': 'livenessProbe' looks at nothing: it needs a command, or a port that is there"
+            "line 8: container 'a': 'livenessProbe' needs exactly one handler, with a command or a known port"
         ),
         (
             "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {ports: [{port: 80}]}",
-            "line 2: a 'Service' cannot be a unit: Pod, Deployment, StatefulSet, DaemonSet, Job, CronJob can"
+            "line 2: unsupported kind 'Service': expected one of Pod, Deployment, StatefulSet, DaemonSet, Job, CronJob"
         ),
         (
             "apiVersion: extensions/v1beta1\nkind: Deployment\nmetadata: {name: a}\n",
-            "line 2: 'Deployment' of 'extensions/v1beta1' is not supported: write 'apiVersion: apps/v1'"
+            "line 2: unsupported apiVersion 'extensions/v1beta1' for Deployment: use 'apps/v1'"
         ),
-        ("- a", "line 1: the manifest is no map"),
-        ("", "there is no manifest in it"),
+        ("- a", "line 1: the manifest must be a mapping"),
+        ("", "the file contains no manifests"),
         ("a: b: c", "line 1: mapping values are not allowed in this context"),
     ])
     func whatIsNotSupportedIsNamed(_ manifest: String, _ complaint: String) {
@@ -149,7 +149,7 @@ import YAML
         let remarks = Self.units(Self.pod(spec: "enableServiceLinks: false")).remarks
         #expect(
             remarks.map(\.description) == [
-                "line 6: 'spec.enableServiceLinks' is kept, and does nothing here"
+                "line 6: 'spec.enableServiceLinks' has no effect; it is preserved for export"
             ])
     }
 
@@ -199,23 +199,26 @@ import YAML
     }
 
     @Test(arguments: [
-        ("web.service", "[Service]\nExecStart=/usr/bin/web\n", "it runs no container by podman"),
-        ("a.timer", "[Timer]\nOnBootSec=1\n", "it runs no container by podman"),
+        (
+            "web.service", "[Service]\nExecStart=/usr/bin/web\n",
+            "the unit does not run a podman container"
+        ),
+        ("a.timer", "[Timer]\nOnBootSec=1\n", "the unit does not run a podman container"),
         (
             "a.service", "[Service]\nExecStart=podman run --ulimit=nofile=9 b\n",
-            "line 2: '--ulimit=nofile=9' has no counterpart in Kubernetes"
+            "line 2: '--ulimit=nofile=9' has no equivalent in Kubernetes"
         ),
         (
             "a.service", "[Service]\nExecStart=podman run b\nProtectHome=yes\n",
-            "line 3: 'ProtectHome=yes' has no counterpart in Kubernetes"
+            "line 3: 'ProtectHome=yes' has no equivalent in Kubernetes"
         ),
         (
             "a.service", "[Service]\nExecStart=podman run b $ARGS\n",
-            "'$ARGS' of the command has no counterpart in Kubernetes"
+            "the argument '$ARGS' has no equivalent in Kubernetes"
         ),
         (
             "a@3.service", "[Service]\nExecStart=podman run b\n",
-            "it is one of several: export 'a@.service'"
+            "the unit is an instance of a template: export 'a@.service' instead"
         ),
     ])
     func whatKubernetesHasNoWordForStays(_ name: String, _ text: String, _ complaint: String) throws
@@ -236,7 +239,7 @@ import YAML
         let refused = Manifests.manifests(of: [Manifests.Unit(units[0].name, text)]).refused
         #expect(
             refused.first?.faults.first?.message
-                == "'--publish=8081:80' does not fit the other lines, from which follows '--publish=8080:80'"
+                == "'--publish=8081:80' is inconsistent with the other settings: expected '--publish=8080:80'"
         )
     }
 

@@ -3,7 +3,8 @@ import Placement
 import Testing
 import UnitFiles
 
-/// A cluster with a leader that can be replaced: all that is written is kept, and machines do as they are told.
+/// Drives a `Controller` that can be replaced by a new leader. Its writes are kept, and the
+/// machines apply their assignments.
 struct Town {
     typealias Edition = Controller.Edition
 
@@ -18,12 +19,12 @@ struct Town {
     var rollouts: [String: RolloutNote] = [:]
     var runs: [String: Run] = [:]
     var reboots: [String: Reboots.Note] = [:]
-    /// Texts that hold one of these never come up.
+    /// A unit whose file contains this string never starts.
     var bad = "bad"
-    /// Each assignment that began something anew, in order: "w@1 v2".
+    /// Each assignment that started or restarted a unit, in order: "w@1 v2".
     var starts: [String] = []
     var conditions: [String: Placement.Condition] = [:]
-    /// Nothing comes up by itself.
+    /// Units stay down until the test reports them as up.
     var isSlow = false
 
     mutating func add(_ names: String...) {
@@ -61,7 +62,7 @@ struct Town {
         try #require(fault == nil, "\(fault!)")
     }
 
-    /// Another scheduler leads, and knows what is written.
+    /// Replaces the leader with one that reads the stored state.
     mutating func changeLeader() throws {
         controller = Controller(seed: 2)
         for name in machines { controller.set(machine: name, Town.machine(name), at: now) }
@@ -91,7 +92,7 @@ struct Town {
         controller.heard(unit, on: machine, condition, version: edition.version)
     }
 
-    /// What one plan decides is carried out.
+    /// Makes one plan and applies its decisions.
     @discardableResult
     mutating func turn() throws -> Int {
         let decisions = controller.plan(at: now, clock: clock)
@@ -99,7 +100,7 @@ struct Town {
         return decisions.count
     }
 
-    /// Until nothing is left to do but to wait; who is up has a moment to prove itself.
+    /// Plans until only waiting is left, allowing for the time that an instance must stay healthy.
     mutating func settle() throws {
         var end = now + UpdatePolicy().healthy
         for _ in 0..<100 {
@@ -111,7 +112,7 @@ struct Town {
                 return
             }
         }
-        Issue.record("it does not come to rest")
+        Issue.record("the cluster does not converge")
     }
 
     mutating func wait(_ seconds: UInt64) throws {
@@ -158,7 +159,7 @@ struct Town {
         report(one.key, one.edition, condition)
     }
 
-    /// "v1 v1 v2": by which text those who run do so, by name.
+    /// "v1 v1 v2": the version of each running unit, ordered by name.
     var versions: String {
         work.filter { $0.target == .running }.sorted { Town.order($0.key) < Town.order($1.key) }
             .map { String($0.edition.text.split(separator: "\n")[1].split(separator: "/").last!) }
@@ -215,7 +216,7 @@ struct Town {
         try town.settle()
         #expect(town.versions == "bad v1 v1")
         let note = try #require(town.rollouts["w@.service"])
-        #expect(note.phase == .stopped && note.reason.contains("'w@1.service' fails"))
+        #expect(note.phase == .stopped && note.reason.contains("'w@1.service' keeps failing"))
         // Nor does it go on when another scheduler leads.
         try town.changeLeader()
         try town.settle()

@@ -3,16 +3,16 @@ import Placement
 import Testing
 import UnitFiles
 
-/// A cluster whose machines act late, vanish with what they run, and come back; it judges each decision by
-/// itself.
+/// A cluster with random events, whose machines act late, are lost and return. It checks every
+/// decision.
 private struct Village {
     struct House {
         var machine: Machine
         var isHere = true
         var lost = Instant.zero
-        /// What the store has for it; nil: to go.
+        /// Its assignments in the store. One without a target is to be removed.
         var work: [String: Placement.Assigned] = [:]
-        /// What each of them was assigned with.
+        /// The options that each unit had when it was assigned.
         var demands: [String: Demand] = [:]
         var running: Set<String> = []
     }
@@ -30,7 +30,7 @@ private struct Village {
         "MachineMetadata=zone=1\nMemory=1G", "Sticky=1m", "Memory=3G\nPriority=9",
         "CPU=500m\nDrain=0",
     ]
-    /// Of those that never run twice.
+    /// The options for exclusive units.
     private static let careful = [
         "", "Memory=1G\nPriority=2", "Ports=80", "MachineMetadata=zone=2",
     ]
@@ -50,7 +50,7 @@ private struct Village {
         }
     }
 
-    // MARK: What happens
+    // MARK: Events
 
     mutating func happen() throws {
         let number = Int(chance.below(24))
@@ -108,7 +108,7 @@ private struct Village {
         }
     }
 
-    /// Machines that have been cut off for long end what never runs twice.
+    /// Stops the exclusive units of machines that have been partitioned for long enough.
     private mutating func fence() {
         for house in houses.indices where !houses[house].isHere {
             guard houses[house].lost + Placement.fence < now + .seconds(5) else { continue }
@@ -116,7 +116,7 @@ private struct Village {
         }
     }
 
-    /// A machine does what the store says, one thing at a time.
+    /// Applies one of the machine's assignments.
     mutating func act(_ house: Int) throws {
         guard houses[house].isHere else { return }
         let name = "m\(house)"
@@ -137,7 +137,7 @@ private struct Village {
         }
     }
 
-    // MARK: What is decided
+    // MARK: Decisions
 
     @discardableResult
     mutating func plan() throws -> Int {
@@ -208,7 +208,7 @@ private struct Village {
         #expect(places.count <= 1, "\(unit) runs on \(places) at \(now)")
     }
 
-    // MARK: When all is quiet again
+    // MARK: Convergence
 
     mutating func calmDown() throws {
         for house in houses.indices {
@@ -225,14 +225,14 @@ private struct Village {
             for house in houses.indices { try act(house) }
             quiet = count == 0 && before == houses.map(\.running) ? quiet + 1 : 0
         }
-        #expect(quiet >= 20, "it does not come to rest")
+        #expect(quiet >= 20, "the cluster does not converge")
         for unit in wanted.keys.sorted() {
             let places = houses.indices.filter { houses[$0].running.contains(unit) }
             #expect(
                 places.count == 1 || (places.isEmpty && reasons[unit] != nil), "\(unit): \(places)")
             let isContent = !places.isEmpty && reasons[unit] == nil
             #expect(
-                isContent || reasons[unit]?.hasPrefix("none of 8 machines") == true,
+                isContent || reasons[unit]?.hasPrefix("0/8 machines") == true,
                 "\(unit) on \(places): \(reasons[unit] ?? "no reason")")
         }
         #expect(houses.allSatisfy { $0.running.allSatisfy { wanted[$0] != nil } })

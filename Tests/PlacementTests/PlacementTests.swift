@@ -3,18 +3,18 @@ import Placement
 import Testing
 import UnitFiles
 
-/// A cluster in which every decision is carried out.
+/// Drives `Placement` with machines that apply every decision immediately.
 struct Yard {
     var placement = Placement(seed: 1)
     var now = Instant.zero
-    /// Unit, then machine: who runs what.
+    /// The machines on which each unit runs.
     var running: [String: Set<String>] = [:]
     var reasons: [String: String] = [:]
-    /// Machines where nothing comes up.
+    /// Machines on which no unit starts.
     var broken: Set<String> = []
     var stops: [String] = []
     private var versions: [String: UInt64] = [:]
-    /// What the store has for each machine, whether it is there or not.
+    /// Each machine's assignments in the store, also while the machine is lost.
     private var work: [String: Set<String>] = [:]
     private var lost: Set<String> = []
     private var left: [String: Set<String>] = [:]
@@ -39,7 +39,7 @@ struct Yard {
         for unit in work[name, default: []].sorted() { run(unit, on: name) }
     }
 
-    /// It goes, with all that it ran, and its reports with it.
+    /// Removes a machine with its units and their reports.
     mutating func lose(_ name: String) {
         lost.insert(name)
         placement.set(machine: name, nil, at: now)
@@ -77,7 +77,7 @@ struct Yard {
 
     mutating func drop(_ name: String) throws { placement.set(unit: try UnitName(name), nil) }
 
-    /// Until nothing is left to decide.
+    /// Plans until there is nothing left to decide.
     mutating func settle(_ rounds: Int = 50) throws {
         for _ in 0..<rounds {
             let decisions = placement.plan(at: now)
@@ -85,7 +85,7 @@ struct Yard {
             for decision in decisions { try carryOut(decision) }
             if placement.due != .never { now = max(now, placement.due) }
         }
-        Issue.record("it does not come to rest")
+        Issue.record("the cluster does not converge")
     }
 
     mutating func carryOutOnce() throws {
@@ -100,7 +100,7 @@ struct Yard {
         case .release(let unit, let machine):
             stops.append("\(unit) \(machine)")
             work[machine]?.remove(unit)
-            // Who is away does it when it is back.
+            // A lost machine applies the removal when it returns.
             guard !lost.contains(machine) else {
                 left[machine, default: []].insert(unit)
                 return
@@ -217,7 +217,7 @@ struct Yard {
         try yard.want("web3", "Conflicts=db.service web*")
         try yard.settle()
         #expect(yard["web3"] == [])
-        #expect(yard.reasons["web3.service"]?.contains("2 with a unit that conflicts") == true)
+        #expect(yard.reasons["web3.service"]?.contains("2 running a conflicting unit") == true)
         yard.machine("m3")
         try yard.settle()
         #expect(yard["web3"] == ["m3"] && yard.reasons["web3.service"] == nil)
@@ -246,7 +246,7 @@ struct Yard {
         try yard.want("f", "Ports=80")
         try yard.settle()
         #expect(yard["a"] == ["m1"] && yard["b"] == ["m2"] && yard["c"] == [])
-        #expect(yard.reasons["c.service"]?.contains("1 without the memory") == true)
+        #expect(yard.reasons["c.service"]?.contains("1 insufficient memory") == true)
         #expect(yard["d"] + yard["e"] + yard["f"] != [] && yard.reasons["f.service"] != nil)
     }
 

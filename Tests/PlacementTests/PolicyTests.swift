@@ -22,7 +22,7 @@ import UnitFiles
         try yard.want("high", "Memory=1G\nPriority=9")
         try yard.settle()
         #expect(yard["high"] == ["m1"] && yard["low"] == [])
-        #expect(yard.reasons["low.service"]?.contains("1 without the memory") == true)
+        #expect(yard.reasons["low.service"]?.contains("1 insufficient memory") == true)
         yard.machine("m2")
         try yard.settle()
         #expect(yard["low"] == ["m2"] && yard.reasons["low.service"] == nil)
@@ -71,7 +71,7 @@ import UnitFiles
         yard.lose(first)
         #expect(
             yard.placement.plan(at: yard.now) == [
-                .explain("a.service", "it waits for '\(first)', which is away")
+                .explain("a.service", "waiting for machine '\(first)', which is unreachable")
             ])
         #expect(yard.placement.due == yard.now + .seconds(300))
         yard.machine(first)
@@ -107,7 +107,7 @@ import UnitFiles
             yard.placement.heard(unit, on: machine, .up, version: 1)
         }
         try yard.want("a", "Exclusive=yes" + unmet, revision: 2)
-        let reason = "it never runs twice, and ends on 'm2' first"
+        let reason = "waiting for the exclusive unit to stop on 'm2'"
         #expect(
             yard.placement.plan(at: yard.now) == [
                 .release("a.service", from: "m2"), .explain("a.service", reason),
@@ -177,7 +177,7 @@ import UnitFiles
         try yard.want("b")
         try yard.settle()
         #expect(yard["a"] == ["m1"] && yard["b"] == [])
-        #expect(yard.reasons["b.service"]?.contains("1 short of memory") == true)
+        #expect(yard.reasons["b.service"]?.contains("1 under memory pressure") == true)
         yard.placement.set(machine: "m1", busy("m1") { $0.memoryStall = 10 }, at: yard.now)
         try yard.settle()
         #expect(yard["b"] == ["m1"])
@@ -229,7 +229,7 @@ import UnitFiles
         for number in 1...1_000 { try yard.want("u\(number)", "Memory=1G") }
         try yard.settle()
         #expect(yard.running.count { !$0.value.isEmpty } == 4)
-        #expect(yard.reasons.count { $0.value.contains("1 without the memory") } == 996)
+        #expect(yard.reasons.count { $0.value.contains("1 insufficient memory") } == 996)
         yard.machine("m2", memory: 2 << 30)
         try yard.settle()
         #expect(yard.running.count { !$0.value.isEmpty } == 6)

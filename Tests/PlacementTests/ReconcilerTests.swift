@@ -2,7 +2,7 @@ import Base
 import Placement
 import Testing
 
-/// A machine whose systemd does what it is told.
+/// Drives a `Reconciler` with a systemd that completes every request immediately.
 private struct Bench {
     var reconciler = Reconciler()
     var now = Instant.zero
@@ -28,7 +28,7 @@ private struct Bench {
             if planned.isEmpty { return }
             for deed in planned { carryOut(deed) }
         }
-        Issue.record("it does not come to rest")
+        Issue.record("the reconciler does not converge")
     }
 
     mutating func carryOut(_ deed: Reconciler.Deed) {
@@ -61,7 +61,7 @@ private struct Bench {
         reconciler.heard(name, facts[name]!, at: now)
     }
 
-    /// The next scheduler of the same machine, at rest.
+    /// The same machine after a restart of the agent, once it has converged.
     func successor(beside facts: [String: Reconciler.Fact]) -> Bench {
         var next = Bench(listed: false)
         (next.notes, next.taken, next.facts) = (notes, taken, facts)

@@ -52,13 +52,13 @@ import UnitFiles
         _ = rollout.step(at: .zero)
         #expect(rollout.due == second(60))
         #expect(rollout.step(at: second(60)) == [])
-        #expect(rollout.phase == .stopped("'1' is not well after 1m"))
+        #expect(rollout.phase == .stopped("'1' did not become healthy within 1m"))
         var other = Rollout(try policy("2"), left: ["1", "2", "3"], begun: [], at: .zero)
         _ = other.step(at: .zero)
-        other.see("2", .failed("fails again and again"), at: second(1))
+        other.see("2", .failed("keeps failing"), at: second(1))
         other.see("1", .good, at: second(1))
         #expect(other.step(at: second(1)) == [])
-        #expect(other.phase == .stopped("'2' fails again and again") && other.isLeft("3"))
+        #expect(other.phase == .stopped("'2' keeps failing") && other.isLeft("3"))
     }
 
     @Test func canariesWaitForAWord() throws {

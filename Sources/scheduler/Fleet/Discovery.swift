@@ -1,12 +1,12 @@
 internal import Base
 
-/// What the API has, for programs that make their own clients of it (Google's discovery format, v1).
+/// The description of the API for client generators, in Google's discovery format v1.
 enum Discovery {
     static let document: JSON = object([
         ("kind", .string("discovery#restDescription")), ("discoveryVersion", .string("v1")),
         ("id", .string("fleet:v1")), ("name", .string("schema")), ("version", .string("v1")),
         ("title", .string("fleet API")), ("protocol", .string("rest")),
-        // Whoever uses it knows where it is.
+        // A placeholder: clients already know the socket.
         ("rootUrl", .string("http://example.com/")), ("servicePath", .string("fleet/v1/")),
         ("batchPath", .string("batch")),
         ("schemas", schemas), ("resources", resources),

@@ -1,15 +1,16 @@
 package import Base
+internal import Prometheus
 internal import UnitFiles
 internal import Wire
 
-/// What a client of fleet's API is told.
+/// A response of the fleet API.
 package struct FleetAnswer: Equatable, Sendable {
     package var status: Int
-    /// Nil: there is nothing to say beside the status.
+    /// Nil: no JSON body.
     package var json: JSON?
-    /// Which methods there are, where another one was tried.
+    /// The methods for the `Allow` header of a 405 response.
     package var allowed: [String] = []
-    /// For programs that read no JSON: the metrics.
+    /// A plain-text body, used for the metrics.
     package var text: String?
 
     init(_ status: Int, _ json: JSON? = nil) {
@@ -34,14 +35,14 @@ package struct FleetAnswer: Equatable, Sendable {
             ]))
     }
 
-    /// While the store cannot be asked, nothing can.
+    /// The response to every request while the store is unavailable.
     package static func unavailable(_ why: String) -> FleetAnswer {
-        error(503, "the store cannot be reached: \(why)")
+        error(503, "the store is unavailable: \(why)")
     }
 }
 
 extension UnitBook {
-    /// As fleet shows a unit.
+    /// The unit in the format of fleet's `Unit` entity.
     func entity(unit name: String) -> JSON? {
         guard let wish = wish(of: name) else { return nil }
         let place = isGlobal(name) ? nil : kept(name).first
@@ -62,13 +63,13 @@ extension UnitBook {
         return Demand(UnitFile(wish.text), of: unit, &faults).isGlobal
     }
 
-    /// How far it came, which is not whether it is well.
+    /// fleet's `currentState`. It says how far the unit was deployed, not whether it is healthy.
     private func state(_ place: Place?) -> String {
         guard let place, place.report != nil else { return "inactive" }
         return place.assignment?.target == .held ? "loaded" : "launched"
     }
 
-    /// As fleet shows what systemd says of it, one for each machine.
+    /// The unit's `UnitState` entities, one for each machine that reports it.
     func states(of name: String) -> [JSON] {
         (places[name] ?? []).compactMap { place in
             guard let report = place.report else { return nil }
@@ -84,7 +85,7 @@ extension UnitBook {
 
     func entity(machine name: String) -> JSON? {
         guard let record = machines[name] else { return nil }
-        // fleet knows one value of each name.
+        // fleet has only one value for each label.
         var metadata: [JSON.Member] = []
         for label in record.labels(marked: marks[name]) {
             metadata.removeAll { $0.name == label.name }
@@ -96,34 +97,32 @@ extension UnitBook {
         ])
     }
 
-    /// Machines are known to fleet by what /etc/machine-id says.
+    /// fleet identifies a machine by its /etc/machine-id.
     func id(of machine: String) -> String {
         machines[machine].map(\.id).flatMap { $0.isEmpty ? nil : $0 } ?? machine
     }
 
-    /// By its id or its name.
+    /// Finds a machine by name or ID.
     func machine(called text: String) -> String? {
         if machines[text] != nil { return text }
         return machines.keys.sorted().first { machines[$0]?.id == text }
     }
 
-    /// For Prometheus.
+    /// The cluster's metrics in the Prometheus text format.
     var metrics: String {
         let states = units.flatMap { kept($0) }.compactMap(\.report?.active)
-        let counts = Set(states).sorted().map { state in
-            "martlet_scheduler_units{state=\"\(state)\"} \(states.count { $0 == state })\n"
+        var metrics = Exposition()
+        metrics.gauge(
+            "martlet_scheduler_machines", .init(machines.count), "Number of registered machines.")
+        metrics.gauge(
+            "martlet_scheduler_units_waiting", .init(verdicts.count), "Number of pending units.")
+        metrics.family(
+            "martlet_scheduler_units", .gauge,
+            "Number of units on machines, by systemd active state.")
+        for state in Set(states).sorted() {
+            metrics.sample(.init(states.count { $0 == state }), ("state", state))
         }
-        return """
-            # HELP martlet_scheduler_machines Machines that are there.
-            # TYPE martlet_scheduler_machines gauge
-            martlet_scheduler_machines \(machines.count)
-            # HELP martlet_scheduler_units_waiting Units that have no machine.
-            # TYPE martlet_scheduler_units_waiting gauge
-            martlet_scheduler_units_waiting \(verdicts.count)
-            # HELP martlet_scheduler_units Units on machines, by what systemd says of them.
-            # TYPE martlet_scheduler_units gauge
-
-            """ + counts.joined()
+        return String(decoding: metrics.bytes, as: UTF8.self)
     }
 }
 

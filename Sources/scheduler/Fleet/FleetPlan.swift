@@ -21,7 +21,8 @@ package struct FleetRequest: Equatable, Sendable {
 /// What a request comes to.
 package enum FleetPlan: Equatable, Sendable {
     case answer(FleetAnswer)
-    /// Write these keys, of which nil is to be gone, if they are as the book has them; then the answer.
+    /// Write these keys (nil deletes) if they are unchanged since the `UnitBook` read them, then
+    /// respond.
     case write([Change], then: FleetAnswer)
 
     package struct Change: Equatable, Sendable {
@@ -33,7 +34,7 @@ package enum FleetPlan: Equatable, Sendable {
         let halves = request.target.split(
             separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         guard let path = halves.first.flatMap(FleetPlan.path) else {
-            self = .answer(.error(404, "there is no such path"))
+            self = .answer(.error(404, "path not found"))
             return
         }
         let desk = Clerk(request: request, book: book)
@@ -84,7 +85,7 @@ struct Query {
             let halves = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = Query.plain(halves[0]),
                 let value = Query.plain(halves.count > 1 ? halves[1] : "")
-            else { throw FleetFault(400, "the query cannot be read") }
+            else { throw FleetFault(400, "invalid query string") }
             fields.append((name, value))
         }
     }
@@ -101,7 +102,7 @@ struct Query {
     }
 }
 
-/// One request, looked at beside the book.
+/// Handles one request against the cached cluster state.
 private struct Clerk {
     var request: FleetRequest
     var book: UnitBook
@@ -135,22 +136,25 @@ private struct Clerk {
         case ("metrics", 1):
             try permit("GET")
             return .answer(FleetAnswer(text: book.metrics))
-        default: throw FleetFault(404, "there are /units, /state, /machines and /discovery")
+        default:
+            throw FleetFault(404, "path not found; use /units, /state, /machines or /discovery")
         }
     }
 
     private func permit(_ methods: String...) throws(FleetFault) {
         guard !methods.contains(request.method) else { return }
-        var fault = FleetFault(405, "only \(methods.joined(separator: ", ")) is served here")
+        var fault = FleetFault(405, "method not allowed; use \(methods.joined(separator: ", "))")
         fault.allowed = methods
         throw fault
     }
 
-    private func missing(_ name: String) -> FleetFault { FleetFault(404, "there is no '\(name)'") }
+    private func missing(_ name: String) -> FleetFault {
+        FleetFault(404, "unit '\(name)' not found")
+    }
 
     // MARK: Pages
 
-    /// Each name may stand for several entities; those stay on one page.
+    /// One name may produce several entities, which stay on the same page.
     private func page(
         of names: [String], _ title: String, _ query: Query, _ entities: (String) -> [JSON]
     ) throws(FleetFault) -> FleetPlan {
@@ -205,35 +209,37 @@ private struct Clerk {
     private func document() throws(FleetFault) -> JSON {
         let kind = request.contentType ?? ""
         guard kind.split(separator: ";").first?.lowercased() == "application/json" else {
-            throw FleetFault(415, "the content type is '\(kind)', and must be application/json")
+            throw FleetFault(415, "unsupported content type '\(kind)'; use application/json")
         }
         do throws(JSON.Fault) {
             return try JSON(parsing: request.body)
         } catch {
-            throw FleetFault(400, "the body is no JSON: \(error.what), at byte \(error.at)")
+            throw FleetFault(400, "invalid JSON in the body: \(error.what), at byte \(error.at)")
         }
     }
 
     private func put(_ text: String) throws(FleetFault) -> FleetPlan {
         let json = try document()
-        guard case .object = json else { throw FleetFault(400, "the body is no unit") }
+        guard case .object = json else { throw FleetFault(400, "the body must be a JSON object") }
         if let other = json["name"]?.text, !other.isEmpty, other != text {
-            throw FleetFault(400, "the unit is '\(text)' in the path, and '\(other)' in the body")
+            throw FleetFault(
+                400, "the unit name '\(other)' in the body differs from '\(text)' in the path")
         }
         guard let name = try? UnitName(text), name.description == text else {
-            throw FleetFault(400, "'\(text)' cannot be the name of a unit")
+            throw FleetFault(400, "invalid unit name '\(text)'")
         }
         let state = json["desiredState"]?.text ?? ""
         let target = UnitTarget(fleetWord: state)
         guard target != nil || state.isEmpty else {
-            throw FleetFault(400, "'\(state)' is no state: write inactive, loaded or launched")
+            throw FleetFault(
+                400, "invalid desiredState '\(state)': expected inactive, loaded or launched")
         }
         let known = book.wishes[text]
         var wish = known ?? UnitWish()
         let options = json["options"]?.items ?? []
         let isNew = try take(options, for: name, into: &wish, known)
         guard isNew || target != nil else {
-            throw FleetFault(409, "'\(text)' is there: what is to become of it? Give desiredState")
+            throw FleetFault(409, "unit '\(text)' already exists and desiredState is missing")
         }
         wish.target = target ?? wish.target
         try checkTemplate(name, wish)
@@ -241,14 +247,15 @@ private struct Clerk {
         return wish == known ? .answer(answer) : .write([change(text, wish)], then: answer)
     }
 
-    /// Whether it is another text than before.
+    /// Applies the options to the desired state. Returns whether the unit file changed.
     private func take(
         _ options: [JSON], for name: UnitName, into wish: inout UnitWish, _ known: UnitWish?
     ) throws(FleetFault) -> Bool {
         guard !options.isEmpty else {
             guard known == nil else { return false }
-            // fleet's own tools make an instance of its template; others may leave that to us.
-            throw FleetFault(409, "there is no '\(name)', and the request has no options for it")
+            // fleetctl sends the template's options with an instance; other clients may not.
+            throw FleetFault(
+                409, "unit '\(name)' not found, and the request has no options to create it from")
         }
         var faults: [UnitFault] = []
         do throws(UnitFault) {
@@ -269,14 +276,15 @@ private struct Clerk {
         guard name.isTemplate, wish.target != .inactive, wish.count == 0 else { return }
         var faults: [UnitFault] = []
         guard Demand(UnitFile(wish.text), of: name, &faults).count == nil else { return }
-        throw FleetFault(400, "'\(name)' is a template: only its instances can run")
+        throw FleetFault(400, "cannot run the template '\(name)': start an instance, or set Count=")
     }
 
     // MARK: Metadata
 
     private func patch() throws(FleetFault) -> FleetPlan {
         guard let operations = try document().items, operations.count <= Limits.items else {
-            throw FleetFault(400, "the body is no list of at most \(Limits.items) changes")
+            throw FleetFault(
+                400, "the body must be a JSON array of at most \(Limits.items) operations")
         }
         var marks: [(machine: String, mark: MachineMark)] = []
         for operation in operations {
@@ -286,7 +294,7 @@ private struct Clerk {
             if known == nil { marks.append((machine, book.marks[machine] ?? MachineMark())) }
             let index = known ?? marks.count - 1
             marks[index].mark.labels.removeAll { $0.name == label }
-            // One without a value hides what the machine says itself.
+            // An empty value hides the label that the machine reports itself.
             marks[index].mark.labels.append(MachineLabel(name: label, value: value))
         }
         let changes = marks.map {
@@ -302,23 +310,23 @@ private struct Clerk {
         let path = operation["path"]?.text ?? ""
         let parts = path.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 4, parts[0].isEmpty, parts[2] == "metadata", !parts[3].isEmpty else {
-            throw FleetFault(400, "'\(path)' is no path like /MACHINE/metadata/NAME")
+            throw FleetFault(400, "invalid path '\(path)': expected /MACHINE/metadata/NAME")
         }
         guard let machine = book.machine(called: parts[1]) else {
-            throw FleetFault(400, "there is no machine '\(parts[1])'")
+            throw FleetFault(400, "machine '\(parts[1])' not found")
         }
         return (machine, parts[3])
     }
 
-    /// Empty when it is to be gone.
+    /// The label's new value; empty for a removal.
     private func value(_ operation: JSON) throws(FleetFault) -> String {
         let verb = operation["op"]?.text ?? ""
         if verb == "remove" { return "" }
         guard verb == "add" || verb == "replace" else {
-            throw FleetFault(400, "'\(verb)' is no change: write add, replace or remove")
+            throw FleetFault(400, "invalid op '\(verb)': expected add, replace or remove")
         }
         let value = operation["value"]?.text ?? operation["value"]?["value"]?.text ?? ""
-        guard !value.isEmpty else { throw FleetFault(400, "\(verb) needs a value") }
+        guard !value.isEmpty else { throw FleetFault(400, "op '\(verb)' requires a value") }
         return value
     }
 }

@@ -1,4 +1,4 @@
-/// The sizes of this room.
+/// Limits of the fleet API.
 enum Limits {
     /// Entities of one page; fleet's own number.
     static let page = 100

@@ -1,7 +1,7 @@
 internal import UnitFiles
 package import Wire
 
-/// What the store says of the cluster's units and machines; see proto/scheduler.proto.
+/// An in-memory copy of the store's records of units and machines; see proto/scheduler.proto.
 package struct UnitBook: Equatable {
     package struct Place: Equatable {
         package var machine: String
@@ -22,7 +22,8 @@ package struct UnitBook: Equatable {
         SystemKeys.reports, SystemKeys.verdicts,
     ]
 
-    /// Whoever looks at the units of one owner needs no right to more than these; his units come first.
+    /// The key prefixes that a client must read to see one namespace. The prefix of its units comes
+    /// first.
     package static func sources(of namespace: String?) -> [[UInt8]] {
         guard let namespace else { return sources }
         let owned = [SystemKeys.units, SystemKeys.reports, SystemKeys.verdicts]
@@ -30,7 +31,8 @@ package struct UnitBook: Equatable {
             + [SystemKeys.machines, SystemKeys.marks]
     }
 
-    /// `value` is nil when the key is gone; what cannot be read is treated so.
+    /// Applies one key. `value` is nil for a deleted key; a value that cannot be decoded counts as
+    /// deleted.
     package mutating func note(_ key: [UInt8], _ value: [UInt8]?) {
         guard let prefix = UnitBook.sources.first(where: key.starts) else { return }
         let name = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
@@ -55,7 +57,7 @@ package struct UnitBook: Equatable {
         }
     }
 
-    /// All that was noted under one of `sources`: it is to be read anew.
+    /// Drops everything under one of `sources`, before that prefix is read again.
     package mutating func forget(_ prefix: [UInt8]) {
         switch prefix {
         case SystemKeys.units: wishes = [:]
@@ -88,18 +90,18 @@ package struct UnitBook: Equatable {
         places[unit] = all.isEmpty ? nil : all
     }
 
-    /// Units that are somewhere or wait, instances of templates among them.
+    /// The units that are assigned, reported or pending, including instances of templates.
     package var units: [String] {
         let waiting = wishes.keys.filter { !$0.contains("@.") && wishes[$0]?.target != .inactive }
         return Set(places.keys).union(verdicts.keys).union(waiting).sorted()
     }
 
-    /// What is to become of it; an instance has it of its template.
+    /// The unit's desired state. An instance without one inherits its template's.
     package func wish(of unit: String) -> UnitWish? {
         wishes.value(ofUnit: unit)
     }
 
-    /// Where it is to be, and how it fares there.
+    /// The machines on which the unit is assigned or still active, with their reports.
     package func kept(_ unit: String) -> [Place] {
         (places[unit] ?? []).filter {
             $0.assignment?.target != .gone || $0.report?.active == "active"

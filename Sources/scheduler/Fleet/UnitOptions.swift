@@ -1,7 +1,7 @@
 internal import Base
 internal import UnitFiles
 
-/// A unit's file as fleet sends it: a list of settings, each with its section.
+/// Converts between a unit file and fleet's form of it, a list of section, name and value.
 enum UnitOptions {
     static func json(of text: String) -> [JSON] {
         UnitFile(text).settings.map {
@@ -12,20 +12,24 @@ enum UnitOptions {
         }
     }
 
-    /// The file. Nothing in a setting may look like another one.
+    /// Builds the unit file. It rejects any option that could inject another setting.
     static func text(_ options: [JSON]) throws(UnitFault) -> String {
         guard options.count <= Limits.items else {
-            throw UnitFault("there are \(options.count) options; \(Limits.items) are possible")
+            throw UnitFault("too many options: \(options.count) (limit: \(Limits.items))")
         }
         var sections: [(name: String, lines: String)] = []
         for option in options {
             let words = ["section", "name", "value"].map { option[$0]?.text }
             guard let section = words[0], let name = words[1], let value = words[2] else {
-                throw UnitFault("an option has \"section\", \"name\" and \"value\", each a text")
+                throw UnitFault("each option needs the string fields 'section', 'name' and 'value'")
             }
             guard isWord(section, but: "[]"), isWord(name, but: "=[]#;"), isOneSetting(value)
-            else { throw UnitFault("'\(name)' of '\(section)' would be more than one setting") }
-            // Several settings of one section stand together; their order stays.
+            else {
+                throw UnitFault(
+                    "invalid option '\(name)' in section '\(section)': it must form exactly one setting"
+                )
+            }
+            // Group the settings by section, keeping their order.
             let place = sections.firstIndex { $0.name == section }
             if place == nil { sections.append((section, "")) }
             sections[place ?? sections.count - 1].lines += "\(name)=\(value)\n"
@@ -40,7 +44,7 @@ enum UnitOptions {
             }
     }
 
-    /// A line may end only where it goes on.
+    /// A value may contain a line break only after a backslash.
     private static func isOneSetting(_ value: String) -> Bool {
         let lines = value.split(
             omittingEmptySubsequences: false, whereSeparator: { $0.isNewline })
@@ -49,7 +53,7 @@ enum UnitOptions {
             && UnitLines("Key=\(value)").all.count == 1
     }
 
-    /// Whether both say the same, however it is written.
+    /// Whether two unit files have the same settings, ignoring layout and comments.
     static func areAlike(_ left: String, _ right: String) -> Bool {
         func essence(_ text: String) -> [[String]] {
             UnitFile(text).settings.map { [$0.section, $0.key, $0.value] }

@@ -26,7 +26,7 @@ extension Workload {
         case .stateful, .pod, .job, .cron: break
         }
         if demand.update.canary > 0 || demand.update.reverts {
-            paper.refuse("'canary' and 'revert' of 'Update=' have no counterpart in Kubernetes")
+            paper.refuse("'canary' and 'revert' in Update= have no equivalent in Kubernetes")
         }
         // Said already, or how podman and systemd get along.
         for key in [

@@ -27,7 +27,7 @@ struct Affinity: Part {
             form.parts("nodeSelectorTerms", &terms)
             if terms.count > 1 {
                 form.refuse(
-                    "'nodeSelectorTerms' has alternatives, which are not supported: write one", line
+                    "multiple 'nodeSelectorTerms' are not supported: use a single term", line
                 )
             }
         }

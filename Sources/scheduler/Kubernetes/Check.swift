@@ -7,14 +7,14 @@ extension Workload {
         let pod = template.pod
         if let namespace = meta.namespace, !Name.isSound(namespace) || namespace.contains(".") {
             form.refuse(
-                "'metadata.namespace' is no name: small letters, digits and '-' are possible",
+                "invalid 'metadata.namespace': use lower-case letters, digits and '-'",
                 form.line("metadata"))
         }
         if template.meta.name != nil || template.meta.namespace != nil
             || cron.template.meta.name != nil
         {
             form.refuse(
-                "a template's Pods get their names here: leave 'name' and 'namespace' out of its 'metadata'",
+                "'name' and 'namespace' are not supported in a template's 'metadata': remove them",
                 line)
         }
         checkKind(&form, line)
@@ -22,12 +22,12 @@ extension Workload {
         checkVolumes(&form, line)
         guard !pod.containers.isEmpty, pod.containers.count + pod.first.count <= Limits.containers
         else {
-            return form.refuse("a Pod has 1 to \(Limits.containers) containers", line)
+            return form.refuse("a Pod must have 1 to \(Limits.containers) containers", line)
         }
         var names: Set<String> = []
         for container in pod.first + pod.containers {
             if !names.insert(container.name).inserted {
-                form.refuse("two containers are called '\(container.name)'", container.place.line)
+                form.refuse("duplicate container name '\(container.name)'", container.place.line)
             }
             container.check(&form, pod)
         }
@@ -36,7 +36,7 @@ extension Workload {
             || container.startup != nil || container.lifecycle != Lifecycle()
         {
             form.refuse(
-                "the init container '\(container.name)' ends: it has no probes and hooks",
+                "init container '\(container.name)' cannot have probes or lifecycle hooks",
                 container.place.line)
         }
         checkSharing(&form, line)
@@ -48,33 +48,36 @@ extension Workload {
         if [.deployment, .stateful, .daemon].contains(kind) {
             if pod.restart != nil {
                 form.refuse(
-                    "Pods of a \(kind.rawValue) are always started again: 'restartPolicy' is 'Always'",
+                    "'restartPolicy' must be 'Always' in a \(kind.rawValue)",
                     line)
             }
             if selector.isEmpty || !selector.allSatisfy(own.contains) {
-                form.refuse("'selector.matchLabels' does not fit the labels of the template", line)
+                form.refuse(
+                    "'selector.matchLabels' must be set and match the template's labels", line)
             }
         }
         guard endsByItself else { return }
         if pod.restart == nil {
             form.refuse(
-                "Pods of a \(kind.rawValue) end: write 'restartPolicy: Never' or 'OnFailure'", line)
+                "'restartPolicy' must be 'Never' or 'OnFailure' in a \(kind.rawValue)", line)
         }
         if !pod.isSingle {
-            form.refuse("a \(kind.rawValue) has one container here, and no init containers", line)
+            form.refuse(
+                "a \(kind.rawValue) must have exactly one container and no init containers", line)
         }
         let job = kind == .job ? job : cron.template.job
         if (job.parallel ?? 1) != (job.completions ?? 1) {
             form.refuse(
-                "'parallelism' and 'completions' are the same here: all begin at once", line)
+                "'parallelism' must be equal to 'completions'", line)
         }
         if kind == .cron, (job.completions ?? 1) > 1 {
-            form.refuse("a CronJob has one Pod at a time here", line)
+            form.refuse("'completions' above 1 is not supported in a CronJob", line)
         }
         if kind == .cron, Schedule(cron: cron.schedule) == nil {
             form.refuse(
-                "'spec.schedule' is '\(cron.schedule)': write cron's five fields, with days of the month or of "
-                    + "the week", line)
+                "unsupported 'spec.schedule' '\(cron.schedule)': expected five cron fields "
+                    + "that do not restrict both the day of the month and the day of the week", line
+            )
         }
     }
 
@@ -83,35 +86,39 @@ extension Workload {
         var sources: [String: String] = [:]
         var names = Set(stateful.claims.compactMap(\.meta.name))
         for claim in stateful.claims where !Name.isSound(claim.meta.name ?? "") {
-            form.refuse("a claim of 'volumeClaimTemplates' has no name", line)
+            form.refuse("a claim in 'volumeClaimTemplates' has a missing or invalid name", line)
         }
         for volume in pod.volumes {
             let kinds = [volume.host != nil, volume.scratch != nil, volume.claimed != nil].count {
                 $0
             }
             if kinds != 1 {
-                form.refuse("the volume '\(volume.name)' is of no supported kind", line)
+                form.refuse(
+                    "volume '\(volume.name)' must have exactly one of 'hostPath', 'emptyDir' and "
+                        + "'persistentVolumeClaim'", line)
             }
             if !Name.isSound(volume.name) || !names.insert(volume.name).inserted {
-                form.refuse("the volume '\(volume.name)' has no name of its own", line)
+                form.refuse("invalid or duplicate volume name '\(volume.name)'", line)
             }
             let source = volume.source(self.names, pod)
             if let other = sources.updateValue(volume.name, forKey: source) {
                 form.refuse(
-                    "the volumes '\(other)' and '\(volume.name)' are the same: mount one of them twice",
+                    "volumes '\(other)' and '\(volume.name)' have the same source: define "
+                        + "one and mount it twice",
                     line)
             }
             if let path = volume.host?.path, !Workload.isPath(path) {
                 form.refuse(
-                    "'\(path)' cannot be mounted: a path begins with '/', and has no ':'", line)
+                    "invalid 'hostPath' '\(path)': expected an absolute path without ':' or ','",
+                    line)
             }
             if let claim = volume.claimed?.claim, !Name.isSound(claim) {
-                form.refuse("'\(claim)' is no name of a claim", line)
+                form.refuse("invalid claim name '\(claim)'", line)
             }
         }
         for container in pod.first + pod.containers {
             for mount in container.mounts where !names.contains(mount.volume) {
-                form.refuse("there is no volume '\(mount.volume)'", container.place.line)
+                form.refuse("volume '\(mount.volume)' not found", container.place.line)
             }
             let claimed =
                 pod.volumes.filter { $0.claimed != nil }.map(\.name)
@@ -128,18 +135,18 @@ extension Workload {
     private func checkSharing(_ form: inout Form, _ line: Int) {
         let pod = template.pod
         for name in [pod.hostname, pod.machine].compactMap({ $0 }) where !Name.isSound(name) {
-            form.refuse("'\(name)' is no name of a host", line)
+            form.refuse("invalid host name '\(name)'", line)
         }
         let ports = pod.containers.flatMap(\.ports)
         for address in ports.compactMap(\.address)
         where !address.utf8.allSatisfy({ "0123456789abcdefABCDEF.:[]".utf8.contains($0) }) {
-            form.refuse("'\(address)' is no address of a machine", line)
+            form.refuse("invalid 'hostIP' '\(address)'", line)
         }
         if pod.hasHostNetwork == true,
             ports.contains(where: { ($0.outside ?? $0.number) != $0.number })
         {
             form.refuse(
-                "with 'hostNetwork' a port is the machine's own: 'hostPort' is 'containerPort'",
+                "'hostPort' must be equal to 'containerPort' with 'hostNetwork'",
                 line)
         }
     }
@@ -159,23 +166,23 @@ extension Container {
             form.refuse("container '\(name)': \(message)", place.line)
         }
         if !Name.isSound(name) || name.contains(".") {
-            complain(&form, "that is no name: small letters, digits and '-' are possible")
+            complain(&form, "invalid name: use lower-case letters, digits and '-'")
         }
         if image.isEmpty || image.hasPrefix("-")
             || !image.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
         {
-            complain(&form, "'\(image)' is no image")
+            complain(&form, "invalid image '\(image)'")
         }
         let variables = environment.map(\.name)
         for variable in environment where !Container.isVariable(variable.name) {
-            complain(&form, "'\(variable.name)' cannot be a variable")
+            complain(&form, "invalid environment variable name '\(variable.name)'")
         }
         let texts = command + arguments + environment.compactMap(\.value)
         for known in variables where texts.contains(where: { $0.contains("$(\(known))") }) {
-            complain(&form, "'$(\(known))' is not replaced here: write its value")
+            complain(&form, "the variable reference '$(\(known))' is not supported: use its value")
         }
         for source in sources where !Name.isSound(source.secret?.name ?? "") {
-            complain(&form, "'envFrom' names no secret")
+            complain(&form, "'envFrom' needs a 'secretRef' with a valid name")
         }
         for mount in mounts
         where !Workload.isPath(mount.path)
@@ -184,12 +191,13 @@ extension Container {
         {
             complain(
                 &form,
-                "'\(mount.path)' cannot be mounted there: a path begins with '/', and has no ':'")
+                "invalid mount at '\(mount.path)': 'mountPath' must be absolute, 'subPath' "
+                    + "must not be empty or contain '..', and neither may contain ':' or ','")
         }
         for port in ports
         where !(1...65_535).contains(port.number ?? 0) || !(1...65_535).contains(port.outside ?? 1)
         {
-            complain(&form, "a port is a number from 1 to 65535")
+            complain(&form, "invalid port: expected a number from 1 to 65535")
         }
         checkRights(&form, pod)
         checkProbes(&form, pod)
@@ -205,7 +213,7 @@ extension Container {
         let mustNotBeRoot = security.isNotRoot ?? pod.security.isNotRoot ?? false
         if mustNotBeRoot, (user ?? 0) == 0 {
             form.refuse(
-                "container '\(name)': with 'runAsNonRoot' say who it is, in 'runAsUser'", place.line
+                "container '\(name)': 'runAsNonRoot' requires a non-zero 'runAsUser'", place.line
             )
         }
         if user == nil, (security.group ?? pod.security.group) != nil {
@@ -221,30 +229,35 @@ extension Container {
             guard let probe else { continue }
             if probe.action.command(self) == nil || probe.action.count != 1 {
                 form.refuse(
-                    "container '\(name)': '\(kind)' looks at nothing: it needs a command, or a port that is there",
+                    "container '\(name)': '\(kind)' needs exactly one handler, with a "
+                        + "command or a known port",
                     place.line)
             }
             if let path = probe.action.request?.path,
                 !path.hasPrefix("/")
                     || !path.utf8.allSatisfy({ Action.isPlain($0) && $0 != 0x27 })
             {
-                form.refuse("container '\(name)': '\(path)' is no path of a request", place.line)
+                form.refuse("container '\(name)': invalid 'httpGet' path '\(path)'", place.line)
             }
         }
         if let startup, startup.action != liveness?.action {
             form.refuse(
-                "container '\(name)': 'startupProbe' is supported where it does what 'livenessProbe' does",
+                "container '\(name)': 'startupProbe' must have the same handler as "
+                    + "'livenessProbe'",
                 place.line)
         }
         let isAlone = liveness == nil || liveness?.action == readiness?.action
         if let readiness, !isAlone, readiness.action.words(self) == nil {
             form.refuse(
-                "container '\(name)': 'readinessProbe' has words with blanks, and is not 'livenessProbe': put it in a script",
+                "container '\(name)': a 'readinessProbe' that differs from 'livenessProbe' "
+                    + "cannot have arguments with spaces or special characters: move the command "
+                    + "into a script",
                 place.line)
         }
         for hook in [lifecycle.begun, lifecycle.ending]
         where hook != nil && hook?.command?.words.isEmpty != false {
-            form.refuse("container '\(name)': a hook is 'exec' with a command here", place.line)
+            form.refuse(
+                "container '\(name)': a lifecycle hook must be 'exec' with a command", place.line)
         }
     }
 }
@@ -253,7 +266,7 @@ extension Action {
     fileprivate var count: Int { [command != nil, request != nil, socket != nil].count { $0 } }
 }
 
-/// Where something stood; it is no part of what it says.
+/// A line number in a manifest. It is ignored when values are compared.
 struct Place: Equatable, Sendable {
     var line = 0
     static func == (left: Place, right: Place) -> Bool { true }

@@ -3,10 +3,10 @@ internal import YAML
 
 /// A container as a command of podman within a service of systemd.
 extension Container {
-    /// What its Pod knows of it: names, and what is said for all of its containers.
+    /// What a container needs from its Pod: the names, and the settings shared by all containers.
     struct Scene {
         var names: Names
-        /// Nil when it is the only one, and runs under the Pod's own name.
+        /// The container's name; nil if it is the only container and runs under the Pod's name.
         var part: String?
         var pod: Pod
 
@@ -67,12 +67,12 @@ extension Container {
         if let entry { command = Container.words(entry) }
         let texts = paper.operands.map(Literal.unescape)
         for (word, text) in zip(paper.operands, texts) where text == nil {
-            paper.refuse("'\(word)' of the command has no counterpart in Kubernetes")
+            paper.refuse("the argument '\(word)' has no equivalent in Kubernetes")
         }
         image = (texts.first ?? nil) ?? ""
         if let short, Container.fullName(short) == image { image = short }
         arguments = texts.dropFirst().compactMap { $0 }
-        if image.isEmpty { paper.refuse("the command names no image") }
+        if image.isEmpty { paper.refuse("the podman command has no image") }
     }
 
     /// Kubernetes takes images without a registry from Docker's; podman wants to be told.
@@ -229,10 +229,10 @@ extension Security {
             Int($0)
         }
         if let identity, ids.contains(nil) || ids.count > 2 {
-            paper.refuse("'--user=\(identity)' has no counterpart in Kubernetes: write numbers")
+            paper.refuse("'--user=\(identity)' has no equivalent in Kubernetes: use numeric IDs")
         }
         if identity == nil, pod.user != nil {
-            paper.refuse("'--user' is missing, and the Pod has 'runAsUser'")
+            paper.refuse("'--user' is missing although the Pod sets 'runAsUser'")
         }
         let found = ids.first ?? nil
         let foundGroup = ids.count > 1 ? ids[1] : nil
@@ -245,7 +245,7 @@ extension Security {
                 guard (filter ?? pod.filter)?.type != "Unconfined" else { break }
                 filter = Filter()
                 filter?.type = "Unconfined"
-            default: paper.refuse("'--security-opt=\(option)' has no counterpart in Kubernetes")
+            default: paper.refuse("'--security-opt=\(option)' has no equivalent in Kubernetes")
             }
         }
     }

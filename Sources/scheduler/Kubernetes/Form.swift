@@ -2,14 +2,15 @@ internal import Base
 internal import UnitFiles
 internal import YAML
 
-/// A part of a manifest: a table of its names, which reads it and writes it.
+/// A part of a manifest. `fill` lists its fields once, for both decoding and encoding.
 protocol Part: Equatable, Sendable {
     init()
     mutating func fill(_ form: inout Form)
 }
 
-/// One map of a manifest. When it is read, `fill` takes the values out of it; when it is written, `fill` puts
-/// them in. So both ways have the same names, and what nobody took is refused.
+/// Decodes or encodes one YAML mapping of a manifest. When decoding, `fill` takes the values out;
+/// when encoding, it puts them in. Both directions therefore use the same field names, and a field
+/// that nothing takes is rejected.
 struct Form {
     let isReading: Bool
     private let path: String
@@ -17,10 +18,10 @@ struct Form {
     private var isTaken: [Bool] = []
     private var names: [String] = []
     private(set) var faults: [UnitFault] = []
-    /// What is kept for the way back, and does nothing here.
+    /// Warnings about fields that are preserved for export but have no effect.
     private(set) var remarks: [UnitFault] = []
 
-    /// To be written.
+    /// Creates an encoder.
     private init() {
         isReading = false
         path = ""
@@ -30,7 +31,7 @@ struct Form {
         isReading = true
         self.path = path
         guard case .map(let entries) = yaml.content else {
-            faults.append(UnitFault("\(Form.quoted(path)) is no map", line: yaml.line))
+            faults.append(UnitFault("\(Form.quoted(path)) must be a mapping", line: yaml.line))
             return
         }
         self.entries = entries
@@ -41,7 +42,7 @@ struct Form {
         path.isEmpty ? "the manifest" : "'\(path)'"
     }
 
-    /// All that is wrong is told at once.
+    /// Decodes a value and collects all errors.
     static func read<Value: Part>(_ yaml: YAML, _ path: String = "") -> (value: Value, form: Form) {
         var form = Form(yaml, path)
         var value = Value()
@@ -70,7 +71,7 @@ struct Form {
         if faults.count < Limits.faults { faults.append(UnitFault(message, line: line)) }
     }
 
-    /// It is something else altogether: what is in it does not matter.
+    /// Rejects the whole mapping with one error, without reporting its fields.
     mutating func abandon(_ message: String, _ line: Int) {
         isTaken = isTaken.map { _ in true }
         refuse(message, line)
@@ -78,7 +79,7 @@ struct Form {
 
     private func here(_ name: String) -> String { path.isEmpty ? name : "\(path).\(name)" }
 
-    /// Nil when it is not there, or is nothing.
+    /// Nil if the field is missing or null.
     private mutating func take(_ name: String) -> YAML? {
         names.append(name)
         guard let place = entries.firstIndex(where: { $0.key == name }) else { return nil }
@@ -95,7 +96,7 @@ struct Form {
         remarks += form.remarks
     }
 
-    // MARK: What parts are made of
+    // MARK: Fields
 
     mutating func one<Value: Scalar>(_ name: String, _ value: inout Value?, isIdle: Bool = false) {
         guard isReading else {
@@ -104,14 +105,15 @@ struct Form {
         }
         guard let found = take(name) else { return }
         value = Value(found)
-        if value == nil { refuse("'\(here(name))' is not \(Value.kind)", found.line) }
+        if value == nil { refuse("'\(here(name))' must be \(Value.kind)", found.line) }
         if isIdle {
             remarks.append(
-                UnitFault("'\(here(name))' is kept, and does nothing here", line: found.line))
+                UnitFault(
+                    "'\(here(name))' has no effect; it is preserved for export", line: found.line))
         }
     }
 
-    /// One of a few words; `usual` is what it is when nothing is said, and is not written.
+    /// A field with a fixed set of values. `usual` is the default, which is not encoded.
     mutating func choice(
         _ name: String, _ value: inout String?, _ words: [String], usual: String? = nil
     ) {
@@ -120,12 +122,13 @@ struct Form {
         guard isReading, let word = value else { return }
         if !words.contains(word) {
             refuse(
-                "'\(here(name))' is '\(word)'; supported is \(words.joined(separator: ", "))", line)
+                "unsupported value '\(word)' for '\(here(name))': expected one of "
+                    + "\(words.filter { !$0.isEmpty }.joined(separator: ", "))", line)
         }
         if word == usual { value = nil }
     }
 
-    /// What is not so unless it is said.
+    /// A boolean that defaults to false.
     mutating func truth(_ name: String, _ value: inout Bool?) {
         one(name, &value)
         if value == false { value = nil }
@@ -151,7 +154,7 @@ struct Form {
             if let value = Value(item) {
                 values.append(value)
             } else {
-                refuse("'\(here(name))[\(place)]' is not \(Value.kind)", item.line)
+                refuse("'\(here(name))[\(place)]' must be \(Value.kind)", item.line)
             }
         }
     }
@@ -159,13 +162,13 @@ struct Form {
     private mutating func items(_ name: String) -> [YAML] {
         guard let found = take(name) else { return [] }
         guard case .list(let items) = found.content else {
-            refuse("'\(here(name))' is no list", found.line)
+            refuse("'\(here(name))' must be a list", found.line)
             return []
         }
         return items
     }
 
-    /// A map of texts.
+    /// A mapping of strings.
     mutating func pairs(_ name: String, _ pairs: inout [Pair]) {
         guard isReading else {
             if !pairs.isEmpty {
@@ -175,29 +178,29 @@ struct Form {
         }
         guard let found = take(name) else { return }
         guard case .map(let entries) = found.content else {
-            return refuse("'\(here(name))' is no map", found.line)
+            return refuse("'\(here(name))' must be a mapping", found.line)
         }
         for entry in entries {
             if entry.key.isEmpty || entry.key.utf8.contains(UInt8(ascii: "=")) {
                 refuse(
-                    "'\(here(name))' has the key '\(entry.key)': write a name without '='",
+                    "invalid key '\(entry.key)' in '\(here(name))': expected a name without '='",
                     entry.line)
             } else if let text = String(entry.value) {
                 pairs.append(Pair(entry.key, text))
             } else {
-                refuse("'\(here(name)).\(entry.key)' is not \(String.kind)", entry.line)
+                refuse("'\(here(name)).\(entry.key)' must be \(String.kind)", entry.line)
             }
         }
     }
 
-    /// Left out when there is nothing in it.
+    /// A nested part that is omitted when it is empty.
     mutating func part<Value: Part>(_ name: String, _ value: inout Value) {
         var found: Value? = value == Value() ? nil : value
         optional(name, &found)
         if isReading { value = found ?? Value() }
     }
 
-    /// Its being there says something, as with `emptyDir: {}`.
+    /// A nested part whose presence matters, as with `emptyDir: {}`.
     mutating func optional<Value: Part>(_ name: String, _ value: inout Value?) {
         guard isReading else {
             if let value { put(name, Form.write(value)) }
@@ -221,39 +224,39 @@ struct Form {
         }
     }
 
-    /// Where a name stands, for what is found out later.
+    /// The line of a field, for errors that are found later.
     func line(_ name: String) -> Int {
         entries.first { $0.key == name }?.line ?? entries.first?.line ?? 0
     }
 }
 
-/// What to do in place of what is not there.
+/// What to do instead, for fields that are not supported.
 enum Advice {
     static let words = [
-        "status": "it is what a cluster found, not what somebody wants: leave it out",
-        "uid": "a cluster gave it: leave it out",
-        "resourceVersion": "a cluster gave it: leave it out",
-        "generation": "a cluster gave it: leave it out",
-        "creationTimestamp": "a cluster gave it: leave it out",
-        "managedFields": "a cluster gave it: leave it out",
-        "ownerReferences": "import the owner in its place",
-        "serviceAccountName": "there is no API server to speak to: leave it out",
-        "serviceAccount": "there is no API server to speak to: leave it out",
-        "imagePullSecrets": "podman takes them from '/etc/containers/auth.json'",
-        "ephemeralContainers": "see 'podman exec'",
-        "configMapKeyRef": "write the value here",
-        "configMapRef": "write the values in 'env'",
-        "secretKeyRef": "use 'envFrom' with 'secretRef', whose text is lines as 'NAME=value'",
-        "configMap": "make the file by a template of martlet-discovery, and use 'hostPath'",
-        "secret": "use 'envFrom' with 'secretRef', whose text is lines as 'NAME=value'",
-        "resourceFieldRef": "write the value here",
+        "status": "it is set by Kubernetes; remove it",
+        "uid": "it is set by Kubernetes; remove it",
+        "resourceVersion": "it is set by Kubernetes; remove it",
+        "generation": "it is set by Kubernetes; remove it",
+        "creationTimestamp": "it is set by Kubernetes; remove it",
+        "managedFields": "it is set by Kubernetes; remove it",
+        "ownerReferences": "import the owning object instead",
+        "serviceAccountName": "there is no Kubernetes API server; remove it",
+        "serviceAccount": "there is no Kubernetes API server; remove it",
+        "imagePullSecrets": "put the registry credentials in '/etc/containers/auth.json'",
+        "ephemeralContainers": "use 'podman exec' instead",
+        "configMapKeyRef": "set 'value' instead",
+        "configMapRef": "set the values in 'env'",
+        "secretKeyRef": "use 'envFrom' with a 'secretRef' to a secret of NAME=value lines",
+        "configMap": "render the file with a martlet-discovery template and use 'hostPath'",
+        "secret": "use 'envFrom' with a 'secretRef' to a secret of NAME=value lines",
+        "resourceFieldRef": "set 'value' instead",
         "downwardAPI": "use 'env' with 'fieldRef'",
-        "nfs": "mount it by a unit of its own, and use 'hostPath'",
-        "csi": "mount it by a unit of its own, and use 'hostPath'",
-        "awsElasticBlockStore": "mount it by a unit of its own, and use 'hostPath'",
-        "gcePersistentDisk": "mount it by a unit of its own, and use 'hostPath'",
-        "sizeLimit": "limit the container's memory, where an 'emptyDir' lives",
-        "ephemeral-storage": "there is no such limit here",
-        "timeZone": "times are in UTC here",
+        "nfs": "mount it with a separate unit and use 'hostPath'",
+        "csi": "mount it with a separate unit and use 'hostPath'",
+        "awsElasticBlockStore": "mount it with a separate unit and use 'hostPath'",
+        "gcePersistentDisk": "mount it with a separate unit and use 'hostPath'",
+        "sizeLimit": "an 'emptyDir' is kept in memory; limit the container's memory instead",
+        "ephemeral-storage": "disk usage cannot be limited; remove it",
+        "timeZone": "schedules are always in UTC",
     ]
 }

@@ -211,7 +211,7 @@ extension Workload {
         }.sorted { ($0.2, $0.0) < ($1.2, $1.0) }
         for (name, file, place) in members {
             guard var paper = Paper(file) else {
-                faults.append(UnitFault("the container '\(name)' is not run by podman"))
+                faults.append(UnitFault("container '\(name)' is not run by podman"))
                 continue
             }
             var container = Container()

@@ -1,12 +1,12 @@
 internal import Base
 
-/// Probes and hooks: what podman and the machine do by themselves when they are told to.
+/// Probes and lifecycle hooks, as settings of podman, systemd and the agent.
 extension Paper {
-    /// A container that is not alive is killed by podman, and started again by systemd; whether it is ready is
-    /// asked by the machine. Where a probe wants a request, the image needs curl, or nc, as with podman's own
-    /// 'kube play'.
+    /// Liveness: podman kills a failing container and systemd restarts it. Readiness: the agent
+    /// checks it with `Health=`. For an HTTP or TCP probe inside the container, the image needs
+    /// curl or nc, as with 'podman kube play'.
     mutating func deriveHealth(_ container: Container, _ scene: Container.Scene) {
-        // Where the machine can look for itself, podman need not.
+        // podman runs the readiness probe only if the agent cannot run it directly.
         let isAsked =
             container.readiness?.check(container, scene)?.contains(" healthcheck ") == true
         let wanted = container.liveness ?? (isAsked ? container.readiness : nil)

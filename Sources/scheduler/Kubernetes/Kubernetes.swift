@@ -1,24 +1,24 @@
-/// Manifests of Kubernetes and units of ours, each in terms of the other.
+/// Converts Kubernetes manifests to units that run podman, and back.
 ///
-/// Picture two offices that keep the same register in different books. One clerk has a single table, the
-/// column of the one book beside that of the other, and copies in both directions by it. What has no column
-/// over there is read out aloud and not copied.
-///
-/// - `Manifests` is the clerk: YAML to units, and units to YAML.
-/// - `Workload`, `Pod`, `Container` and their parts are a manifest as a value.
-/// - `Form` is a map of YAML, `Paper` a unit that runs podman. A part names its lines once, and the same
-///   function reads and writes them.
+/// - `Manifests` is the entry point: YAML to units, and units to YAML.
+/// - `Workload`, `Pod`, `Container` and their parts are a decoded manifest.
+/// - `Form` reads or writes a YAML mapping, and `Paper` a unit file that runs podman. Each part
+///   lists its fields once, and the same function converts in both directions.
 ///
 /// Invariants:
-/// - Manifest to units to manifest is the same manifest; so is the way round that begins with units of ours.
-/// - What is not supported is refused by name, with its line. What has no effect here is kept, and said.
-/// - A line that follows from others (a port that podman publishes) is checked against them on the way back.
+/// - Importing a manifest and exporting the units gives the same manifest. The same holds for the
+///   round trip that starts with imported units.
+/// - An unsupported field is rejected with its name and line. A field without effect is preserved,
+///   with a warning.
+/// - On export, a setting that is derived from others (such as a published port) is checked against
+///   them.
 ///
-/// Why podman, and not a folder with an unpacked image: Debian has it, it fetches images and understands them, and
-/// with `--cgroups=split` and `--sdnotify=conmon` a container is a service like any other, with systemd's limits,
-/// restarts and journal. What would change that: a store of images of our own.
+/// Why podman rather than a directory with an unpacked image: Debian ships it, it pulls and
+/// understands images, and with `--cgroups=split` and `--sdnotify=conmon` a container is an
+/// ordinary service with systemd's limits, restarts and journal. An image store in Martlet itself
+/// would be a reason to revisit this.
 ///
-/// Imports: `YAML`, `UnitFiles`, `Base`. Never: the store, files, podman itself.
+/// Imports: `YAML`, `UnitFiles`, `Base`. Never: the store, the file system, running podman.
 package import UnitFiles
 internal import YAML
 
@@ -46,10 +46,10 @@ package enum Manifests {
         var imported = Imported()
         do throws(YAML.Fault) {
             let documents = try YAML.documents(manifests).flatMap(Manifests.items)
-            if documents.isEmpty { imported.faults = [UnitFault("there is no manifest in it")] }
+            if documents.isEmpty { imported.faults = [UnitFault("the file contains no manifests")] }
             if documents.count > Limits.manifests {
                 imported.faults = [
-                    UnitFault("there are more than \(Limits.manifests) manifests in it")
+                    UnitFault("the file contains more than \(Limits.manifests) manifests")
                 ]
             }
             for document in documents.prefix(Limits.manifests) { imported.take(document) }
@@ -120,12 +120,20 @@ package enum Manifests {
         let head = UnitFile(family[0].text)
         guard head.faults.isEmpty else { return (nil, head.faults) }
         if let template = family[0].name.template {
-            return (nil, [UnitFault("it is one of several: export '\(template)'")])
+            return (
+                nil,
+                [UnitFault("the unit is an instance of a template: export '\(template)' instead")]
+            )
         }
         let (names, part) = Names.read(family[0].name)
         guard Name.isSound(names.name), part == nil else {
             return (
-                nil, [UnitFault("Kubernetes' names have small letters, digits, '-' and '.' only")]
+                nil,
+                [
+                    UnitFault(
+                        "the name is not valid in Kubernetes: use lower-case letters, digits, '-' and '.'"
+                    )
+                ]
             )
         }
         var faults: [UnitFault] = []
@@ -136,7 +144,7 @@ package enum Manifests {
             (Names.read($0.name).container!, UnitFile($0.text))
         }
         guard family[0].name.kind == "service", let found = Workload.read(group) else {
-            return (nil, [UnitFault("it runs no container by podman")])
+            return (nil, [UnitFault("the unit does not run a podman container")])
         }
         return found.faults.isEmpty ? (found.workload, []) : (nil, found.faults)
     }
@@ -162,10 +170,10 @@ extension Manifests.Imported {
         var found: [UnitFault] = []
         _ = Demand(UnitFile(unit.text), of: unit.name, &found)
         faults += found.map {
-            UnitFault("'\(unit.name)' cannot be a unit: \($0.message)", line: line)
+            UnitFault("cannot create unit '\(unit.name)': \($0.message)", line: line)
         }
         if units.contains(where: { $0.name == unit.name }) {
-            faults.append(UnitFault("there are two of '\(unit.name)'", line: line))
+            faults.append(UnitFault("duplicate unit '\(unit.name)'", line: line))
         }
         units.append(unit)
     }

@@ -1,4 +1,4 @@
-/// The sizes of this room.
+/// Limits on manifests.
 package enum Limits {
     /// Manifests of one file.
     package static let manifests = 1_000

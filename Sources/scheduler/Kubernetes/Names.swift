@@ -1,21 +1,22 @@
 internal import UnitFiles
 
-/// How a workload, its Pods and their parts are called on our side.
+/// The unit, container and volume names of a workload.
 ///
-/// `shop:web@.service` is the Deployment 'web' of the namespace 'shop'; `shop:web_proxy@.service` is the
-/// container 'proxy' where there are several. Kubernetes has no '_' in names, so nothing else is called so.
+/// `shop:web@.service` is the Deployment 'web' in the namespace 'shop'. In a Pod with several
+/// containers, `shop:web_proxy@.service` is the container 'proxy'. Kubernetes names cannot contain
+/// '_', so this is unambiguous.
 struct Names: Equatable {
     var namespace: String?
     var name: String
-    /// It is made several times.
+    /// Whether the unit is a template with instances.
     var isSet: Bool
 
-    /// "shop:web@.service", or the unit of one of its containers.
+    /// The Pod's unit, "shop:web@.service", or the unit of one of its containers.
     func unit(_ container: String? = nil) -> String {
         "\(stem(container))\(isSet ? "@" : "").service"
     }
 
-    /// The same within its own files, where an instance speaks of its siblings.
+    /// Like `unit`, but with `%i`, to refer to a unit of the same Pod from a unit file.
     func sibling(_ container: String? = nil) -> String {
         "\(stem(container))\(isSet ? "@%i" : "").service"
     }
@@ -24,20 +25,20 @@ struct Names: Equatable {
         (namespace.map { $0 + ":" } ?? "") + name + (container.map { "_" + $0 } ?? "")
     }
 
-    /// What podman calls it: "shop_web_%i"; it takes neither ':' nor '@'.
+    /// The podman container name, "shop_web_%i". podman allows neither ':' nor '@'.
     func podman(_ part: String? = nil) -> String {
         ([namespace, name] + [isSet ? "%i" : nil, part]).compactMap { $0 }.joined(separator: "_")
     }
 
-    /// Below /run.
+    /// The Pod's runtime directory, relative to /run.
     var folder: String { "pods/\(podman())" }
 
-    /// A volume that outlives its Pods.
+    /// The name of the podman volume for a persistent volume claim.
     func claim(_ claim: String) -> String {
         [namespace, claim].compactMap { $0 }.joined(separator: "_")
     }
 
-    /// From a unit's name: what it is of, and which container.
+    /// Parses a unit name into the workload's names and the container.
     static func read(_ unit: UnitName) -> (names: Names, container: String?) {
         let halves = unit.prefix.split(separator: ":", maxSplits: 1).map(String.init)
         let parts = halves.last!.split(separator: "_", maxSplits: 1).map(String.init)

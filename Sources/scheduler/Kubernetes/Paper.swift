@@ -1,10 +1,11 @@
 internal import UnitFiles
 internal import YAML
 
-/// One unit's file that runs podman, and its command. As with a `Form`, the same table reads and writes it:
-/// each line is given to a value, or made of one, and what nobody took has no counterpart.
+/// Reads or writes a unit file that runs podman, including the podman command line. As with `Form`,
+/// the same calls serve both directions: each setting is parsed into a value or generated from one,
+/// and a setting that nothing takes is rejected.
 ///
-/// A key is "Service/Restart", or "--env" for a flag of the command.
+/// A key is "Service/Restart" for a setting, or "--env" for a flag of the command.
 struct Paper {
     private struct Line {
         var key: String
@@ -14,14 +15,14 @@ struct Paper {
     }
 
     let isReading: Bool
-    /// What is done with podman: "run", "pod create".
+    /// The podman subcommand: "run", "pod create".
     var verb: [String] = []
-    /// The image and what follows it, as they stand in the file.
+    /// The image and its arguments, as written in the file.
     var operands: [String] = []
     private var lines: [Line] = []
     private(set) var faults: [UnitFault] = []
 
-    /// To be written.
+    /// Creates a writer.
     init(_ verb: [String]) {
         isReading = false
         self.verb = verb
@@ -48,9 +49,9 @@ struct Paper {
         "'\(key.split(separator: "/").last ?? "")=\(value)'"
     }
 
-    // MARK: What it is made of
+    // MARK: Settings
 
-    /// Each line of this key is one value, but for those that follow from others, `passing`.
+    /// One value for each setting with this key, except the derived settings in `passing`.
     mutating func many<Value>(
         _ key: String, _ values: inout [Value], write: (Value) -> String, read: (String) -> Value?,
         passing: [String] = []
@@ -63,12 +64,12 @@ struct Paper {
             } else if let value = read(text) {
                 values.append(value)
             } else {
-                refuse("\(Paper.show(key, text)) has no counterpart in Kubernetes", line)
+                refuse("\(Paper.show(key, text)) has no equivalent in Kubernetes", line)
             }
         }
     }
 
-    /// The last line counts.
+    /// A single value; the last setting wins.
     mutating func one<Value>(
         _ key: String, _ value: inout Value?, write: (Value) -> String, read: (String) -> Value?
     ) {
@@ -78,7 +79,7 @@ struct Paper {
         if isReading, let last = values.last { value = last }
     }
 
-    /// Text of a command, in which `%` and `$` are no more than that.
+    /// Literal text in a command, with `%` and `$` escaped.
     mutating func text(_ key: String, _ value: inout String?) {
         one(key, &value, write: Literal.escape, read: Literal.unescape)
     }
@@ -91,17 +92,17 @@ struct Paper {
         one(key, &value, write: { String($0) }, read: Int.init(line:))
     }
 
-    /// A flag that is there, or is not.
+    /// A boolean flag.
     mutating func flag(_ key: String, _ value: inout Bool?) {
         one(key, &value, write: { $0 ? "true" : "false" }, read: { Bool($0.isEmpty ? "true" : $0) })
     }
 
-    /// How podman and systemd work together: whatever is there will do.
+    /// A setting that integrates podman with systemd. Any value is accepted when reading.
     mutating func plumbing(_ key: String, _ values: String...) {
         if isReading { _ = take(key) } else { putAll(key, values) }
     }
 
-    /// Of these lines, those that say nothing of the container.
+    /// Accepts and ignores the settings with these keys whose value does not affect the container.
     mutating func pass(_ keys: [String], where isIdle: (String) -> Bool) {
         for place in lines.indices
         where keys.contains(lines[place].key) && isIdle(lines[place].value) {
@@ -109,10 +110,10 @@ struct Paper {
         }
     }
 
-    /// As they stand there; they are still to be taken.
+    /// The raw values of a key, without marking them as taken.
     func values(_ key: String) -> [String] { lines.filter { $0.key == key }.map(\.value) }
 
-    /// What follows from other lines: nobody may have changed it alone.
+    /// A setting that is derived from others. When reading, it must be absent or match them.
     mutating func derived(_ key: String, _ values: [String]) {
         guard isReading else { return putAll(key, values) }
         let found = take(key)
@@ -120,13 +121,15 @@ struct Paper {
             return
         }
         let wanted =
-            values.isEmpty ? "nothing" : values.map { Paper.show(key, $0) }.joined(separator: " ")
+            values.isEmpty
+            ? "no such setting" : values.map { Paper.show(key, $0) }.joined(separator: " ")
         refuse(
-            "\(Paper.show(key, first.value)) does not fit the other lines, from which follows \(wanted)",
+            "\(Paper.show(key, first.value)) is inconsistent with the other settings: "
+                + "expected \(wanted)",
             first.line)
     }
 
-    // MARK: What has no other place
+    // MARK: Fields preserved in [X-Kubernetes]
 
     mutating func kept<Value: Part>(_ name: String, _ values: inout [Value]) {
         many("X-Kubernetes/\(name)", &values, write: { Form.write($0).flow }, read: Paper.part)
@@ -167,7 +170,7 @@ struct Paper {
 extension Paper {
     private static let sections = ["Unit", "Service", "Install", "X-Martlet", "X-Kubernetes"]
 
-    /// Reads a file; nil when its program is not podman.
+    /// Parses a unit file; nil if it does not run podman.
     init?(_ file: UnitFile) {
         isReading = true
         let starts = file.settings.filter {
@@ -201,15 +204,15 @@ extension Paper {
         operands = Array(rest)
     }
 
-    /// Lines that nobody took.
+    /// Rejects every setting that was not taken.
     mutating func refuseTheRest() {
         for line in lines where !line.isTaken {
             refuse(
-                "\(Paper.show(line.key, line.value)) has no counterpart in Kubernetes", line.line)
+                "\(Paper.show(line.key, line.value)) has no equivalent in Kubernetes", line.line)
         }
     }
 
-    /// The unit's text.
+    /// The generated unit file.
     var text: String {
         var out = ""
         for section in Paper.sections {
@@ -223,7 +226,7 @@ extension Paper {
         return out
     }
 
-    /// One flag a line.
+    /// The podman command, with one flag on each line.
     private var command: String {
         let flags = lines.filter { $0.key.hasPrefix("--") }.map { line in
             let isAlone = line.value.isEmpty && Podman.alone.contains(line.key)

@@ -28,7 +28,8 @@ extension Workload {
         let own = template.meta.labels
         for pair in pod.labels where !Affinity.isPlain(pair.word) || pair.value.isEmpty {
             form.refuse(
-                "the label '\(pair.word)' in 'nodeSelector' needs a value without blanks", line)
+                "invalid label '\(pair.word)' in 'nodeSelector': expected a value without "
+                    + "spaces or special characters", line)
         }
         for rule in pod.affinity.machines.all {
             let isNumber = rule.comparison == "Gt" || rule.comparison == "Lt"
@@ -38,14 +39,17 @@ extension Workload {
                 })
             {
                 form.refuse(
-                    "the rule for '\(rule.label)' in 'nodeAffinity' needs values without blanks",
+                    "invalid expression for '\(rule.label)' in 'nodeAffinity': expected "
+                        + "values without spaces or special characters, and exactly one for 'Gt' "
+                        + "and 'Lt'",
                     line)
             }
         }
         let together = pod.affinity.together
         if together != Affinity.Neighbours() {
             form.refuse(
-                "'podAffinity' is not supported: name the unit in 'MachineOf=' of [X-Martlet]", line
+                "'podAffinity' is not supported: use MachineOf= in the unit's [X-Martlet] section",
+                line
             )
         }
         let apart = pod.affinity.apart
@@ -56,7 +60,8 @@ extension Workload {
                 && neighbour.selector.labels.allSatisfy(own.contains)
             if !isOwn || neighbour.topology != Workload.host {
                 form.refuse(
-                    "'podAntiAffinity' is supported among Pods of one template, by '\(Workload.host)'",
+                    "'podAntiAffinity' must select the template's own labels, with the "
+                        + "'topologyKey' '\(Workload.host)'",
                     line)
             }
         }
@@ -66,7 +71,8 @@ extension Workload {
             })
         {
             form.refuse(
-                "of 'topologySpreadConstraints' one is supported, with 'maxSkew: 1' and labels of its own",
+                "'topologySpreadConstraints' must have one entry, with 'maxSkew: 1' and the "
+                    + "template's own labels",
                 line)
         }
     }

@@ -54,7 +54,8 @@ struct Pod: Part {
         form.one("automountServiceAccountToken", &wantsToken)
         if form.isReading, wantsToken == true {
             form.refuse(
-                "'automountServiceAccountToken' is not supported: there is no API server to speak to",
+                "'automountServiceAccountToken' is not supported: there is no Kubernetes API "
+                    + "server",
                 line)
         }
         form.one("enableServiceLinks", &wantsLinks, isIdle: true)

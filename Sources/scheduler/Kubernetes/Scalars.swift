@@ -6,12 +6,12 @@ protocol Scalar: Equatable, Sendable {
     /// Nil when it is something else.
     init?(_ yaml: YAML)
     var yaml: YAML { get }
-    /// "a text", for who wrote something else.
+    /// The expected type in an error message: "must be a string".
     static var kind: String { get }
 }
 
 extension String: Scalar {
-    static let kind = "a text: put it in quotes"
+    static let kind = "a string: put it in quotes"
     init?(_ yaml: YAML) {
         guard yaml.plain == .text, case .scalar(let text, _) = yaml.content else { return nil }
         self = text
@@ -20,7 +20,7 @@ extension String: Scalar {
 }
 
 extension Int: Scalar {
-    static let kind = "a whole number that is not below zero"
+    static let kind = "a non-negative integer"
     init?(_ yaml: YAML) {
         guard case .integer(let number)? = yaml.plain, (0...Limits.number).contains(number) else {
             return nil
@@ -47,7 +47,7 @@ extension Bool: Scalar {
 
 /// Thousandths of a core.
 struct Cores: Scalar {
-    static let kind = "a part of the cores, as '2' or '250m'"
+    static let kind = "a CPU amount, such as '2' or '250m'"
     var thousandths: Int
 
     init(_ thousandths: Int) { self.thousandths = thousandths }
@@ -82,7 +82,7 @@ struct Cores: Scalar {
 }
 
 struct ByteCount: Scalar {
-    static let kind = "an amount of memory, as '512Mi' or '2G'"
+    static let kind = "a memory size, such as '512Mi' or '2G'"
     var bytes: Int
 
     init?(_ yaml: YAML) {
@@ -125,7 +125,7 @@ struct ByteCount: Scalar {
 
 /// A number, or a word that stands for one: "25%" of the replicas, the name of a port.
 enum Reference: Scalar {
-    static let kind = "a number or a word"
+    static let kind = "an integer or a string"
     case number(Int)
     case word(String)
 

@@ -38,18 +38,19 @@ struct Workload: Part {
         form.one("kind", &name)
         guard let found = name.flatMap(Kind.init(rawValue:)) else {
             let kinds = Kind.allCases.map(\.rawValue).joined(separator: ", ")
-            return form.abandon("a '\(name ?? "nothing")' cannot be a unit: \(kinds) can", line)
+            return form.abandon("unsupported kind '\(name ?? "")': expected one of \(kinds)", line)
         }
         kind = found
         if version != kind.version {
             form.refuse(
-                "'\(kind.rawValue)' of '\(version ?? "")' is not supported: write 'apiVersion: \(kind.version)'",
+                "unsupported apiVersion '\(version ?? "")' for \(kind.rawValue): use "
+                    + "'\(kind.version)'",
                 line)
         }
         form.part("metadata", &meta)
         if form.isReading, !Name.isSound(meta.name ?? "") {
             form.refuse(
-                "'metadata.name' is no name: small letters, digits, '-' and '.' are possible",
+                "invalid 'metadata.name': use lower-case letters, digits, '-' and '.'",
                 form.line("metadata"))
         }
         switch kind {
@@ -153,7 +154,9 @@ struct Strategy: Part {
             form.one("maxUnavailable", &unavailable)
             for share in [surge, unavailable].compactMap({ $0 })
             where share.share(of: 1, roundingUp: true) == nil {
-                form.refuse("a share is a number, or as '25%'", form.line("maxSurge"))
+                form.refuse(
+                    "'maxSurge' and 'maxUnavailable' must be a number or a percentage, such as '25%'",
+                    form.line("maxSurge"))
             }
         }
     }

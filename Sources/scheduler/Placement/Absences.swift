@@ -1,13 +1,12 @@
 internal import Base
 internal import UnitFiles
 
-/// Instances of a template that are down because somebody decided so.
+/// The disruption budget: tracks the instances of a template that are down by a decision of the
+/// scheduler.
 ///
-/// Picture the board beside a fire station's door. Who goes out turns his tag, and only so many tags may be
-/// turned at once. Who is back turns it again, and who stays away for too long is not waited for.
-///
-/// All tags are turned here: when an instance gets another text, and when it is taken from where it runs.
-/// Whoever wants to take the next one, for an update, a drain or a more pressing unit, looks at the board.
+/// An instance is recorded when it gets a new unit file or is removed from the machine where it
+/// runs. The record ends when the instance is up again or the update deadline passes. Rolling
+/// updates, drains and preemption all check these records before they take down another instance.
 extension Placement {
     /// It is to begin anew by another text, or elsewhere, unless it runs by what is wanted now.
     mutating func turnTag(of job: Int) {

@@ -1,7 +1,7 @@
 internal import Base
 internal import UnitFiles
 
-/// Who is where, and what that takes.
+/// Bookkeeping: which unit is on which machine, and the capacity that it uses.
 extension Placement {
     /// `family` saves looking for it.
     mutating func place(of name: UnitName, in family: Int? = nil) -> Int {
@@ -172,7 +172,7 @@ extension Placement {
         }
     }
 
-    // MARK: Seats
+    // MARK: Assignments
 
     /// Not by the text that is wanted now.
     mutating func weigh(_ job: Int, _ seat: Seat, as kind: Int32) {

@@ -10,14 +10,15 @@ package import UnitFiles
 /// - A `Run` counts which instances of a job have ended.
 /// - `Reboots` says which machine may go down.
 package struct Controller: Equatable, Sendable {
-    /// What somebody wants of a unit.
+    /// The desired state of a unit.
     package struct Wish: Equatable, Sendable {
         package var edition: Edition
-        /// Nil: it is kept, and nowhere.
+        /// Nil: the unit is stored but not assigned to any machine.
         package var target: Placement.Target?
-        /// Instances of a template; 0: what its text says.
+        /// The number of instances of a template; 0: use `Count=`.
         package var count: Int
-        /// Hashes of texts: the one that goes on after its canaries, and the one that goes no further.
+        /// The hash of the unit file that is approved to continue past its canaries, and the hash
+        /// of the one whose rolling update is paused.
         package var approved: UInt64
         package var paused: UInt64
 
@@ -71,7 +72,8 @@ package struct Controller: Equatable, Sendable {
         /// To be kept in the store for whoever leads next; nil: no more.
         case noteRollout(String, RolloutNote?)
         case noteRun(String, Run?)
-        /// The wish gets this text in place of the one with the hash, together with the note.
+        /// Replaces the desired unit file that has this hash, and stores the rollout status in the
+        /// same transaction.
         case revert(String, to: String, from: UInt64, RolloutNote)
         case noteReboot(String, Reboots.Note)
     }

@@ -1,24 +1,25 @@
 internal import Base
 internal import UnitFiles
 
-/// Those who do a job now: units that end.
+/// The running instances of a job, which is a unit that runs to completion.
 struct Crew: Equatable, Sendable {
     let name: UnitName
     let demand: Demand
     let edition: Controller.Edition
-    /// Who runs now, by number; a unit that is no template is number 1.
+    /// The numbers of the running instances. A unit that is not a template has the number 1.
     var members: [Int] = []
-    /// When it is due next, in seconds since 1970; nil: to be found out.
+    /// When the next run is due, in seconds since 1970; nil: not computed yet.
     var next: UInt64?
 
-    /// Nil: it runs once.
+    /// Nil: the job runs once.
     var schedule: Calendar? { demand.schedule }
 
     var count: Int { name.isTemplate ? demand.count ?? 0 : 1 }
 
     func unit(_ number: Int) -> UnitName { name.isTemplate ? name.instance(number) : name }
 
-    /// Of what makes it run: a job with a schedule gets its new text when it is due.
+    /// A change of this value starts a new run. For a scheduled job it excludes the unit file, so a
+    /// new file takes effect at the next scheduled run.
     var version: UInt64 {
         schedule == nil ? edition.version : Controller.Edition.version(0, edition.restarts)
     }

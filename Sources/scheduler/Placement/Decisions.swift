@@ -188,10 +188,10 @@ extension Placement {
         let isUpThere = jobs[job].seats[on: place]?.condition == .up
         if let other, !isUpThere, !mayBeAway(job) {
             alarms.add(job, at: now + Limits.again)
-            return "it leaves '\(other)' when enough of its siblings are up"
+            return "waiting for enough other instances to be up before stopping on '\(other)'"
         }
         leaveOthers(job, place, target, &decisions)
-        return other.map { "it never runs twice, and ends on '\($0)' first" }
+        return other.map { "waiting for the exclusive unit to stop on '\($0)'" }
     }
 
     /// It is up, and not about to begin anew by another text.
@@ -287,7 +287,7 @@ extension Placement {
         if now < end {
             alarms.add(job, at: end)
             if !isDisplaced { wait(alone: job) }
-            return "it waits for '\(machines.hosts[host].name)', which is away"
+            return "waiting for machine '\(machines.hosts[host].name)', which is unreachable"
         }
         return nil
     }
@@ -324,10 +324,10 @@ extension Placement {
         }
         guard others.allSatisfy({ !$0.isKept }) || mayBeAway(job) else {
             alarms.add(job, at: now + Limits.again)
-            return "it leaves '\(other)' when enough of its siblings are up"
+            return "waiting for enough other instances to be up before stopping on '\(other)'"
         }
         for seat in others where seat.isKept { release(job, Int(seat.host), &decisions) }
-        return "it never runs twice, and ends on '\(other)' first"
+        return "waiting for the exclusive unit to stop on '\(other)'"
     }
 
     private mutating func wait(_ job: Int, _ decisions: inout [Decision]) {
@@ -346,7 +346,7 @@ extension Placement {
         loners.append(job)
     }
 
-    // MARK: Deeds
+    // MARK: Actions
 
     mutating func assign(_ job: Int, _ host: Int, _ decisions: inout [Decision]) {
         let assigned = Assigned(target: jobs[job].target, revision: jobs[job].revision)

@@ -1,11 +1,12 @@
 package import Base
 
-/// How busy a machine is: what its units have used, smoothed, and told only when it has moved by a lot.
+/// Computes a machine's load from the usage of its units. The load is smoothed, and reported only
+/// after a significant change.
 package struct Gauge: Equatable, Sendable {
-    /// What a unit has used at one moment.
+    /// One sample of a unit's usage.
     package struct Reading: Equatable, Sendable {
         package var unit: String
-        /// All the time on a core that it ever had.
+        /// Cumulative CPU time.
         package var cpu: Instant.Span
         /// Bytes.
         package var memory: Int
@@ -21,14 +22,14 @@ package struct Gauge: Equatable, Sendable {
     private let memory: Int
     private var last: [String: Instant.Span] = [:]
     private var read = Instant.never
-    /// Thousandths of a core; a third of it is new with each reading.
+    /// Millicores, as a moving average in which each sample has a weight of one third.
     private var cores: Double = 0
     private var load = Machine.Load()
     private var told = Machine.Load()
 
     /// - Parameters:
-    ///   - cpu: thousandths of a core that the machine has.
-    ///   - memory: bytes.
+    ///   - cpu: the machine's capacity in millicores.
+    ///   - memory: the machine's capacity in bytes.
     package init(cpu: Int, memory: Int) {
         self.cpu = max(1, cpu)
         self.memory = max(1, memory)
@@ -39,7 +40,7 @@ package struct Gauge: Equatable, Sendable {
         var used: UInt64 = 0
         var next: [String: Instant.Span] = [:]
         for unit in units {
-            // One that begins anew counts from nothing.
+            // The counter of a restarted unit starts again at zero.
             let before = last[unit.unit]?.nanoseconds ?? unit.cpu.nanoseconds
             used += unit.cpu.nanoseconds >= before ? unit.cpu.nanoseconds - before : 0
             next[unit.unit] = unit.cpu
@@ -51,7 +52,7 @@ package struct Gauge: Equatable, Sendable {
         load.memory = units.reduce(0) { $0 + $1.memory }
     }
 
-    /// Texts of /proc/pressure, each with its shares of the last 10 seconds.
+    /// Takes the contents of the files in /proc/pressure, and uses their 10-second averages.
     package mutating func press(cpu: String, memory: String, disk: String) {
         load.cpuPressure = Gauge.share(cpu, "some")
         load.memoryPressure = Gauge.share(memory, "some")
@@ -59,7 +60,7 @@ package struct Gauge: Equatable, Sendable {
         load.diskPressure = Gauge.share(disk, "some")
     }
 
-    /// Thousandths: 12 of "some avg10=1.23 avg60=…".
+    /// Parses thousandths: 12 for "some avg10=1.23 avg60=…".
     private static func share(_ text: String, _ kind: String) -> Int {
         for line in text.split(separator: "\n") where line.hasPrefix(kind + " avg10=") {
             let number = line.dropFirst(kind.utf8.count + 7).prefix { $0 != " " }
@@ -68,7 +69,7 @@ package struct Gauge: Equatable, Sendable {
         return 0
     }
 
-    /// What others are to hear; nil while it is much as it was told.
+    /// The load to publish; nil if it is close to the last one published.
     package mutating func news() -> Machine.Load? {
         let isNew =
             abs(load.cpu - told.cpu) > cpu / Limits.notable
@@ -82,7 +83,8 @@ package struct Gauge: Equatable, Sendable {
         return load
     }
 
-    /// By a tenth of the time; or it begins or ends to be felt at all.
+    /// Whether pressure changed by more than `Limits.pressure`, or dropped to zero from a
+    /// noticeable level.
     private static func differs(_ now: Int, _ then: Int) -> Bool {
         abs(now - then) > Limits.pressure || (now == 0 && then > Limits.pressure / 4)
     }

@@ -94,7 +94,7 @@ struct Host: Equatable, Sendable {
     init(name: String) { self.name = name }
 }
 
-/// How full a machine is: all that placing a unit has to read of it.
+/// A machine's CPU and memory capacity and how much of it is used: everything that scoring needs.
 struct Room: Equatable, Sendable {
     private var cpu = 0
     private var memory = 0
@@ -102,7 +102,7 @@ struct Room: Equatable, Sendable {
     private var memorySize = 0
     private var likelyCPU = 0.0
     private var likelyMemory = 0.0
-    /// Parts of the whole that are taken, by request or by measure.
+    /// The used fractions, by requests or by measured load, whichever is higher.
     private var cpuShare = 0.0
     private var memoryShare = 0.0
     private var perCPU = 0.0
@@ -110,7 +110,7 @@ struct Room: Equatable, Sendable {
     private var measuredCPU = 0.0
     private var measuredMemory = 0.0
     private var pressure = 0.0
-    /// For what went wrong there of late.
+    /// A penalty for recent unit failures on the machine.
     var trouble = 0.0
 
     var freeCPU: Int { max(0, cpuSize - cpu) }
@@ -135,7 +135,7 @@ struct Room: Equatable, Sendable {
         memory += sign * weight.memory
         likelyCPU += Double(sign) * weight.likelyCPU
         likelyMemory += Double(sign) * weight.likelyMemory
-        precondition(cpu >= 0 && memory >= 0, "who leaves was counted")
+        precondition(cpu >= 0 && memory >= 0, "only capacity that was added is removed")
         update()
     }
 
@@ -150,21 +150,21 @@ struct Room: Equatable, Sendable {
         return nil
     }
 
-    /// What it has too little of for one that is counted already.
+    /// The overcommitted resource, if any, for a unit whose request is already counted.
     func excess(with weight: Weight) -> Obstacle? {
         if weight.memory > 0, memory > memorySize { return .memory }
         if weight.cpu > 0, cpu > cpuSize { return .cpu }
         return nil
     }
 
-    /// How many of these there is room for.
+    /// How many units with this request still fit.
     func slots(for weight: Weight) -> Int {
         min(
             weight.cpu > 0 ? freeCPU / weight.cpu : .max,
             weight.memory > 0 ? freeMemory / weight.memory : .max)
     }
 
-    /// The part of what is scarcest that is taken.
+    /// The used fraction of the scarcest resource.
     var share: Double { max(cpuShare, memoryShare) }
 
     func share(with weight: Weight) -> Double {
@@ -173,6 +173,6 @@ struct Room: Equatable, Sendable {
             memoryShare + weight.likelyMemory * perMemory)
     }
 
-    /// What speaks against it besides.
+    /// The penalty for pressure and recent failures.
     var burden: Double { pressure + trouble }
 }

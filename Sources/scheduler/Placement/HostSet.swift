@@ -30,15 +30,15 @@ struct HostSet: Equatable, Sendable {
     }
 }
 
-/// How often something is on each machine. Most things are on few machines, and once.
+/// A count for each machine, optimized for items that occur once on a few machines.
 struct Tally: Equatable, Sendable {
-    /// Each machine as often as it counts, while there are few; and a filter, by which most of those that are
-    /// not among them are told without a look.
+    /// While the total is small: each machine, repeated by its count, and a bit filter that rules
+    /// out most other machines without a search.
     private var few: [Int32] = []
     private var filter = SIMD4<UInt64>()
     private var many = HostSet()
     private var isMany = false
-    /// Of `many`, those that count more than once.
+    /// The counts above one, for machines in `many`.
     private var repeated: [Int32: Int32] = [:]
 
     func contains(_ host: Int) -> Bool {

@@ -1,26 +1,28 @@
 internal import Base
 internal import UnitFiles
 
-/// A unit on a machine: what the store has of it, and what the machine says.
+/// A unit on one machine: its assignment in the store, and the state that the machine reports.
 struct Seat: Equatable, Sendable {
     var host: Int32
-    /// As which it takes room there: by its text there, which the unit's own may follow. Nil: it takes none.
+    /// The `Kind` whose capacity it uses there. That follows the unit file on that machine, which
+    /// may be older than the desired one. Nil: it uses no capacity.
     var kind: Int32?
     var condition: Placement.Condition?
-    /// What runs there; see `Wish`.
+    /// The version that runs there; see `Wish`.
     var version: UInt64 = 0
     var assigned: Placement.Assigned?
 
     init(host: Int) { self.host = Int32(host) }
 
-    /// It is to be there; or it is, and nobody has said a word about it.
+    /// It is assigned there, or it runs there without any assignment.
     var isKept: Bool { assigned.map { $0.target != nil } ?? isRunning }
     var isRunning: Bool { condition == .up || condition == .unwell }
-    /// It takes room: what is to go does so until the machine says that it has gone.
+    /// It uses capacity. A unit that is being removed does so until the machine confirms the
+    /// removal.
     var isTaken: Bool { assigned != nil || isRunning }
 }
 
-/// The seats of one unit, by host. Most units have one, which needs no memory of its own.
+/// One unit's assignments, sorted by host. Most units have one, which is stored inline.
 struct Seats: Equatable, Sendable, RandomAccessCollection {
     private var first = Seat(host: -1)
     private var others: [Seat] = []
@@ -75,7 +77,7 @@ struct Seats: Equatable, Sendable, RandomAccessCollection {
     }
 }
 
-/// A unit, with where it is and is to be.
+/// A unit that `Placement` tracks, with its desired state and its assignments.
 struct Job: Equatable, Sendable {
     let name: UnitName
     /// Why it waits, as people were told.
@@ -100,16 +102,16 @@ struct Job: Equatable, Sendable {
     var isForgotten = false
 }
 
-/// What is to be remembered of few units.
+/// State that few units have, kept outside `Job` to save memory.
 struct Note: Equatable, Sendable {
     struct Failure: Equatable, Sendable {
         var host: Int
         var revision: UInt64
-        /// Nil: just now.
+        /// Nil: not timestamped yet; the next plan does that.
         var since: Instant?
     }
 
-    /// Others make room for it.
+    /// Capacity that is reserved for this unit while others are preempted.
     struct Claim: Equatable, Sendable {
         var host: Int
         var kind: Int32
@@ -117,19 +119,19 @@ struct Note: Equatable, Sendable {
         var end: Instant
     }
 
-    /// Where it was started in vain.
+    /// The machines on which it failed repeatedly.
     var failures: [Failure] = []
     var claim: Claim?
-    /// Where it makes room for another, or for nobody but the balance.
+    /// The machine that it must leave, for preemption or for rebalancing.
     var yields: Int?
     var isMovedForBalance = false
-    /// Those that want to be beside it.
+    /// The units that name it in `MachineOf=`.
     var followers: [Int] = []
 
     var isEmpty: Bool { self == Note() }
 }
 
-/// An instance that is down because somebody decided so.
+/// An instance that is down by a decision of the scheduler.
 struct Absence: Equatable, Sendable {
     var job: Int32
     var since: Instant
@@ -145,7 +147,7 @@ struct Family: Equatable, Sendable {
     var hosts = Tally()
     var zoning: Int?
     var zones: [Int32] = []
-    /// Who is down by a decision, and since when; see `Absences`.
+    /// The instances that are down by a decision of the scheduler; see `Absence`.
     var away: [Absence] = []
 
     var count: Int { wish?.demand.count ?? 0 }

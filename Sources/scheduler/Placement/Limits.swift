@@ -1,6 +1,6 @@
 package import Base
 
-/// The sizes and rules of this room.
+/// Limits, timeouts and scoring weights of the scheduler.
 package enum Limits {
     /// Up to so many machines, all are looked at for each unit.
     static let few = 64

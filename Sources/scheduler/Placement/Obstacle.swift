@@ -18,26 +18,26 @@ enum Obstacle: Int, CaseIterable {
     /// Others need the room more.
     case yielded
 
-    /// As in "2 cordoned".
+    /// The phrase for `count` machines in the reason why a unit is pending: "2 cordoned".
     func words(_ count: Int) -> String {
         switch self {
-        case .gone: "\(count) gone"
+        case .gone: "\(count) unreachable"
         case .cordoned: "\(count) cordoned"
-        case .pressed: "\(count) short of memory at the moment"
-        case .another: "\(count) not the one asked for"
-        case .label: "\(count) without the labels"
-        case .memory: "\(count) without the memory"
-        case .cpu: "\(count) without the cores"
-        case .alone: "\(count) without the units that it must be beside"
-        case .port: "\(count) with the port in use"
-        case .conflict: "\(count) with a unit that conflicts"
-        case .failed: "\(count) where it failed again and again"
-        case .yielded: "\(count) where it gave way to what is more pressing"
+        case .pressed: "\(count) under memory pressure"
+        case .another: "\(count) not matching MachineID="
+        case .label: "\(count) not matching MachineMetadata="
+        case .memory: "\(count) insufficient memory"
+        case .cpu: "\(count) insufficient CPU"
+        case .alone: "\(count) missing a MachineOf= unit"
+        case .port: "\(count) port already in use"
+        case .conflict: "\(count) running a conflicting unit"
+        case .failed: "\(count) failed to run the unit repeatedly"
+        case .yielded: "\(count) vacated for preemption or rebalancing"
         }
     }
 }
 
-/// How many machines each obstacle has ruled out.
+/// Counts the machines that each `Obstacle` has ruled out, to explain why a unit is pending.
 struct Census {
     private var counts = [Int](repeating: 0, count: Obstacle.allCases.count)
     private var roomiest: (host: Int, room: Room)?
@@ -48,14 +48,15 @@ struct Census {
         if room.freeMemory > roomiest?.room.freeMemory ?? -1 { roomiest = (host, room) }
     }
 
+    /// The CLI extracts the part between the first ": " and the next ";", so keep that shape.
     func words(hosts: Int, name: (Int) -> String) -> String {
-        guard hosts > 0 else { return "there is no machine" }
+        guard hosts > 0 else { return "no machines are registered" }
         let reasons = Obstacle.allCases.filter { counts[$0.rawValue] > 0 }
             .map { $0.words(counts[$0.rawValue]) }.joined(separator: ", ")
         let most = roomiest.map {
-            "; the most room is on '\(name($0.host))': \($0.room.freeMemory >> 20) MiB and "
-                + "\($0.room.freeCPU) thousandths of a core"
+            "; '\(name($0.host))' has \($0.room.freeMemory >> 20) MiB of memory and "
+                + "\($0.room.freeCPU)m CPU free"
         }
-        return "none of \(hosts) machines suits: \(reasons)\(most ?? "")"
+        return "0/\(hosts) machines are available: \(reasons)\(most ?? "")"
     }
 }

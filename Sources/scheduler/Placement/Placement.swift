@@ -1,38 +1,44 @@
-package import Base
-/// Which machine runs which unit; and, on each machine, what has to happen so that it does.
+/// The scheduler's decisions, without IO: which machine runs each unit, and what each machine must
+/// do to run its units.
 ///
-/// Picture a coat check. Units are coats, machines are hooks. When a hook falls off the wall, its coats go
-/// to the emptiest hooks that suit them; a coat on a good hook is never moved, and no coat is taken from
-/// its hook before another holds it.
+/// - `Placement` assigns units to machines. It receives desired states, machines, assignments and
+///   reports in any order, and `plan` returns the changes. `Machines` holds a `Host` and a `Room`
+///   for each machine. A `Job` is one unit, units with equal constraints share a `Kind`, and an
+///   `Obstacle` is the reason why a machine is not eligible.
+/// - `Controller` wraps `Placement` for the leader, and adds rolling updates, jobs and reboot
+///   locks.
+/// - `Reconciler` is the agent's side: it turns assignments and systemd's state into actions.
 ///
-/// - `Placement` is the cluster's side: it is told of wishes, machines, assignments and reports, in any
-///   order, and `plan` says what has to change. `Machines` are the hooks, each a `Host` with its `Room`; a
-///   `Job` is a coat, and coats of one `Kind` are looked at as one; `Obstacle` is why a coat does not hang
-///   there.
-/// - `Reconciler` is a machine's side: assignments and what systemd says, to deeds.
+/// The units of a lost machine move to the least loaded eligible machines. A unit on a healthy,
+/// eligible machine moves only for a drain, for preemption, after repeated failures, or with
+/// rebalancing enabled.
 ///
 /// Invariants:
-/// - A unit is stopped where it runs only when nobody wants it, when it runs elsewhere already, when it never
-///   runs twice (`Exclusive=`), or when a more pressing one needs its room (`Priority=`).
-/// - Of a template only so many are down at once because somebody decided so (`Update=`, `Drain=`).
-/// - What it decides depends on what it was told and its seed, not on the order within one plan's news.
-/// - Each unit that waits has a reason in words, and is looked at again when something happens that may help.
-/// - What is to go takes its room until the machine says that it has gone.
+/// - A running unit is removed from a machine only if it is no longer desired there, already runs
+///   elsewhere, is `Exclusive=`, is preempted (`Priority=`), or a drain's deadline has passed.
+/// - The number of a template's instances that the scheduler takes down at once is limited
+///   (`Update=`, `Drain=`).
+/// - Decisions depend on the inputs and the seed, not on the order of the inputs between two plans.
+/// - Every pending unit has a reason, and is reconsidered after any event that may let it be
+///   placed.
+/// - A unit that is being removed uses its capacity until the machine confirms the removal.
 ///
-/// Functions that only look are `mutating`, too: else this whole value would be copied for each call.
+/// Read-only functions are `mutating` too, because the whole value would otherwise be copied for
+/// each call.
 ///
 /// Imports: `UnitFiles`, `Base`. Never: the store, systemd, clocks.
+package import Base
 package import UnitFiles
 
 package struct Placement: Equatable, Sendable {
-    /// What somebody wants of a unit.
+    /// The desired state of a unit.
     package struct Wish: Equatable, Sendable {
         package var demand: Demand
-        /// Nil: it is kept, and nowhere.
+        /// Nil: the unit is stored but not assigned to any machine.
         package var target: Target?
-        /// Of all that an assignment says: another number, another assignment.
+        /// A hash of the assignment's contents. A different value means a different assignment.
         package var revision: UInt64
-        /// Of what runs by it: its text, and how often it was begun anew.
+        /// A hash of what runs: the unit file and the restart count.
         package var version: UInt64
 
         package init(demand: Demand, target: Target?, revision: UInt64, version: UInt64 = 0) {
@@ -85,14 +91,14 @@ package struct Placement: Equatable, Sendable {
     /// See `Limits.fence`.
     package static let fence = Limits.fence
 
-    /// A machine that has to do with a unit, for whoever brings it another text.
+    /// The state of a unit on one machine, as rolling updates and jobs see it.
     package struct Standing: Equatable, Sendable {
         package var machine: String
-        /// Not while nobody hears of the machine.
+        /// False while the machine is lost.
         package var isHere: Bool
         package var assigned: Assigned?
         package var condition: Condition?
-        /// What runs there; see `Wish`.
+        /// The version that runs there; see `Wish`.
         package var version: UInt64
     }
 

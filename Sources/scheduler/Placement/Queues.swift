@@ -22,7 +22,7 @@ struct Queue: Equatable, Sendable {
     }
 }
 
-/// Jobs that have to be looked at, the most pressing first, else the longest known.
+/// Units to reconsider: the highest priority first, and in arrival order within a priority.
 struct Ladder: Equatable, Sendable {
     private var rungs: [Queue] = []
     private var top = -1

@@ -1,7 +1,7 @@
-/// Which machines may go down to be started anew: in each zone one at a time, when it is empty.
+/// Grants reboot locks: one machine at a time in each zone.
 ///
-/// Picture the one key to a workshop's back door. Who wants to go out asks for it, clears the bench first,
-/// and the next gets it when the key hangs on its hook again.
+/// A machine requests the lock, is drained once it holds it, and may reboot when it is empty.
+/// Deleting the request releases the lock.
 package struct Reboots: Equatable, Sendable {
     package struct Note: Equatable, Sendable {
         /// Both in nanoseconds since 1970; 0: not yet.
@@ -21,24 +21,24 @@ package struct Reboots: Equatable, Sendable {
         var note: Note
         var hasTurn = false
 
-        /// Who is down already comes first, then who asked first.
+        /// Machines that are already allowed to reboot come first, then the oldest request.
         var rank: (Int, UInt64, String) { (note.granted == 0 ? 1 : 0, note.asked, machine) }
     }
 
     private var line: [Asker] = []
-    /// Of all machines that were ever heard of; "" where they say nothing of it.
+    /// The zone of every machine seen so far; "" for a machine without a zone label.
     private var zones: [String: String] = [:]
 
     package init() {}
 
-    /// A machine is there, and in this zone, or in none. While it is away it is in the one that it was in.
+    /// Records the zone of a present machine. A lost machine keeps its last zone.
     package mutating func set(_ machine: String, zone: String?) { zones[machine] = zone ?? "" }
 
     package func hasTurn(_ machine: String) -> Bool {
         line.contains { $0.machine == machine && $0.hasTurn }
     }
 
-    /// What the store has of its wish; whether its turn is over by this.
+    /// Applies a machine's request from the store. Returns true if this releases its lock.
     package mutating func set(_ note: Note?, of machine: String) -> Bool {
         let place = line.firstIndex { $0.machine == machine }
         let old = place.map { line.remove(at: $0) }
@@ -48,7 +48,8 @@ package struct Reboots: Equatable, Sendable {
         return false
     }
 
-    /// Whose turn begins. Who may go down already has it, whoever else does.
+    /// Hands out locks and returns the new holders. A machine that is already allowed to reboot
+    /// always gets one.
     package mutating func next() -> [String] {
         var begun: [String] = []
         for place in line.indices where !line[place].hasTurn {
@@ -61,26 +62,28 @@ package struct Reboots: Equatable, Sendable {
         return begun
     }
 
-    /// Nil: nobody has heard of the machine yet. One that is down since before this scheduler began may be in
-    /// any zone.
+    /// Nil means that the machine has not been seen yet. A holder that has been down since before
+    /// this leader started may be in any zone.
     private func isFree(_ zone: String?) -> Bool {
         guard let zone else { return false }
         return !line.contains { $0.hasTurn && (zones[$0.machine] ?? zone) == zone }
     }
 
-    /// Those who have their turn, and may not go down yet.
+    /// The machines that hold the lock but are not drained yet.
     package var emptying: [String] {
         line.filter { $0.hasTurn && $0.note.granted == 0 }.map(\.machine)
     }
 
-    /// What is new for a machine that is being emptied, `left` being a unit that it still runs.
+    /// Updates the request of a draining machine, which still runs `count` units including `left`.
+    /// Returns nil if nothing changed.
     package mutating func look(
         _ machine: String, left: String?, count: Int, clock: UInt64
     ) -> Note? {
         guard let place = line.firstIndex(where: { $0.machine == machine }) else { return nil }
         var note = line[place].note
         if let left {
-            note.reason = "it still runs '\(left)'" + (count > 1 ? " and \(count - 1) more" : "")
+            note.reason =
+                "still running '\(left)'" + (count > 1 ? " and \(count - 1) more" : "")
         } else {
             note.reason = ""
             note.granted = clock * 1_000_000_000

@@ -1,27 +1,30 @@
 package import Base
 internal import UnitFiles
 
-/// What has to happen on one machine so that its units are as they were assigned.
+/// Computes the actions that bring one machine's units to their assigned state.
 ///
-/// It compares orders with facts, and asks for deeds. Files are written and removed first, systemd reads
-/// them once for all, and only then are units started.
+/// It compares the assignments with the state in systemd. Files are written and removed first, then
+/// systemd reloads once, and only then are units started.
 ///
 /// Invariants:
-/// - A running unit is stopped only by an order that says so, to begin anew with another text, or because it
-///   was found unwell.
-/// - A unit that is only loaded may be started by systemd (a dependency, a timer, a socket) and is left running.
-/// - An order that is missing in the store stops nothing: what runs goes on, and is reported.
-/// - What is not started yet waits until systemd has told of all its units.
-/// - A unit with `Exclusive=` starts only while this machine has the claim on it.
+/// - A running unit is stopped only if its assignment says so, to restart it with a new unit file,
+///   or because it is unhealthy.
+/// - A unit that is only loaded may be started by systemd (a dependency, a timer, a socket) and is
+///   left running.
+/// - An assignment that is missing from the store stops nothing: the unit keeps running and is
+///   reported.
+/// - No unit is started before systemd has listed its units.
+/// - A unit with `Exclusive=` starts only while this machine holds its claim.
 package struct Reconciler: Equatable, Sendable {
     package typealias Target = Placement.Target
 
     package struct Order: Equatable, Sendable {
         package var text: String
-        /// Nil: it is to be gone.
+        /// Nil: the unit is to be removed.
         package var target: Target?
         package var restarts: UInt64
-        /// It was started once since it was installed. With the target `held`: it has yet to be stopped.
+        /// It has been started since it was installed. With the target `held`: it has yet to be
+        /// stopped.
         package var isStarted = false
 
         package init(text: String, target: Target?, restarts: UInt64) {
@@ -32,7 +35,8 @@ package struct Reconciler: Equatable, Sendable {
 
         package var hash: UInt64 { Hash64.of(Array(text.utf8)) }
 
-        /// Whether this order, with the target `held`, asks for a stop. A new file alone does not.
+        /// Whether this state, with the target `held`, requires a stop. A new unit file alone does
+        /// not.
         fileprivate func stops(after old: Order) -> Bool {
             old.target != .held || old.isStarted || old.restarts != restarts
         }
@@ -42,7 +46,7 @@ package struct Reconciler: Equatable, Sendable {
         }
     }
 
-    /// As systemd has it.
+    /// A unit's `ActiveState` and `SubState` in systemd.
     package struct Fact: Equatable, Sendable {
         package var active: String
         package var sub: String
@@ -84,22 +88,22 @@ package struct Reconciler: Equatable, Sendable {
     package enum Deed: Equatable, Sendable {
         case install(String, text: String)
         case remove(String)
-        /// All files are to be read anew; answered by `reloaded`.
+        /// Run daemon-reload; completed by `reloaded`.
         case reload
-        /// Each answered by `answered`.
+        /// These three are completed by `answered`.
         case start(String)
         case stop(String)
         case restart(String)
-        /// Nobody else may run it from then on: answered by `claimed`.
+        /// Acquire the unit's exclusive claim; completed by `claimed`.
         case claim(String)
         case unclaim(String)
-        /// To be found after a restart of this machine; nil: it is over. What was `taken` of it is forgotten.
+        /// Save the assignment on disk (nil deletes it), and clear the unit's `taken` marker.
         case note(String, Order?)
-        /// systemd has taken the order to start it, which `remember` is to be told until this machine is started
-        /// anew.
+        /// Record that systemd has accepted the start job. The marker is passed to `remember` until
+        /// the next reboot.
         case taken(String)
         case report(String, Report?)
-        /// What was ordered to go is gone.
+        /// Confirm to the store that the unit has been removed.
         case finish(String)
     }
 
@@ -113,12 +117,14 @@ package struct Reconciler: Equatable, Sendable {
 
     private enum Taking: Equatable {
         case known
-        /// It was asked to; that it began is noted before, or only when it has answered.
+        /// The start was requested. `isNoted`: that was saved before the request, not only after
+        /// the reply.
         case asked(isNoted: Bool)
         case answered(isNoted: Bool)
-        /// It was asked by this machine's last scheduler, and whether it answered is not known.
+        /// The previous agent process requested the start, and the reply is unknown.
         case forgotten
-        /// The same, and it had not begun when systemd was asked: it may still do so.
+        /// Like `forgotten`, and the unit was inactive when systemd was queried; it may still
+        /// start.
         case doubtful
     }
 
@@ -423,7 +429,7 @@ package struct Reconciler: Equatable, Sendable {
         dirty.remove(name)
     }
 
-    // MARK: Deeds
+    // MARK: Actions
 
     /// When `plan` has something to do though nothing new is heard.
     package var due: Instant {
@@ -452,7 +458,8 @@ package struct Reconciler: Equatable, Sendable {
         swap(&batch, &dirty)
         for name in names {
             if entries[name]!.proof <= now {
-                entries[name]!.found(.unwell("it was not found well in time"), at: now)
+                entries[name]!.found(
+                    .unwell("no check passed within \(Limits.proof.words) of the start"), at: now)
             } else if !batch.contains(name), !entries[name]!.isToBeStarted {
                 continue
             }

@@ -30,7 +30,7 @@ extension Placement {
             if let place = places.first(where: { $0.machine != machine.name }) {
                 return .moves(name, to: place.machine)
             }
-            return .stays(name, because: reasons[name] ?? "it goes on there")
+            return .stays(name, because: reasons[name] ?? "the unit keeps running there")
         }
     }
 

@@ -1,15 +1,13 @@
 package import Base
 package import UnitFiles
 
-/// How those who run a unit come to another text: a few at a time, and the next when those are good.
-///
-/// Picture lamps along a street that get new bulbs. The fitter changes as many at once as may be dark, looks
-/// whether they shine, and goes on. When one does not, he stops; or he puts the old bulbs back.
+/// A rolling update: gives a few instances the new unit file at a time, and continues when they are
+/// healthy. It stops at the first failure, and `Controller` may then roll back.
 ///
 /// Invariants:
-/// - Never are more of those that were good on their way than `UpdatePolicy` says; who is not well anyway
-///   loses nothing, and gets the new text at once.
-/// - After the first failure nobody else gets it.
+/// - No more previously healthy instances are being updated at once than `UpdatePolicy` allows. An
+///   instance that is already down gets the new unit file immediately.
+/// - After the first failure, no further instance is updated.
 package struct Rollout: Equatable, Sendable {
     package enum Phase: Equatable, Sendable {
         case spreading
@@ -20,13 +18,13 @@ package struct Rollout: Equatable, Sendable {
         case done
     }
 
-    /// How one fares with the new text.
+    /// The state of an instance that has the new unit file.
     package enum Sight: Equatable, Sendable {
-        /// On its way, or not well.
+        /// Starting, or unhealthy.
         case coming
         case good
         case failed(String)
-        /// It is not to have it any more: its machine has gone, or it is not wanted.
+        /// No longer part of the update: its machine is lost, or it is no longer desired.
         case gone
     }
 
@@ -139,7 +137,7 @@ package struct Rollout: Equatable, Sendable {
             let end = one.begun + policy.deadline
             if now >= end {
                 open.removeAll { $0.name == one.name }
-                fail(one.name, "is not well after \(policy.deadline.words)")
+                fail(one.name, "did not become healthy within \(policy.deadline.words)")
             } else {
                 due = min(due, end, one.good.map { $0 + policy.healthy } ?? .never)
             }

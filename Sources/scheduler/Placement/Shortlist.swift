@@ -1,11 +1,10 @@
-/// Machines that come into question for units of one kind.
+/// A small cache of candidate machines for units of one `Kind`.
 ///
-/// Picture taxis at a station. A few wait in front, and whoever arrives takes the best of them; meanwhile
-/// others drive past, and a good one takes the place of one that waits. So nobody has to look at all of
-/// them, and yet hardly a good one is missed.
+/// Each unit takes the best entry, and a few randomly sampled machines replace worse entries. This
+/// finds a good machine without scoring all of them.
 ///
-/// Machines only fill up while a list is in use. So when the best one is still as good as it was, then none
-/// has become better than it.
+/// Machines only fill up while a list is in use. So if the best entry's score is unchanged, no
+/// other entry has become better.
 struct Shortlist: Equatable, Sendable {
     struct Entry: Equatable, Sendable {
         var host: Int32

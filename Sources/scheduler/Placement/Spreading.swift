@@ -1,7 +1,7 @@
 internal import Base
 internal import UnitFiles
 
-/// What is known of a rollout beyond one leader's life.
+/// The state of a rolling update that is kept in the store, for the CLI and the next leader.
 package struct RolloutNote: Equatable, Sendable {
     package enum Phase: Equatable, Sendable {
         case spreading
@@ -12,11 +12,11 @@ package struct RolloutNote: Equatable, Sendable {
         case done
     }
 
-    /// The text that all ran before, and the hash of the one that they get.
+    /// The previous unit file, and the hash of the new one.
     package var before: String
     package var hash: UInt64
     package var phase: Phase
-    /// Why it does not go on.
+    /// Why the update stopped or was rolled back.
     package var reason: String
 
     package init(before: String, hash: UInt64, phase: Phase, reason: String = "") {
@@ -28,13 +28,13 @@ package struct RolloutNote: Equatable, Sendable {
 }
 
 extension Controller {
-    /// A rollout, and who gets what by it.
+    /// A rolling update in progress, with the unit and the version that it deploys.
     struct Spread: Equatable, Sendable {
         var rollout: Rollout
         let name: UnitName
         let demand: Demand
         let edition: Edition
-        /// What most of them ran before.
+        /// The unit file that most instances ran before.
         let before: String
         var surplus: Int
     }
@@ -212,7 +212,7 @@ extension Controller {
         if let seat = seats.first(where: {
             $0.condition == .hopeless && $0.version == spread.edition.version
         }) {
-            return .failed("fails again and again on '\(seat.machine)'")
+            return .failed("keeps failing on '\(seat.machine)'")
         }
         let isGood = seats.contains {
             $0.condition == .up && $0.assigned?.revision == revision

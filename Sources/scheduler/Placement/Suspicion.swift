@@ -1,15 +1,12 @@
 package import Base
 
-/// Whether a machine that says nothing any more is down.
+/// Decides whether a machine whose record in the store has expired is down.
 ///
-/// Picture a neighbour whose letter box overflows. Before his door is broken open, others of the house are
-/// asked whether they have seen him today. Who was seen is only away from his letter box, and keeps his flat.
-///
-/// A machine that the store has lost is asked for by some others, all at once. When none of them reaches it
-/// it is down. When one does, it has only lost the store: its units go on, and it is asked for again later.
+/// Several machines probe it at the same time. If none reaches it, it is down. If one does, it has
+/// only lost its connection to the store: its units stay, and it is probed again later.
 package struct Suspicion: Equatable, Sendable {
     package enum Step: Equatable, Sendable {
-        /// These are to say whether they reach it at this address.
+        /// These machines are to probe it at this address.
         case ask([String], about: String, at: String)
         case down(String)
     }
@@ -17,10 +14,10 @@ package struct Suspicion: Equatable, Sendable {
     private struct Case: Equatable {
         let machine: String
         let address: String
-        /// Who was asked and has not answered.
+        /// The probing machines that have not replied yet.
         var asked: [String] = []
         var isRunning = false
-        /// When those who were asked have had their time, or when it is asked for again.
+        /// When the current round times out, or when the next round starts.
         var next: Instant
     }
 
@@ -29,23 +26,23 @@ package struct Suspicion: Equatable, Sendable {
 
     package init(seed: UInt64) { chance = Chance(seed: seed, name: "suspicion") }
 
-    /// When `look` has more to do though nothing new is heard.
+    /// When `look` must be called even without new events.
     package var due: Instant { cases.map(\.next).min() ?? .never }
 
     package func suspects(_ machine: String) -> Bool { cases.contains { $0.machine == machine } }
 
-    /// The store knows nothing of it any more. It was last at this address.
+    /// The machine's record has expired. `address` is where it last listened.
     package mutating func lost(_ machine: String, at address: String, _ now: Instant) {
         guard !suspects(machine) else { return }
         cases.append(Case(machine: machine, address: address, next: now))
     }
 
-    /// It is there again, or nobody cares any more.
+    /// Stops probing the machine, for example because it has registered again.
     package mutating func clear(_ machine: String) {
         cases.removeAll { $0.machine == machine }
     }
 
-    /// What one who was asked has found; nil when he could not look.
+    /// Records the result of a probe; nil if the probe could not be made.
     package mutating func heard(
         from witness: String, of machine: String, _ isReached: Bool?, at now: Instant
     ) {
@@ -62,8 +59,8 @@ package struct Suspicion: Equatable, Sendable {
         }
     }
 
-    /// What is to be done now. `here` are the machines that the store has, in their order; `me` is the one
-    /// that decides, and is always asked, too.
+    /// Returns the steps that are due. `here` is the sorted list of registered machines. `me` is
+    /// the leader, which always probes too.
     package mutating func look(
         from me: String, among here: [String], at now: Instant
     ) -> [Step] {

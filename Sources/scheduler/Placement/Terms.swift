@@ -1,6 +1,6 @@
 package import UnitFiles
 
-/// What a unit's file asks of the machine that runs it.
+/// The options of a unit that the agent applies.
 package struct Terms: Equatable, Sendable {
     package var retry = RetryPolicy()
     package var health: HealthPolicy?

@@ -147,7 +147,8 @@ extension Placement {
 
     mutating func verdict(ofClaim job: Int) -> String? {
         notes[job]?.claim.map {
-            "less pressing units make room for it on '\(machines.hosts[$0.host].name)'"
+            "preempting lower-priority units to make room for it on "
+                + "'\(machines.hosts[$0.host].name)'"
         }
     }
 

@@ -61,12 +61,12 @@ extension RolloutRecord {
 extension RolloutNote {
     package var words: String {
         switch phase {
-        case .spreading: "a few at a time"
-        case .asking: "the first are well, and the others wait for a word"
-        case .paused: "the others wait"
-        case .stopped: "it stops, as \(reason)"
-        case .reverted: "it goes back, as \(reason)"
-        case .done: "all have it"
+        case .spreading: "in progress"
+        case .asking: "canaries are healthy, waiting for approval"
+        case .paused: "paused"
+        case .stopped: "stopped because \(reason)"
+        case .reverted: "rolled back because \(reason)"
+        case .done: "complete"
         }
     }
 }

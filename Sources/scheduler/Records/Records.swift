@@ -1,14 +1,13 @@
-internal import Base
-/// What the store keeps of units and machines, in the words of `Placement`.
+/// Converts between the store's records (`proto/scheduler.proto`) and the values of `Placement`.
 ///
-/// Picture an interpreter between two offices: one writes forms (`proto/scheduler.proto`), the other speaks
-/// of wishes, orders and reports. Nothing is decided here, and nothing is lost on the way.
+/// It makes no decisions. `Batch` splits the decisions of a plan into transactions.
 ///
 /// Invariants:
-/// - Two assignments have one revision only when they say the same.
-/// - A word that this version does not know stops no unit.
+/// - Two assignments have the same revision only if their contents are equal.
+/// - An enum value that this version does not know never stops a unit.
 ///
-/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Wire`, `Base`. Never: the store, systemd.
+/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Wire`, `Base`. Never: store connections, systemd.
+internal import Base
 internal import Fleet
 package import Placement
 package import UnitFiles
@@ -112,7 +111,7 @@ extension UnitReport {
 
 extension Reconciler.Health {
     fileprivate var complaint: String {
-        if case .unwell(let why) = self { "it is unwell: \(why)" } else { "" }
+        if case .unwell(let why) = self { "health check failed: \(why)" } else { "" }
     }
 }
 

@@ -1,6 +1,6 @@
 package import Base
 
-/// What this room refuses to go beyond.
+/// Limits on tickets and exec sessions.
 package enum Limits {
     /// Bytes of a ticket's key: names of a unit and of a machine, and what stands between.
     package static let key = 512

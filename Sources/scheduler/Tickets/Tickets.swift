@@ -1,18 +1,21 @@
-package import Base
-/// What people may have done on a machine, and the way there.
+/// Single-use tickets that authorize reading logs, running a command in a unit, or opening a shell
+/// on a machine.
 ///
-/// Picture a theatre. The box office (the store) knows its customers, and sells each a ticket for just the
-/// seat that he may have. The usher at the door (a machine) knows nobody: he reads the ticket, tears it, and
-/// leads its bearer to that seat and no other.
+/// A machine has no user database. A client writes a ticket to the store, which checks its
+/// permission for that key, and presents the ticket to the machine. The machine reads the ticket,
+/// deletes it, and does only what its key names. proto/machine.proto describes the protocol.
 ///
-/// - `Ticket` is where a ticket lies in the store, which says what it is for; proto/machine.proto tells the way.
-/// - `Detachment` hears in what is typed that somebody wants to leave a terminal that does not listen.
+/// - `Ticket` is a ticket's key: its purpose, its machine and a random ID.
+/// - `Detachment` detects the key sequence that leaves an unresponsive terminal.
 ///
 /// Invariants:
-/// - What a ticket permits stands in its key, which the store has guarded; its value only says how.
-/// - Nothing that a ticket says reaches a shell, or an option of another program, unless it was asked for.
+/// - What a ticket permits is in its key, which the store authorizes. Its value holds only the
+///   secret and the parameters.
+/// - No part of a ticket is interpreted by a shell, or as an option of another program, unless that
+///   is the requested command.
 ///
-/// Imports: `UnitFiles`, `Wire`, `Base`. Never: sockets, the store, who somebody is.
+/// Imports: `UnitFiles`, `Wire`, `Base`. Never: sockets, store connections, user identities.
+package import Base
 package import UnitFiles
 package import Wire
 
@@ -23,7 +26,7 @@ package struct Ticket: Equatable, Sendable {
         case exec(UnitName)
         case shell
 
-        /// Before the machine's name.
+        /// The parts of the key before the machine's name.
         fileprivate var words: [String] {
             switch self {
             case .journal(let unit): ["journal", unit.description]
@@ -80,18 +83,18 @@ extension CallTicket {
     /// What is wrong with the command, if anything.
     package var fault: String? {
         if arguments.count > Limits.arguments {
-            return "a command has at most \(Limits.arguments) arguments"
+            return "the command has more than \(Limits.arguments) arguments"
         }
         if arguments.reduce(0, { $0 + $1.utf8.count }) > Limits.command {
-            return "a command has at most \(Limits.command) bytes"
+            return "the command is longer than \(Limits.command) bytes"
         }
-        if arguments.first?.isEmpty == true { return "the command has no name" }
+        if arguments.first?.isEmpty == true { return "the command name is empty" }
         if arguments.contains(where: { $0.utf8.contains(0) }) {
-            return "an argument has a zero byte"
+            return "an argument of the command contains a NUL byte"
         }
         let isProper = terminal.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != 0x3D }
         guard isProper, terminal.utf8.count <= Limits.terminal else {
-            return "the terminal has no proper name"
+            return "invalid terminal type (TERM)"
         }
         return nil
     }
@@ -113,7 +116,8 @@ extension CallTicket {
     }
 }
 
-/// Somebody who types Ctrl-] three times within a second wants to leave, whatever the other side does.
+/// Detects Ctrl-] typed three times within one second, which detaches from a terminal even if the
+/// remote side does not respond.
 package struct Detachment: Equatable, Sendable {
     private var first = Instant.zero
     private var count = 0
@@ -122,7 +126,7 @@ package struct Detachment: Equatable, Sendable {
 
     package static let key: UInt8 = 0x1D
 
-    /// Whether the third one is among these.
+    /// Feeds typed bytes, and returns true if they complete the sequence.
     package mutating func hears(_ typed: [UInt8], at now: Instant) -> Bool {
         for key in typed {
             guard key == Detachment.key else {

@@ -1,18 +1,21 @@
 import CLinux
 @unsafe @preconcurrency import Glibc
 
-/// A program that systemd runs for us, and that looks after one command of somebody far away.
+/// Supervises the command of one exec session. systemd runs it as a transient unit.
 ///
-/// Picture a chaperon. She goes in with the guest, passes on what he is told from outside, and sees to it that
-/// he and all whom he has brought leave when he is done, or when the line to whoever sent him is dead.
+/// It forwards signals to the command, and kills the command and all its descendants when the
+/// command exits or the client disconnects.
 ///
-/// For a command beside a unit she first makes a cgroup inside the unit's own, so that its limits hold, and
-/// sends `Visitor` there, who takes on the unit's namespaces, user and environment.
+/// To run a command in a unit, it first creates a cgroup below the unit's own, so that the unit's
+/// limits apply. It then spawns `Visitor`, which joins that cgroup and takes on the unit's
+/// namespaces, user and environment.
 struct Attendant {
-    /// How this program is told to be one.
+    /// The first argument that selects this mode. A running daemon of an older release may pass it
+    /// to this binary, so it must not change.
     static let word = "attend"
 
-    /// What is looked after; nil when this process is something else.
+    /// Runs the supervisor or the helper and returns its exit code; nil if the arguments select
+    /// neither.
     static func leave(_ arguments: [String]) -> Int32? {
         guard arguments.count > 2 else { return nil }
         switch arguments[1] {
@@ -30,7 +33,7 @@ struct Attendant {
 
     private init(_ house: House) { self.house = house }
 
-    /// How long the command may take to end when its line is dead, in seconds.
+    /// Seconds between the hangup and SIGKILL.
     private static let patience = 3
     private static let heard = [SIGCHLD, SIGHUP, SIGINT, SIGTERM]
 
@@ -41,7 +44,7 @@ struct Attendant {
         unsafe _ = sigprocmask(SIG_BLOCK, &signals, nil)
         own = house.isUnit ? house.cgroup : House.ownCgroup
         if house.isUnit, unsafe mkdir(own, 0o755) != 0, errno != EEXIST {
-            return House.complain("cannot make a place beside the unit", 126)
+            return House.complain("cannot create a cgroup in the unit", 126)
         }
         defer { if house.isUnit { clear() } }
         if house.isUnit { house.enterProcesses() }
@@ -52,7 +55,7 @@ struct Attendant {
         return attend(child, signals)
     }
 
-    /// The command itself, or who brings it into the unit.
+    /// Spawns the command, or the helper that enters the unit first.
     private func begin() -> pid_t {
         let words = house.isUnit ? [House.program, Visitor.word] + house.words : house.command
         var usual = posix_spawnattr_t()
@@ -85,13 +88,13 @@ struct Attendant {
                 let signal = status & 0x7F
                 return signal == 0 ? (status >> 8) & 0xFF : 128 + signal
             }
-            // On a terminal Ctrl-C has reached all who are to hear it.
+            // A terminal has already delivered Ctrl-C to its foreground process group.
             if number == SIGINT, !house.hasTerminal { tell(SIGINT) }
             if number == SIGTERM || number == SIGHUP || (number < 0 && isLineDead) { hangUp() }
         }
     }
 
-    /// What it writes would be read by nobody.
+    /// Whether the reader of standard output has gone.
     private var isLineDead: Bool {
         var line = pollfd(fd: 1, events: 0, revents: 0)
         return unsafe poll(&line, 1, 0) > 0
@@ -104,18 +107,18 @@ struct Attendant {
         if asked == nil { asked = now }
         tell(isPatient ? SIGHUP : SIGKILL)
         if isPatient { tell(SIGTERM) }
-        // Who is stopped hears nothing.
+        // A stopped process does not handle signals until it is continued.
         tell(SIGCONT)
     }
 
-    /// To the command and all that it has started.
+    /// Signals the command and all its descendants.
     private func tell(_ number: Int32) {
         for process in House.processes(in: own) where process != getpid() {
             kill(process, number)
         }
     }
 
-    /// Nobody stays when the command has ended.
+    /// Kills the remaining processes and removes the cgroup.
     private func clear() {
         for _ in 0..<100 {
             tell(SIGKILL)

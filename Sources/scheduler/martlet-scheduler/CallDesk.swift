@@ -10,8 +10,8 @@ import Tickets
 import UnitFiles
 import Wire
 
-/// This machine's own port: logs, commands and terminals for those who have a ticket, and whether it is alive
-/// for all.
+/// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, and
+/// the machine's status for any client.
 final class CallDesk {
     private let client: Client
     private let options: Options
@@ -39,7 +39,7 @@ final class CallDesk {
         try listen()
     }
 
-    // MARK: The door
+    // MARK: Listener
 
     private func listen() throws(LoopFailure) {
         for socket in Activation.sockets() {
@@ -56,7 +56,7 @@ final class CallDesk {
         }
     }
 
-    /// Where others reach it; empty when it is a unix socket.
+    /// The address that other machines connect to; empty for a unix socket.
     var address: String {
         guard let address = server.listeners.first?.address, case .host(_, let port) = address
         else { return "" }
@@ -64,7 +64,7 @@ final class CallDesk {
             ? Address.host(options.record.address, port: port).description : address.description
     }
 
-    /// Parts from those whose certificates were taken back.
+    /// Closes the connections of clients whose certificates are revoked.
     func dismiss(without keyring: Keyring) {
         server.dismiss { keyring.context.revokes($0) }
     }
@@ -89,7 +89,7 @@ final class CallDesk {
         visits.first { $0.connection === connection && $0.number == number }
     }
 
-    // MARK: Calls
+    // MARK: Requests
 
     private func heard(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
         let number = header.stream
@@ -107,15 +107,15 @@ final class CallDesk {
                 if let visit = visit(connection, input.call) {
                     return visit.heard(input, as: number)
                 }
-                // It has just ended.
+                // The session has just ended.
                 connection.send(.response, stream: number, method: header.method) { _ in }
             default:
                 refuse(
                     connection, header, .unknownMethod,
-                    "this is a machine, and no member of the store")
+                    "this is the port of martlet-scheduler, not of a store member")
             }
         } catch {
-            refuse(connection, header, .badMessage, "the request cannot be read")
+            refuse(connection, header, .badMessage, "cannot decode the request")
         }
     }
 
@@ -129,7 +129,9 @@ final class CallDesk {
         _ request: MachineReachRequest, _ connection: Connection, _ number: UInt32
     ) {
         guard let address = try? Address(request.address), witness.isFree else {
-            let why = "'\(request.address)' cannot be asked now"
+            let why =
+                "cannot probe '\(request.address)': the address is invalid, or too many probes "
+                + "are running"
             connection.fail(number, .machineReach, WireError(code: .overloaded, message: why))
             return
         }
@@ -147,12 +149,14 @@ final class CallDesk {
     ) {
         guard let ticket = Ticket(key: request.key), ticket.machine == options.machine else {
             return turnAway(
-                connection, number, .invalidArgument, "that is no ticket for '\(options.machine)'")
+                connection, number, .invalidArgument,
+                "the ticket is not valid for machine '\(options.machine)'")
         }
         guard visits.count < Tickets.Limits.calls else {
             return turnAway(
                 connection, number, .overloaded,
-                "\(visits.count) calls are open on '\(options.machine)', and no more are taken")
+                "too many log and exec sessions on '\(options.machine)' (limit: "
+                    + "\(Tickets.Limits.calls))")
         }
         let visit = Visit(connection, number, ticket.words, on: client.loop)
         visits.append(visit)
@@ -177,14 +181,15 @@ final class CallDesk {
         connection.fail(number, .machineCall, WireError(code: code, message: why))
     }
 
-    private static let isNothing = "the ticket is not valid, or was used already"
+    private static let isNothing = "the ticket is invalid, expired or already used"
 
     private func doubt(_ visit: Visit, _ failure: ClientFailure) {
         visit.fail(
-            .noLeader, "the store cannot be asked about the ticket: \(failure.message)")
+            .noLeader, "cannot verify the ticket with the store: \(failure.message)")
     }
 
-    /// Whoever deletes it has it: nobody can use it twice.
+    /// Deletes the ticket in a transaction. Only one delete succeeds, so a ticket is used at most
+    /// once.
     private func tear(
         _ pair: KeyValue, _ paper: CallTicket, _ ticket: Ticket, _ visit: Visit, _ window: Window?
     ) {
@@ -207,7 +212,8 @@ final class CallDesk {
     ) {
         if let fault = paper.fault { return visit.fail(.invalidArgument, fault) }
         log.info(
-            "\(visit.what) for \(visit.connection.caller): \(paper.arguments.first ?? "as usual")")
+            "\(visit.what) requested by \(visit.connection.caller): "
+                + (paper.arguments.first ?? "default command"))
         switch ticket.errand {
         case .journal(let unit):
             read(paper.journal(of: unit, isUsers: options.owner == .user), visit)
@@ -237,7 +243,7 @@ final class CallDesk {
 
     func close() {
         for visit in visits {
-            visit.fail(.shuttingDown, "'\(options.machine)' stops its scheduler")
+            visit.fail(.shuttingDown, "martlet-scheduler on '\(options.machine)' is shutting down")
         }
         witness.close()
         guests.close()
@@ -248,9 +254,9 @@ final class CallDesk {
 extension Ticket {
     fileprivate var words: String {
         switch errand {
-        case .journal(let unit): "the journal of '\(unit)'"
-        case .exec(let unit): "a command beside '\(unit)'"
-        case .shell: "a command on the machine"
+        case .journal(let unit): "logs of '\(unit)'"
+        case .exec(let unit): "exec in '\(unit)'"
+        case .shell: "shell on the machine"
         }
     }
 }

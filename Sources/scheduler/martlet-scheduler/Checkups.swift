@@ -6,7 +6,8 @@ import Probes
 import UnitFiles
 import Wire
 
-/// Looks at this machine's units with `Health=`, as `martlet-discovery` looks at services.
+/// Runs the `Health=` checks of this machine's units, with the same code that `martlet-discovery`
+/// uses for services.
 final class Checkups {
     private let loop: Loop
     private let prober: Prober
@@ -24,7 +25,7 @@ final class Checkups {
         timer = Timer(on: loop) { [weak self] _ in self?.look() }
     }
 
-    /// A unit is up, and is to be looked at by `policy`; or it is not.
+    /// Starts checking a unit with `policy` when it comes up, and stops when it goes down.
     func note(_ unit: String, isUp: Bool, _ policy: HealthPolicy?) {
         let now = loop.now
         var wanted: [Offer] = []

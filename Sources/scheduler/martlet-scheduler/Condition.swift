@@ -16,7 +16,7 @@ extension MachineStatusResponse {
     }
 }
 
-/// A small file of the kernel's, in words.
+/// A small file under /proc, split at white space.
 private struct Facts {
     private let words: [Substring]
 
@@ -25,7 +25,7 @@ private struct Facts {
         words = String(decoding: bytes, as: UTF8.self).split { $0 == " " || $0 == "\n" }
     }
 
-    /// The number that follows this word.
+    /// The number that follows the word `name`.
     func number(_ name: String) -> UInt64 {
         guard let place = words.firstIndex(of: Substring(name)), place + 1 < words.count else {
             return 0
@@ -33,12 +33,12 @@ private struct Facts {
         return UInt64(words[place + 1]) ?? 0
     }
 
-    /// Of the first word, whole ones.
+    /// The integer part of the first word.
     var seconds: UInt64 {
         words.first?.split(separator: ".").first.flatMap { UInt64($0) } ?? 0
     }
 
-    /// Of the first word, or of the first that begins so: "1.25" is 125.
+    /// The first word, or the first one with the prefix `start`, in hundredths: "1.25" is 125.
     func hundredths(after start: String?) -> UInt32 {
         guard let word = start.map({ start in words.first { $0.hasPrefix(start) } }) ?? words.first
         else { return 0 }

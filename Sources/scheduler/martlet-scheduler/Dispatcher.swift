@@ -75,7 +75,9 @@ final class Dispatcher {
         errand = client.grant(LeaseGrantRequest(ttl: Dispatcher.life), patience) {
             [weak self] outcome in
             guard let self else { return }
-            guard case .success(let granted) = outcome else { return leave("no lease") }
+            guard case .success(let granted) = outcome else {
+                return leave("cannot obtain a lease")
+            }
             lease = granted.id
             keeper = LeaseKeeper(
                 client, lease: granted.id, ttl: granted.ttl, granted: asked,
@@ -98,14 +100,14 @@ final class Dispatcher {
     }
 
     private func lead(_ answer: CampaignResponse) {
-        log.info("this scheduler decides where units run")
+        log.info("elected as the scheduler leader")
         seat = (answer.key, answer.token)
         begin()
     }
 
     /// Others go on; what is decided stays.
     private func leave(_ why: String) {
-        if seat != nil { log.warning("another scheduler decides from now on: \(why)") }
+        if seat != nil { log.warning("lost the scheduler leadership: \(why)") }
         rise()
         pause?.start(after: Dispatcher.rest)
     }
@@ -226,15 +228,15 @@ final class Dispatcher {
 
     private func note(unit text: String, _ value: [UInt8]?) {
         guard let name = try? UnitName(text), name.description == text else {
-            return log.warning("the unit '\(text)' has no proper name, and is passed over")
+            return log.warning("ignoring unit '\(text)': invalid unit name")
         }
         let wish = value.flatMap { try? UnitWish(decoding: $0.span) }
         guard wish != nil || value == nil else {
-            log.warning("'\(text)' cannot be read: it stays as it was")
+            log.warning("cannot decode the record of unit '\(text)'; leaving the unit unchanged")
             return controller.set(unclear: name)
         }
         if let fault = controller.set(unit: name, wish?.controlled, at: client.loop.now) {
-            log.warning("'\(text)' is wrong, and stays as it was: \(fault)")
+            log.warning("invalid unit file for '\(text)': \(fault); leaving the unit unchanged")
         }
     }
 
@@ -260,8 +262,9 @@ final class Dispatcher {
         let wrong = controller.audit(machine, found)
         guard let first = wrong.first else { return }
         log.warning(
-            "of '\(machine)' \(wrong.count) units were not known as the store has them, such as '\(first)'; "
-                + "that is mended")
+            "audit of machine '\(machine)': corrected \(wrong.count) cached "
+                + (wrong.count == 1 ? "assignment" : "assignments")
+                + " that differed from the store, including '\(first)'")
         planSoon()
     }
 
@@ -282,11 +285,15 @@ final class Dispatcher {
         if controller.isStorm != wasStorm {
             wasStorm = controller.isStorm
             if wasStorm {
-                log.warning("many machines have vanished at once: their units are moved slowly")
+                log.warning(
+                    "many machines were lost at once; rate-limiting the rescheduling of their units"
+                )
             }
         }
         let isLong = decisions.count > Dispatcher.wordy
-        if isLong { log.info("\(decisions.count) decisions at once") }
+        if isLong {
+            log.info("made \(decisions.count) scheduling decisions; not logging each assignment")
+        }
         for decision in decisions {
             if let machine = decision.machine { auditor?.disturb(machine) }
             if !isLong || !decision.isUsual { tell(decision) }
@@ -302,16 +309,16 @@ final class Dispatcher {
 
     private func tell(_ decision: Controller.Decision) {
         switch decision {
-        case .assign(let unit, let machine, _, _): log.info("'\(unit)' is for '\(machine)'")
-        case .release(let unit, let machine): log.info("'\(unit)' leaves '\(machine)'")
-        case .explain(let unit, let reason?): log.info("'\(unit)' waits: \(reason)")
+        case .assign(let unit, let machine, _, _): log.info("assigning '\(unit)' to '\(machine)'")
+        case .release(let unit, let machine): log.info("removing '\(unit)' from '\(machine)'")
+        case .explain(let unit, let reason?): log.info("'\(unit)' is pending: \(reason)")
         case .noteRollout(let unit, let note?):
-            log.info("'\(unit)' gets its new text: \(note.words)")
+            log.info("rolling update of '\(unit)': \(note.words)")
         case .revert(let unit, let text, let hash, let note):
-            log.warning("'\(unit)' gets its text from before again: \(note.reason)")
+            log.warning("rolling back '\(unit)' to its previous unit file: \(note.reason)")
             revert(unit, to: text, from: hash, note)
         case .noteReboot(let machine, let note) where note.granted != 0:
-            log.info("'\(machine)' is empty, and may go down")
+            log.info("machine '\(machine)' is drained and may reboot")
         case .explain, .noteRollout, .noteRun, .noteReboot: break
         }
     }
@@ -331,7 +338,8 @@ final class Dispatcher {
             case .success: doubt(seat)
             case .failure(.cancelled): break
             case .failure(let failure):
-                log.warning("cannot write down where units run: \(failure.message); begins anew")
+                log.warning(
+                    "cannot commit assignments: \(failure.message); reloading cluster state")
                 begin()
             }
         }
@@ -342,9 +350,11 @@ final class Dispatcher {
         client.range(RangeRequest(key: seat.key)) { [weak self] outcome in
             guard let self, self.seat?.token == seat.token else { return }
             if case .success(let answer) = outcome, answer.kvs.first?.createRevision != seat.token {
-                return leave("it was deposed")
+                return leave("this scheduler no longer holds the election key")
             }
-            log.info("machines have changed while a plan was made: it is made anew")
+            log.info(
+                "assignments conflict with a concurrent change to a machine; reloading cluster state"
+            )
             begin()
         }
     }
@@ -365,7 +375,7 @@ final class Dispatcher {
             else { return }
             client.transact(request, Patience(mayRepeat: true)) { [weak self] outcome in
                 guard case .failure(let failure) = outcome, failure != .cancelled else { return }
-                self?.log.warning("cannot give '\(unit)' its text from before: \(failure.message)")
+                self?.log.warning("cannot roll back '\(unit)': \(failure.message)")
                 self?.begin()
             }
         }

@@ -5,15 +5,14 @@ import EventLoop
 import SystemdBus
 import Wire
 
-/// Sees to it that a unit with `Exclusive=` runs on one machine only, also when this one is cut off and when
-/// this program hangs or is killed.
+/// Ensures that a unit with `Exclusive=` runs on at most one machine, even if this machine is
+/// partitioned or this process hangs or is killed.
 ///
-/// Picture a night train's brake: it comes on by itself unless the driver's foot keeps it off. The foot is a
-/// lease in the store, on which this machine holds a claim (a lock) for each such unit. The brake is a timer
-/// of systemd's for each, which ends the unit. Only an answer of the store that the lease lives on winds the
-/// timer up again. So a unit has ended here before another machine can have the claim:
+/// The machine holds a claim (a lock in the store, attached to a lease) for each such unit. Each
+/// unit also has a systemd timer that stops it, and only a successful renewal of the lease restarts
+/// that timer. So the unit has stopped here before another machine can acquire the claim:
 ///
-///     kept alive ── 2 s at most until it is heard ── `fuse` ── stopped, 2 s later killed ── the lease ends
+///     renewal ── reply within 2 s ── `fuse` ── stop, SIGKILL 2 s later ── the lease expires
 final class Fence {
     /// Seconds; a machine that begins anew finds its own again.
     private static let life: Int64 = 15
@@ -103,7 +102,7 @@ final class Fence {
     private func blown(_ unit: String) {
         guard claims.removeValue(forKey: unit) != nil else { return }
         log.warning(
-            "'\(unit)' was ended: the store did not confirm in time that no other machine may run it"
+            "stopped exclusive unit '\(unit)': its lock in the store was not renewed in time"
         )
         errands.removeValue(forKey: unit)?.cancel()
     }
@@ -213,7 +212,8 @@ final class Fence {
         bus.order(.restart, Fence.timer(of: unit)) { [weak self] why in
             guard let self else { return }
             if let why {
-                return log.error("'\(unit)' cannot be started: its fence does not stand: \(why)")
+                return log.error(
+                    "cannot start exclusive unit '\(unit)': cannot start its fence timer: \(why)")
             }
             guard claims[unit] == .locked else { return }
             claims[unit] = .held

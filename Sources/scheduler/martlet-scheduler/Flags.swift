@@ -13,69 +13,74 @@ struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "What this machine is called in the cluster. Default: its host name.",
+            "Name of this machine in the cluster. Default: the host name.",
             valueName: "name"))
     var machine: String?
 
     @Option(
         help: ArgumentHelp(
-            "What units may ask of a machine: 'disk=ssd'. May be repeated, also with the same label.",
+            "Label of this machine that units can select, such as 'disk=ssd'. Can be "
+                + "repeated, also with several values for one label.",
             valueName: "label=value"))
     var label: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Cores that units may ask for in all, as in '3.5'. Default: all of them.",
-            valueName: "number"))
+            "CPU capacity for units, in cores, such as '3.5'. Default: all cores.",
+            valueName: "cores"))
     var cpu: String?
 
     @Option(
         help: ArgumentHelp(
-            "Memory that units may ask for in all, as in '3GiB'. Default: all but a tenth.",
+            "Memory capacity for units, such as '3GiB'. Default: 90% of the machine's memory.",
             valueName: "size"))
     var memory: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where this machine keeps what was assigned to it. Default: /var/lib/martlet/scheduler.",
-            valueName: "folder"))
+            "Directory that keeps this machine's assignments across reboots. Default: "
+                + "/var/lib/martlet/scheduler, or ~/.local/state/martlet/scheduler with --user.",
+            valueName: "directory"))
     var data: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where units' files are put for systemd. Default: /run/systemd/system.",
-            valueName: "folder"))
+            "Directory to install unit files in. Default: /run/systemd/system, or "
+                + "$XDG_RUNTIME_DIR/systemd/user with --user.",
+            valueName: "directory"))
     var units: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where logs, commands and shells are asked for, and whether this machine is alive. Default: port 2385 "
-                + "of all addresses with certificates, and any free port of the loopback without.",
+            "Address to serve logs, exec sessions, shells and reachability probes on. "
+                + "Default: 0.0.0.0:2385 with certificates (a free port if that one is in use), "
+                + "and a free port on 127.0.0.1 without.",
             valueName: "address"))
     var listen: String?
 
     @Option(
         help: ArgumentHelp(
-            "Serve fleet's HTTP API on this unix socket, for tools that speak it. Whoever may open it "
-                + "commands every unit.", valueName: "path"))
+            "Serve fleet's HTTP API on this unix socket. Anyone who can open the socket "
+                + "controls every unit in the cluster.", valueName: "path"))
     var fleetSocket: String?
 
     @Option(
         help: ArgumentHelp(
-            "Who may open that socket beside this program's user. Default: its own group.",
+            "Group that may open the fleet socket, in addition to the daemon's user. "
+                + "Default: the daemon's group.",
             valueName: "group"))
     var fleetGroup: String?
 
-    @Flag(help: "Run units as those of this user, by the user's own systemd.")
+    @Flag(help: "Run units in the current user's systemd instance, not the system's.")
     var user = false
 
-    @Flag(help: "Only take part in deciding where units run; run none here.")
+    @Flag(help: "Take part in scheduling, but run no units on this machine.")
     var noUnits = false
 
     @Flag(
         help: ArgumentHelp(
-            "Now and then move a few units from the fullest machines to much emptier ones. What the scheduler that "
-                + "decides was told counts, so tell all."))
+            "Periodically move a few units from the fullest machines to much emptier ones. "
+                + "Only the leader's setting applies; set it on every machine."))
     var rebalance = false
 }
 
@@ -102,8 +107,8 @@ struct Options {
         machine = flags.machine ?? ThisMachine.name
         guard !machine.isEmpty, machine.utf8.count <= 64, !machine.contains("/") else {
             throw ValidationError(
-                "the machine is called '\(machine)': a name has 1 to 64 bytes and no '/'. Say another "
-                    + "with --machine")
+                "invalid machine name '\(machine)': expected 1 to 64 bytes without '/'; set "
+                    + "another name with --machine")
         }
         record = try Options.record(flags)
         fleetSocket = flags.fleetSocket
@@ -119,7 +124,7 @@ struct Options {
                 let units = flags.units ?? runtime["XDG_RUNTIME_DIR"].map({ $0 + "/systemd/user" })
             else {
                 throw ValidationError(
-                    "--user needs the variables HOME and XDG_RUNTIME_DIR, or --data and --units")
+                    "--user requires HOME and XDG_RUNTIME_DIR to be set, or --data and --units")
             }
             (self.data, self.units) = (data, units)
         } else {
@@ -138,7 +143,7 @@ struct Options {
         for text in flags.label {
             let halves = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard halves.count == 2 else {
-                throw ValidationError("--label '\(text)': write 'label=value'")
+                throw ValidationError("invalid --label '\(text)': expected LABEL=VALUE")
             }
             labels.append(MachineLabel(name: halves[0], value: halves[1]))
         }

@@ -5,10 +5,11 @@ import Fleet
 import HTTP
 import Wire
 
-/// fleet's HTTP API v1 on a unix socket: whoever may open it commands the cluster's units.
+/// Serves fleet's HTTP API v1 on a unix socket. Anyone who can open the socket controls every unit
+/// in the cluster.
 ///
-/// The units are followed from the first request on, and for a while after the last one: a list of many
-/// pages costs the store nothing.
+/// The cluster state is cached and watched from the first request until 60 seconds after the last
+/// one, so that listing many pages causes no extra reads from the store.
 final class FleetDesk {
     private struct Made {
         var prefix: [UInt8]
@@ -22,20 +23,20 @@ final class FleetDesk {
     private var timer: Timer?
     private var replicas: [Replica] = []
     private var book = UnitBook()
-    /// Of each key that may be written here.
+    /// The modification revision of each key that this server may write.
     private var revisions: [[UInt8]: Int64] = [:]
     private var missing = 0
-    /// Why the store cannot be followed.
+    /// Why the cache is stale; nil while it is current.
     private var trouble: String?
-    /// Requests that came before all was read.
+    /// Requests that arrived before the cache was loaded.
     private var early: [Exchange] = []
-    /// Changes that are made, and not in the book yet.
+    /// Writes that are committed but not yet in the cache.
     private var made: [Made] = []
-    /// How far the book is, by what is followed.
+    /// The revision that the cache has reached, for each watched prefix.
     private var heard: [[UInt8]: Int64] = [:]
 
     private static let patience = Instant.Span.seconds(60)
-    /// Times that a change is tried when others change the same.
+    /// How often a write is attempted when it conflicts with other writes.
     private static let attempts = 5
     private static let connections = 256
 
@@ -55,7 +56,7 @@ final class FleetDesk {
         rest()
     }
 
-    // MARK: The book
+    // MARK: Cache
 
     private func enter(_ exchange: Exchange) {
         timer?.start(after: FleetDesk.patience)
@@ -109,7 +110,7 @@ final class FleetDesk {
         }
     }
 
-    /// Whoever has changed something finds it so when he looks next.
+    /// Answers a write only once the cache includes it, so that clients read their own writes.
     private func settle(_ prefix: [UInt8], _ revision: Int64) {
         heard[prefix] = revision
         let (done, rest) = (made.filter(isHeard), made.filter { !isHeard($0) })
@@ -121,7 +122,7 @@ final class FleetDesk {
         change.revision <= heard[change.prefix] ?? 0
     }
 
-    /// Those who wait for a store that is away. What is done is done.
+    /// Answers everything that waits for the store: queued requests fail, committed writes succeed.
     private func dismiss(_ why: String) {
         for exchange in early { exchange.answer(.unavailable(why)) }
         for change in made { change.exchange.answer(change.answer) }
@@ -129,10 +130,10 @@ final class FleetDesk {
         made = []
     }
 
-    /// Nobody has asked for long.
+    /// Drops the cache and its watches.
     private func rest() {
         for replica in replicas { replica.cancel() }
-        dismiss("this program forgets it")
+        dismiss("the fleet API was idle or is shutting down")
         replicas = []
         book = UnitBook()
         revisions = [:]
@@ -178,13 +179,15 @@ final class FleetDesk {
                         answer: answer))
                 settle(prefix, heard[prefix] ?? 0)
             case .success(let other) where attempt < FleetDesk.attempts:
-                // Somebody else was quicker: looked at again as it is now.
+                // Another client wrote first: plan the request again with the current values.
                 for (change, found) in zip(changes, other.responses) {
                     guard case .range(let range)? = found.response else { continue }
                     note(change.key, range.kvs.first)
                 }
                 serve(exchange, attempt: attempt + 1)
-            case .success: exchange.answer(.unavailable("others change the same all the time"))
+            case .success:
+                exchange.answer(
+                    .unavailable("too many concurrent changes to the same object; retry"))
             case .failure(let failure): exchange.answer(.unavailable(failure.message))
             }
         }

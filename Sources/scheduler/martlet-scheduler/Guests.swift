@@ -7,7 +7,8 @@ import Tickets
 import UnitFiles
 import Wire
 
-/// Commands that systemd runs for callers. The line to it is there while there are any.
+/// Runs the commands of exec sessions as transient systemd units. It is connected to systemd only
+/// while a command is running.
 final class Guests {
     private let loop: Loop
     private let options: Options
@@ -21,12 +22,12 @@ final class Guests {
         self.log = log
     }
 
-    /// Beside a unit, or on the machine itself.
+    /// Runs the ticket's command in `unit`, or on the host if `unit` is nil.
     func run(
         _ paper: CallTicket, beside unit: UnitName?, _ id: String, _ visit: Visit, _ window: Window?
     ) {
         guard let bus = line() else {
-            return visit.fail(.internal, "systemd of '\(options.machine)' cannot be reached")
+            return visit.fail(.internal, "cannot connect to systemd on '\(options.machine)'")
         }
         let name = "martlet-call-\(id).service"
         guard let unit else {
@@ -39,7 +40,7 @@ final class Guests {
             guard let self, !visit.isOver else { return }
             guard let home else {
                 return visit.fail(
-                    .keyNotFound, "'\(unit)' has no process on '\(options.machine)' now")
+                    .keyNotFound, "'\(unit)' has no running process on '\(options.machine)'")
             }
             let house = House(
                 process: home.process, group: "\(home.group)/martlet-\(id)",
@@ -49,7 +50,7 @@ final class Guests {
         }
     }
 
-    /// As the user has it.
+    /// The user's login shell.
     private static let shell = ["/bin/sh", "-c", "exec \"${SHELL:-/bin/sh}\" -l"]
 
     private func begin(
@@ -86,12 +87,12 @@ final class Guests {
         bus.begin(guest) { [weak self] why in
             guard let why else { return visit.begin() }
             self?.left(name)
-            visit.fail(.internal, "systemd does not run it: \(why)")
+            visit.fail(.internal, "systemd cannot start the command: \(why)")
         }
         Pipe.letGo(descriptors)
     }
 
-    // MARK: The line to systemd
+    // MARK: Connection to systemd
 
     private func line() -> SystemdBus? {
         if let bus { return bus }
@@ -103,7 +104,7 @@ final class Guests {
             self.bus = bus
             return bus
         } catch {
-            log.warning("commands cannot be run for callers: \(error)")
+            log.warning("cannot run exec sessions: \(error)")
             return nil
         }
     }
@@ -113,7 +114,7 @@ final class Guests {
             return
         }
         bus?.leave(of: unit.name) { [weak self] leave in
-            // It may only not have begun yet.
+            // The unit may be inactive because it has not started yet.
             guard leave.how != 0 || unit.active == "failed" else { return }
             self?.bus?.forget(unit.name)
             visit.ended(UInt32(bitPattern: leave.how == 1 ? leave.status : 128 + leave.status))

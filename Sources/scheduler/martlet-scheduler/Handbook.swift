@@ -1,14 +1,16 @@
 import ArgumentParser
 import Roff
+import UnitFiles
 
-/// The manual page, martlet-scheduler(8): its settings come from the flags themselves.
+/// The man page martlet-scheduler(8). Its OPTIONS come from the flags, and its UNIT OPTIONS from
+/// the parser's table.
 enum Handbook {
     static var page: Page {
         Page(
             daemon: MartletScheduler._dumpHelp(), version: Options.version,
             [
-                places, life, jobs, owners, fleet, differences, calls, gateway, rights, files,
-                signals,
+                scheduling, unitOptions, jobs, namespaces, differences, sessions, fleetAPI,
+                accessControl, files, signals,
             ],
             seeAlso: [
                 ("martlet", 1), ("martlet-unit", 1), ("martlet-machine", 1), ("martlet-store", 8),
@@ -16,40 +18,24 @@ enum Handbook {
             ])
     }
 
-    private static let places = Chapter(
-        "What a unit asks of a machine",
+    private static let scheduling = Chapter(
+        "Scheduling",
         [
-            "In a section [X-Martlet] of its file. '%n', '%N', '%p' and '%i' stand for what they do in "
-                + "systemd. All of fleet's settings may stand there, too. A setting that is not known is "
-                + "refused when the unit is submitted.",
-            "A unit stays where it is while other machines become emptier. With --rebalance a few leave the "
-                + "fullest machines every ten minutes, each when its new copy runs; those that are Exclusive=, "
-                + "Sticky= or Pack= do not.",
-        ],
-        terms: [
-            ("CPU=", "Cores, as in '2', '0.25' or '250m'."),
-            ("Memory=", "As in '512M' or '2G'."),
-            (
-                "Ports=",
-                "Ports of the machine, as in '80 443'; units that want the same one do not go together."
-            ),
-            (
-                "Spread=",
-                "A label, as in 'zone': instances go to machines that differ in it, as far as they can."
-            ),
-            (
-                "Pack=",
-                "With 'yes' it goes to the fullest machine that has room, so that others stay empty."
-            ),
-            (
-                "Prefer=, Avoid=",
-                "Labels of machines that are better, or worse, than others: 'disk=ssd'."
-            ),
-            (
-                "Priority=",
-                "0 to 100: who waits with a higher one is placed first, and may take the place of one with a "
-                    + "lower."
-            ),
+            """
+            The leader assigns each unit to one of the least loaded machines that meet its \
+            requirements. If there is none, the unit is pending, and 'martlet unit why' shows how \
+            many machines each requirement has ruled out.
+            """,
+            """
+            A unit is not moved just because other machines become emptier. With --rebalance, up \
+            to 1% of the units (at least one) leave the fullest machines every ten minutes, and \
+            each is stopped only once its new copy runs. Units with Exclusive=, Sticky=, Pack=, \
+            Global=, MachineID= or MachineOf= are never rebalanced.
+            """,
+            """
+            When a machine's registration in the store expires, up to three other machines probe \
+            its --listen port. Its units are rescheduled only if none of them reaches it.
+            """,
         ],
         example: """
             [Service]
@@ -61,58 +47,31 @@ enum Handbook {
             MachineMetadata=disk=ssd cores>=4
             """)
 
-    private static let life = Chapter(
-        "How a unit lives",
-        ["In the same section:"],
-        terms: [
-            ("Count=", "How many instances a template has; see also 'martlet unit scale'."),
-            (
-                "Update=",
-                "How instances of a template get another text: 'parallel=2' at a time; 'surge=1' more than "
-                    + "Count= meanwhile; 'canary=1' first, and the others when somebody says that it is good; good "
-                    + "is who is well for 'healthy=2s', within 'deadline=5m'; with 'revert=yes' all go back to "
-                    + "the old text when one is not. Type=notify lets a unit say when it is up."
-            ),
-            (
-                "Health=",
-                "Whether it is well beyond what systemd says: '8080 http:/healthz 200', '8080 tcp', "
-                    + "'exec:/usr/bin/test -e /run/fine'."
-            ),
-            (
-                "Retry=",
-                "How often a unit that fails is started again where it is before it goes elsewhere, and after "
-                    + "which pause, which doubles: 'attempts=5 pause=1s'."
-            ),
-            (
-                "Exclusive=",
-                "With 'yes' it never runs twice, not even for a moment: a machine that is cut off stops it "
-                    + "before another may start it."
-            ),
-            (
-                "Sticky=",
-                "For so long it waits for a machine that is away, as its data are there: '10m', or 'yes' for "
-                    + "ever. It is not moved without need."
-            ),
-            (
-                "Drain=",
-                "So many instances may be away at once because machines are emptied; 1, unless it says "
-                    + "otherwise."
-            ),
-            (
-                "Secret=",
-                "Names of what the cluster keeps for it; it finds them in $CREDENTIALS_DIRECTORY."
-            ),
-        ])
+    private static let unitOptions = Chapter(
+        "Unit options",
+        [
+            """
+            These options go in the [X-Martlet] section of a unit file. The options that come from \
+            fleet are also valid in [X-Fleet]. An unknown option or an invalid value is rejected \
+            when the unit is submitted. The specifiers %n, %N, %p, %i and %% are expanded as in \
+            systemd.
+            """,
+            """
+            A list is separated by spaces, and an item that contains a space needs double quotes. \
+            Repeating a list option adds to the list, up to \(UnitFiles.Limits.list) items. A \
+            DURATION is an integer with the suffix ms, s, m or h, and is at most 30 days.
+            """,
+        ],
+        terms: SchedulingOption.all.map { ("\($0.name)=", $0.documentation) })
 
     private static let jobs = Chapter(
         "Jobs",
         [
-            "What has an end is not started again when it has ended well. It runs at least once: when its machine "
-                + "is lost before the cluster has heard of the end, another one begins it anew."
-        ],
-        terms: [
-            ("Job=", "With 'yes' it is a job."),
-            ("Schedule=", "When a job begins, as OnCalendar= has it, in UTC."),
+            """
+            A unit with Job= or Schedule= runs to completion and is not started again after it \
+            succeeds. It runs at least once: if its machine is lost before the cluster has \
+            recorded the result, it runs again on another machine.
+            """
         ],
         example: """
             [Service]
@@ -122,14 +81,28 @@ enum Handbook {
             Schedule=*-*-* 03:00:00
             """)
 
-    private static let owners = Chapter(
-        "Units of several owners",
+    private static let namespaces = Chapter(
+        "Namespaces",
         [
-            "The name of a unit may begin with whose it is: 'shop:web.service'. 'Namespace=shop' in the file, "
-                + "'martlet --namespace shop' or MARTLET_NAMESPACE say so, too. In such a unit Conflicts=, Replaces= "
-                + "and MachineOf= mean units of the same owner, where they name no other.",
-            "'martlet store role add shop --units-of shop' makes a role that lets people see and change these "
-                + "units and no others. Who has changed which unit is in the log of the store (its setting audit).",
+            """
+            A namespace is a prefix of a unit's name, as in 'shop:web.service'. Select one with \
+            'martlet --namespace shop', MARTLET_NAMESPACE, or Namespace=shop in the unit file. In \
+            such a unit, names in Conflicts=, Replaces= and MachineOf= refer to the same namespace \
+            unless they have a prefix of their own, and Secret= refers to that namespace's secrets.
+            """,
+            """
+            With authentication enabled, 'martlet store role add shop --units-of shop' creates a \
+            role that can view and change the units of that namespace, read their logs and run \
+            commands in them. It can also list the machines. The store's audit log records who \
+            changed which unit; see --audit in martlet-store(8).
+            """,
+            """
+            Namespaces do not isolate running units. A unit file is installed as submitted and \
+            runs as root unless it sets User= itself, and there are no quotas. Anyone who can \
+            submit a unit in any namespace can therefore run code as root on every machine that \
+            runs units, and read the secrets and credentials there. Use namespaces to prevent \
+            mistakes among users who trust each other, not as a security boundary.
+            """,
         ],
         example: """
             martlet store role add shop --units-of shop
@@ -138,102 +111,98 @@ enum Handbook {
             martlet unit start web.service --namespace shop --user alice
             """)
 
-    private static let fleet = Chapter(
-        "Settings of fleet",
-        [
-            "In a section [X-Fleet], with their meaning, and their old names (X-ConditionMachineOf=, …):"
-        ],
-        terms: [
-            ("MachineID=", "This machine: its id, the first 8 letters of it, or its name."),
-            ("MachineOf=", "Where these units are; it goes where they go."),
-            (
-                "MachineMetadata=",
-                "Labels of the machine. Values of one label are alternatives, labels are not. Besides '=' "
-                    + "there are '!=', '<', '<=', '>' and '>='."
-            ),
-            (
-                "Conflicts=",
-                "Names, with wildcards, of units that are not to be there. It holds both ways."
-            ),
-            ("Replaces=", "The same, but those give way."),
-            ("Global=", "With 'true' it is on every machine that suits."),
-        ],
-        example: """
-            [X-Fleet]
-            MachineMetadata="region=north" "disk=ssd"
-            Conflicts=web@*.service
-            """)
-
     private static let differences = Chapter(
-        "What is not as fleet had it",
-        ["Units, templates and instances work as they are. These things were mended:"],
+        "Differences from fleet",
+        [
+            "Units, templates and instances written for fleet work unchanged, with these differences:"
+        ],
         terms: [
             (
-                "Nothing stops by itself",
-                "fleet stopped its units when it was restarted, and when its store was slow or away. Here they go "
-                    + "on."
+                "Units keep running",
+                """
+                fleet stopped its units when it restarted, and when its store was slow or \
+                unreachable. Martlet leaves them running.
+                """
             ),
             (
-                "A unit that crashes is started again",
-                "fleet called it launched and left it dead. Here it is started anew, and elsewhere if need be."
-            ),
-            ("A unit that waits says why", "At once, with how many machines lack what."),
-            (
-                "Mistakes are told",
-                "fleet ignored settings that it did not know, and metadata without exactly one '='."
+                "Failed units are restarted",
+                """
+                fleet reported a crashed unit as launched and left it dead. Martlet restarts it, \
+                on another machine if necessary.
+                """
             ),
             (
-                "Machines have several values of one label",
-                "fleet kept the last one, and had no comparison but '='."
+                "Pending units have a reason",
+                "The reason is available at once, with the number of machines for each cause."
             ),
             (
-                "Who must give way finds a place that suits him",
-                "fleet did not look at what a unit wanted that Replaces= had moved."
+                "Invalid options are rejected",
+                "fleet ignored unknown options, and metadata without exactly one '='."
             ),
             (
-                "One failure holds up nobody else",
-                "fleet gave up all that was to be done on a machine at the first error."
+                "A label can have several values",
+                "fleet kept only the last value, and had no comparison other than '='."
             ),
             (
-                "The emptiest machine is the one with most room",
-                "fleet counted units, whatever they took."
+                "Replaced units keep their requirements",
+                "fleet ignored the requirements of a unit that it moved because of Replaces=."
             ),
             (
-                "The store is not a way to become root",
-                "Units lie where programs that use the keys API cannot write."
+                "One failure does not block other units",
+                "fleet abandoned all remaining work on a machine at the first error."
+            ),
+            (
+                "Load is measured in CPU and memory",
+                "fleet counted the units on a machine, regardless of their size."
+            ),
+            (
+                "The keys API cannot submit units",
+                """
+                Units are stored where clients of the v2 keys API cannot write, so that API is not \
+                a way to become root.
+                """
             ),
         ])
 
-    private static let gateway = Chapter(
-        "Fleet's HTTP API",
+    private static let sessions = Chapter(
+        "Logs and exec sessions",
         [
-            "With --fleet-socket PATH tools made for fleet read on: '/fleet/v1' with units, state, machines and "
-                + "discovery, and '/metrics' for Prometheus. Whoever may open the socket may run anything as root "
-                + "on every machine; the file has mode 0660, and --fleet-group names its group."
+            """
+            'martlet unit journal', 'unit exec', 'unit status', 'machine shell' and 'top' connect \
+            to the scheduler of the machine concerned, on its --listen port. The scheduler has no \
+            user database. For logs, exec sessions and shells, the client writes a ticket to the \
+            store, which checks its permission ('martlet store role grant ROLE --machine-access \
+            journal|exec|shell') and records the request. The machine accepts each ticket once.
+            """,
+            """
+            systemd runs each command in a transient unit named 'martlet-call-ID.service'. The \
+            command is killed when the client disconnects.
+            """,
+        ])
+
+    private static let fleetAPI = Chapter(
+        "Fleet API",
+        [
+            """
+            With --fleet-socket PATH, the daemon serves fleet's HTTP API for existing tools: units, \
+            state, machines and discovery under '/fleet/v1', and Prometheus metrics at '/metrics'. \
+            Anyone who can open the socket can run anything as root on every machine. The socket \
+            has mode 0660, and --fleet-group sets its group.
+            """
         ],
         example: """
             martlet-scheduler --fleet-socket /run/martlet/scheduler/fleet.sock --fleet-group fleet
             fleetctl --endpoint unix:///run/martlet/scheduler/fleet.sock list-units
             """)
 
-    private static let rights = Chapter(
+    private static let accessControl = Chapter(
         "Access control",
         [
-            "Where the store asks for rights, this program needs the role 'root': by the store's unix socket a "
-                + "process of root has it."
-        ])
-
-    private static let calls = Chapter(
-        "Logs, commands and shells",
-        [
-            "'martlet unit journal', 'unit exec', 'unit status', 'machine shell' and 'top' talk to the "
-                + "scheduler of the machine in question, at the port of --listen. It knows no users: the "
-                + "store gives a ticket to whoever may have one ('martlet store role grant ROLE --call "
-                + "journal|exec|shell'), writes down who asked for it, and a machine takes each ticket once. "
-                + "Commands are run by systemd, in units 'martlet-call-ID.service', and end with the line to "
-                + "whoever wants them.",
-            "The same port says whether the machine is alive. A machine that the store has lost counts as "
-                + "down when some others do not reach it either; until then its units are not moved.",
+            """
+            If the store has authentication enabled, the daemon needs the role 'root'. A process \
+            that runs as root has this role on the store's unix socket. On a worker, the daemon \
+            uses the worker's restricted permissions and only runs units.
+            """
         ])
 
     private static let files = Chapter(
@@ -241,22 +210,27 @@ enum Handbook {
         terms: [
             (
                 "/run/systemd/system",
-                "The files of the units that are assigned to this machine, exactly as submitted, and the "
-                    + "links of their [Install] sections."
+                """
+                The unit files that are assigned to this machine, exactly as submitted, and the \
+                links of their [Install] sections.
+                """
             ),
-            ("/run/systemd/martlet", "Their secrets."),
+            ("/run/systemd/martlet", "The secrets of those units."),
             ("/etc/martlet/scheduler.conf", "The configuration; see --config."),
             (
                 "/etc/martlet/cluster.conf",
                 "The store's endpoints and the certificate; see --store."
             ),
-            ("/var/lib/martlet/scheduler", "The assigned units, kept across reboots."),
+            ("/var/lib/martlet/scheduler", "This machine's assignments, kept across reboots."),
         ])
 
     private static let signals = Chapter(
         "Signals",
         terms: [
-            ("SIGTERM, SIGINT", "Stop; units go on. With the second one, at once."),
-            ("SIGHUP", "Read the certificates anew; a change of the files is noticed, too."),
+            (
+                "SIGTERM, SIGINT",
+                "Shut down cleanly; units keep running. A second signal exits immediately."
+            ),
+            ("SIGHUP", "Reload the certificates. They are also reloaded when their files change."),
         ])
 }

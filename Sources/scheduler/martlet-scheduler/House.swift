@@ -2,7 +2,8 @@ import CLinux
 import Daemon
 import Glibc
 
-/// Where a command runs and who lives there: what `Attendant` and `Visitor` are told, and how they look.
+/// The command of an exec session and where it runs. It is passed to `Attendant` and `Visitor` as
+/// arguments, and has the /proc and cgroup helpers that both use.
 struct House {
     private(set) var process: Int32 = 0
     private(set) var group = ""
@@ -16,7 +17,7 @@ struct House {
         self.command = command
     }
 
-    /// From `words`.
+    /// Parses the output of `words`.
     init(_ words: ArraySlice<String>) {
         let words = Array(words)
         guard words.count > 3 else {
@@ -31,7 +32,7 @@ struct House {
 
     var words: [String] { ["\(process)", group, hasTerminal ? "tty" : "pipes"] + command }
 
-    /// Beside a unit, not on the machine itself.
+    /// Whether the command runs in a unit rather than on the host.
     var isUnit: Bool { process > 0 }
 
     static var program: String {
@@ -39,13 +40,14 @@ struct House {
         let count = unsafe readlink("/proc/self/exe", &path, path.count - 1)
         let text = String(
             decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        // By name: the file may have been replaced, or be the multi-call binary that this name links to.
+        // Use the name: the file may have been replaced, or be the multi-call binary that this name
+        // links to.
         return (text.lastIndex(of: "/").map { String(text[...$0]) } ?? "") + "martlet-scheduler"
     }
 
     // MARK: Namespaces
 
-    /// Those that a process can go to by itself; clone(2).
+    /// The namespaces that a process can join directly; clone(2).
     private static let kinds: [(name: String, flag: Int32)] = [
         ("user", 0x1000_0000), ("mnt", 0x0002_0000), ("net", 0x4000_0000), ("ipc", 0x0800_0000),
         ("uts", 0x0400_0000), ("cgroup", 0x0200_0000),
@@ -60,12 +62,12 @@ struct House {
         return own.st_ino == other.st_ino && own.st_dev == other.st_dev
     }
 
-    /// In which the unit is, and we are not.
+    /// The flags of the namespaces in which the unit differs from this process.
     var foreignKinds: Int32 {
         House.kinds.filter { !House.isSame($0.name, process) }.reduce(0) { $0 | $1.flag }
     }
 
-    /// Only children can live with others' processes.
+    /// Joins the unit's PID namespace. This affects only children of this process.
     func enterProcesses() {
         guard !House.isSame("pid", process) else { return }
         let descriptor = martlet_process(process)
@@ -75,7 +77,7 @@ struct House {
 
     // MARK: Cgroups
 
-    /// Beside the older hierarchies it has a place of its own.
+    /// The cgroup v2 mount point, which differs on hosts with the hybrid hierarchy.
     private static var root: String {
         unsafe access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) == 0
             ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup"
@@ -113,7 +115,7 @@ struct House {
         return unsafe Glibc.write(descriptor, bytes, bytes.count) == bytes.count
     }
 
-    /// Says why on standard error; gives back the exit code.
+    /// Prints the message and `errno` to standard error, and returns `code`.
     static func complain(_ what: String, _ code: Int32) -> Int32 {
         let why = unsafe String(cString: strerror(errno))
         let line = Array("martlet: \(what): \(why.prefix(1).lowercased())\(why.dropFirst())\n".utf8)

@@ -8,7 +8,10 @@ import SystemdBus
 import UnitFiles
 import Wire
 
-/// This machine's units: what was assigned to it, on the one side, and its systemd on the other.
+/// The agent: runs the units that are assigned to this machine.
+///
+/// It registers the machine in the store, watches its assignments and systemd, feeds both to
+/// `Reconciler`, and performs the resulting actions.
 final class MachineDesk {
     struct Failure: Error, CustomStringConvertible {
         var description: String
@@ -31,17 +34,17 @@ final class MachineDesk {
     private var checkups: Checkups?
     private var fence: Fence?
     private var meter: Meter?
-    /// It is known what the store wants, or there was no use in waiting for it.
+    /// The assignments have been read from the store, or the wait for them has timed out.
     private var isReady = false
     private var isPlanning = false
     private var up: Set<String> = []
     private var load: Machine.Load?
-    /// How often somebody else was found under this machine's name and id.
+    /// How often a record with this machine's name and ID, but another boot ID, was found.
     private var strangers = 0
     private let thrift: Thrift
 
     private static let rest = Instant.Span.seconds(1)
-    /// Records of a machine that is gone are gone before it is asked so often.
+    /// The record from before a reboot expires within this many attempts to register.
     private static let patience = 8
 
     init(_ client: Client, _ options: Options, _ log: Log) throws(Failure) {
@@ -57,9 +60,10 @@ final class MachineDesk {
         }
         records = OwnRecords(client) { why in
             if let why {
-                log.warning("the store cannot be told of this machine: \(why); its units go on")
+                log.warning(
+                    "cannot update this machine's status in the store: \(why); units keep running")
             } else {
-                log.info("the store knows of this machine again")
+                log.info("this machine is registered in the store again")
             }
         }
         try remember()
@@ -77,7 +81,7 @@ final class MachineDesk {
         let loop = client.loop
         checkups = Checkups(on: loop) { [weak self] unit, health in
             guard let self else { return }
-            if case .unwell(let why) = health { log.warning("'\(unit)' is unwell: \(why)") }
+            if case .unwell(let why) = health { log.warning("'\(unit)' is unhealthy: \(why)") }
             reconciler.looked(unit, health, at: client.loop.now)
             planSoon()
         }
@@ -96,13 +100,13 @@ final class MachineDesk {
         }
     }
 
-    // MARK: What was there before
+    // MARK: Saved state
 
     private func remember() throws(Failure) {
         do throws(SmallFile.Fault) {
             for (name, assignment) in try papers.noted() {
                 guard let assignment else {
-                    log.warning("the note about '\(name)' cannot be read, and is passed over")
+                    log.warning("ignoring the saved assignment of '\(name)': cannot read it")
                     continue
                 }
                 if try papers.upgrade(name, assignment.order) { reconciler.requireReload() }
@@ -118,13 +122,14 @@ final class MachineDesk {
     private static func unusable(_ options: Options, _ fault: SmallFile.Fault) -> Failure {
         Failure(
             description:
-                "cannot use '\(options.data)' and '\(options.units)': \(fault). Start it as root, with "
-                + "--user, or with other folders (--data, --units)")
+                "cannot use the directories '\(options.data)' and '\(options.units)': "
+                + "\(fault); run as root, use --user, or choose others with --data and --units")
     }
 
-    // MARK: The cluster
+    // MARK: Registration and assignments
 
-    /// Two machines of one name would take each other's units.
+    /// Registers this machine unless its name is in use: two machines with one name would run each
+    /// other's units.
     private func join() {
         let key = SystemKeys.machines + Array(options.machine.utf8)
         client.range(RangeRequest(key: key), Patience(timeout: nil, rounds: nil)) {
@@ -134,7 +139,7 @@ final class MachineDesk {
             case .failure(.cancelled): break
             case .failure(let failure):
                 self?.log.warning(
-                    "the store does not let this machine in: \(failure.message); it is asked again")
+                    "cannot register this machine in the store: \(failure.message); retrying")
                 self?.joinLater()
             }
         }
@@ -144,8 +149,9 @@ final class MachineDesk {
         let known = other.flatMap { try? MachineRecord(decoding: $0.value.span) }
         if let known, known.id != options.record.id {
             log.error(
-                "another machine is called '\(options.machine)', at \(known.address): give one of them "
-                    + "another name with --machine; until then nothing is run here")
+                "machine name '\(options.machine)' is already used by the machine at "
+                    + "\(known.address); rename one of them with --machine; no units are started "
+                    + "here until then")
             lonely?.stop()
             return joinLater()
         }
@@ -156,25 +162,26 @@ final class MachineDesk {
         follow()
     }
 
-    /// Whether the store has had this machine's record since the daemon started.
+    /// Whether this machine's record has reached the store since the daemon started.
     var isRegistered: Bool {
         if hasJoined, records.isSettled { wasRegistered = true }
         return wasRegistered
     }
 
-    /// It is this machine's own last life, which the store forgets in a moment; or a copy of the machine.
+    /// The record is either from this machine's previous boot, and about to expire, or from a clone
+    /// of this machine.
     private func wait(for stranger: MachineRecord) {
         lonely?.stop()
         strangers += 1
         guard strangers > MachineDesk.patience else { return joinLater(.seconds(2)) }
         log.error(
-            "a copy of this machine is there already, at \(stranger.address), with the same /etc/machine-id: "
-                + "make a new one here ('systemd-machine-id-setup'), and another name; until then nothing "
-                + "is run here")
+            "a machine with the same name and /etc/machine-id is already registered at "
+                + "\(stranger.address); run 'systemd-machine-id-setup' to create a new ID here, "
+                + "and choose another name; no units are started here until then")
         joinLater()
     }
 
-    /// Who this machine is, and how busy.
+    /// Publishes this machine's record, including its load.
     private func tell() {
         var record = options.record
         record.load = load.map { MachineLoad($0) }
@@ -207,7 +214,8 @@ final class MachineDesk {
                     guard let pair = event.kv else { continue }
                     note(pair.key, event.type == .put ? pair.value : nil)
                 }
-            case .stale(let why): log.warning("the store is away: \(why); units go on")
+            case .stale(let why):
+                log.warning("lost the connection to the store: \(why); units keep running")
             case .fresh: break
             }
             planSoon()
@@ -221,14 +229,14 @@ final class MachineDesk {
 
     private func note(_ key: [UInt8], _ value: [UInt8]?) {
         guard let name = name(of: key) else {
-            return log.warning("an assignment without a proper name is passed over")
+            return log.warning("ignoring an assignment with an invalid unit name")
         }
         guard let value else { return reconciler.missing(name) }
         guard let assignment = try? Assignment(decoding: value.span) else {
-            return log.warning("the assignment of '\(name)' cannot be read, and changes nothing")
+            return log.warning("ignoring the assignment of '\(name)': cannot decode it")
         }
         guard assignment.text.utf8.count <= UnitFiles.Limits.file else {
-            return log.warning("the assignment of '\(name)' is too long, and changes nothing")
+            return log.warning("ignoring the assignment of '\(name)': the unit file is too large")
         }
         if reconciler.terms(of: name) == nil, let owner = papers.owner(of: name) {
             return refuse(name, assignment, owner)
@@ -236,15 +244,15 @@ final class MachineDesk {
         reconciler.order(name, assignment.order)
     }
 
-    /// What belongs to the machine itself stays as it is.
+    /// Rejects an assignment that would override one of the host's own units.
     private func refuse(_ name: String, _ assignment: Assignment, _ owner: String) {
         let key = SystemKeys.report(of: name, by: options.machine)
         guard assignment.target != .gone else {
             records.want(key, nil)
             return finish(name)
         }
-        let why = "this machine has a unit of that name itself: '\(owner)'. Call yours otherwise"
-        log.warning("'\(name)' is not taken: \(why)")
+        let why = "the name conflicts with the machine's own unit '\(owner)'; rename your unit"
+        log.warning("rejected '\(name)': \(why)")
         let report = UnitReport(
             active: "failed", sub: "refused", hash: assignment.order.hash, trouble: why,
             hopeless: true, restarts: assignment.restarts)
@@ -253,7 +261,7 @@ final class MachineDesk {
 
     private func goOnAlone() {
         guard !isReady else { return }
-        log.warning("the store was not reached: this machine runs what it ran before")
+        log.warning("cannot reach the store; running the units from the saved assignments")
         isReady = true
         planSoon()
     }
@@ -269,7 +277,7 @@ final class MachineDesk {
                 heard(unit)
                 planSoon()
             }
-            // Whatever was said while the files were read.
+            // State changes during a daemon-reload may have been missed.
             bus.onReload = { [weak self] in self?.audit() }
             bus.onLost = { [weak self] in self?.lost($0) }
             bus.subscribe()
@@ -297,7 +305,8 @@ final class MachineDesk {
     private func audit() { bus?.list { [weak self] in self?.heard(all: $0) } }
 
     private func heard(all units: [SystemdBus.Unit]) {
-        // systemd unloads a unit that has ended, also one that was never up, as a oneshot service.
+        // systemd unloads a unit that has exited, even one that was never active, such as a oneshot
+        // service.
         let gone = up.union(reconciler.running).subtracting(units.map(\.name)).sorted()
         for name in gone { heard(.init(name: name, active: "inactive", sub: "dead")) }
         for unit in units { heard(unit) }
@@ -325,14 +334,14 @@ final class MachineDesk {
     }
 
     private func lost(_ why: String) {
-        log.warning("systemd cannot be spoken to: \(why); units go on, and it is tried again")
+        log.warning("lost the connection to systemd: \(why); units keep running, reconnecting")
         bus = nil
         reconnect?.start(after: MachineDesk.rest)
     }
 
-    // MARK: Deeds
+    // MARK: Actions
 
-    /// What is heard in one turn is looked at together.
+    /// Plans once for all the events of one turn of the event loop.
     private func planSoon() {
         guard isReady, !isPlanning else { return }
         isPlanning = true
@@ -355,13 +364,13 @@ final class MachineDesk {
             do throws(SmallFile.Fault) {
                 try write(deed)
             } catch {
-                log.error("cannot keep the files of '\(name)': \(error)")
+                log.error("cannot write the files of '\(name)': \(error)")
                 reconciler.answered(
-                    name, "its files cannot be written: \(error)", at: client.loop.now)
+                    name, "cannot write the unit's files: \(error)", at: client.loop.now)
             }
         case .reload:
             bus?.reload { [weak self] why in
-                if let why { self?.log.warning("systemd does not read its units anew: \(why)") }
+                if let why { self?.log.warning("systemd daemon-reload failed: \(why)") }
                 self?.reconciler.reloaded()
                 self?.planSoon()
             }
@@ -383,14 +392,14 @@ final class MachineDesk {
         case .install(let name, let text):
             for link in try papers.install(name, text) {
                 log.warning(
-                    "'\(name)': the link '\(link)' of [Install] is not made: the name is taken")
+                    "cannot create the [Install] link '\(link)' of '\(name)': the name is in use")
             }
         case .remove(let name):
             try papers.remove(name)
             bus?.forgive(name)
         case .note(let name, let order): try papers.note(name, order)
         case .taken(let name): try papers.take(name)
-        default: preconditionFailure("a deed without a file")
+        default: preconditionFailure("the action writes no file")
         }
     }
 
@@ -401,7 +410,7 @@ final class MachineDesk {
         log.info("\(word) '\(name)'")
         guard let bus else { return }
         ask(bus) { [weak self] why in
-            self?.answered(name, why.map { "systemd does not \(word) it: \($0)" })
+            self?.answered(name, why.map { "systemd cannot \(word) the unit: \($0)" })
         }
     }
 
@@ -411,7 +420,7 @@ final class MachineDesk {
         planSoon()
     }
 
-    /// Secrets come before their unit.
+    /// Fetches the unit's secrets, then starts or restarts it.
     private func begin(
         _ name: String, _ word: String,
         _ ask: @escaping (SystemdBus, @escaping (String?) -> Void) -> Void
@@ -421,10 +430,11 @@ final class MachineDesk {
         }
     }
 
-    /// `then` hears why one cannot be had. While the store is away the last ones will do.
+    /// Writes the secrets to disk; `then` receives an error if one is unavailable. While the store
+    /// is unreachable, the copies from the last start are used.
     private func fetch(_ secrets: [String], of unit: String, then: @escaping (String?) -> Void) {
         guard let secret = secrets.first else { return then(nil) }
-        // Units of a namespace have secrets of their own.
+        // A unit in a namespace gets the secrets of that namespace.
         let owner = (try? UnitName(unit))?.namespace.map { $0 + ":" } ?? ""
         client.rangeOncePermitted(
             RangeRequest(key: SystemKeys.secrets + Array((owner + secret).utf8))
@@ -435,32 +445,35 @@ final class MachineDesk {
                 switch outcome {
                 case .success(let answer):
                     guard let value = answer.kvs.first?.value else {
-                        return then("there is no secret '\(secret)': see 'martlet secret put'")
+                        return then(
+                            "secret '\(secret)' not found; create it with 'martlet secret put'")
                     }
                     try papers.keep(secret, of: unit, value)
                 case .failure(let failure):
                     guard papers.hasSecret(secret, of: unit) else {
-                        return then("its secret '\(secret)' cannot be had: \(failure.message)")
+                        return then("cannot fetch secret '\(secret)': \(failure.message)")
                     }
                 }
             } catch {
-                return then("its secret '\(secret)' cannot be kept: \(error)")
+                return then("cannot write secret '\(secret)': \(error)")
             }
             fetch(Array(secrets.dropFirst()), of: unit, then: then)
         }
     }
 
-    /// Nothing starts before systemd knows how to end it.
+    /// Installs the fence units before it requests the claim, so that systemd can stop the unit.
     private func claim(_ name: String) {
         do throws(SmallFile.Fault) {
             guard try Fence.install(options) else { return fence?.claim(name) ?? () }
             bus?.reload { [weak self] _ in self?.fence?.claim(name) }
         } catch {
-            log.error("'\(name)' cannot be started: its fence cannot be written: \(error)")
+            log.error(
+                "cannot start exclusive unit '\(name)': cannot install its fence units: \(error)")
         }
     }
 
-    /// The report goes first: what is reported and not assigned would be taken for a stray.
+    /// Confirms a removal. The report is deleted first: a report without an assignment would look
+    /// like a stray unit.
     private func finish(_ name: String) {
         let report = SystemKeys.report(of: name, by: options.machine)
         client.delete(DeleteRangeRequest(key: report), Patience(mayRepeat: true)) {
@@ -472,7 +485,7 @@ final class MachineDesk {
         }
     }
 
-    /// Only what is still to go: it may have been assigned anew.
+    /// Deletes the assignment, unless the unit has been assigned here again.
     private func forget(_ name: String) {
         let key = prefix + Array(name.utf8)
         let gone = Assignment(target: .gone).encoded
@@ -489,10 +502,11 @@ final class MachineDesk {
         }
     }
 
-    /// While the order stays, nobody else gets the room of the unit: it is carried out again.
+    /// Retries the removal: until the assignment is deleted, the unit's capacity stays reserved.
     private func unheard(_ name: String, _ failure: ClientFailure) {
         guard failure != .cancelled else { return }
-        log.warning("'\(name)' is gone, and the store cannot be told: \(failure.message)")
+        log.warning(
+            "removed '\(name)', but cannot confirm that to the store: \(failure.message); retrying")
         later(.seconds(5)) { desk in
             guard desk.reconciler.terms(of: name) == nil else { return }
             desk.reconciler.order(name, Assignment(target: .gone).order)

@@ -3,27 +3,46 @@ import DaemonMain
 import Glibc
 import Roff
 
+/// martlet-scheduler places the cluster's units on machines and runs them through systemd.
+///
+/// `SchedulerService` starts these parts:
+/// - Agent/: `MachineDesk` runs the units that are assigned to this machine.
+/// - Leader/: `Dispatcher` campaigns for leadership and, while it leads, writes the assignments.
+/// - Exec/: `CallDesk` serves logs, exec sessions and the machine's status.
+/// - FleetAPI/: `FleetDesk` serves fleet's HTTP API.
+///
+/// The decisions themselves are made in the `Placement` target. The same binary also runs as the
+/// supervisor and the helper of an exec session; see `Attendant`.
+///
+/// Invariants:
+/// - Units are children of systemd. They keep running when this process exits or the store is
+///   unreachable, except those with `Exclusive=`, which `Fence` stops.
+/// - Every write of the leader is conditional on its election key, so a deposed leader changes
+///   nothing.
 @main
 struct MartletScheduler: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-scheduler",
-        abstract: "Runs the cluster's units on this machine, and says where they run.",
+        abstract: "Schedule the cluster's units and run them on this machine.",
         discussion: """
-            One runs on each machine. All of them look after their machine's units; one of them, which the store \
-            elects, also decides which machine gets what.
+            Run one martlet-scheduler on every machine. Each acts as the agent that runs its \
+            machine's units through systemd. One of them is also elected leader, through the \
+            store, and assigns units to machines. Workers are never elected.
 
               martlet-scheduler --store 127.0.0.1:2390,127.0.0.1:2391 --label zone=north --label disk=ssd
               martlet unit start web.service
 
-            It also listens on a port of its own, by which 'martlet unit journal', 'unit exec' and 'machine shell' \
-            come to this machine. Who may is decided by the store. Without certificates only this machine itself is \
-            heard:
+            The daemon listens on its own port for 'martlet unit journal', 'martlet unit exec' and \
+            'martlet machine shell'. The store authorizes each request. Without certificates, the \
+            port is on the loopback address by default. To accept remote clients:
 
               martlet-scheduler --cert-file m1.crt --key-file m1.key --ca-file ca.crt
 
-            Units go on when this program ends, is killed or begins anew, and while the store is away.
+            Units keep running when the daemon stops, crashes or restarts, and while the store is \
+            unreachable. The exception is a unit with Exclusive=yes, which is stopped if its lock \
+            is not renewed for 9 seconds.
 
-            Exit codes: 0 stopped in order, 1 could not start or go on, 2 misused.
+            Exit codes: 0 after a clean shutdown, 1 on failure, 2 on a usage error.
             """,
         version: Options.version)
 

@@ -4,18 +4,19 @@ import EventLoop
 import Placement
 import SystemdBus
 
-/// Reads how busy this machine is: what its units use from the files of their control groups, and how long
-/// somebody had to wait from /proc/pressure.
+/// Samples this machine's load: the usage of its units from their cgroups, and pressure stall
+/// information from /proc/pressure.
 final class Meter {
     private let loop: Loop
     private let onNews: (Machine.Load) -> Void
     private var gauge: Gauge
     private var timer: Timer?
-    /// Of the units that are up.
+    /// The cgroup of each unit that is up.
     private var groups: [String: String] = [:]
     private var beats = 0
 
-    /// Memory runs out fast, and is looked at with each beat; all else seldom.
+    /// Pressure is read at every interval, because memory runs out quickly. Unit usage is read at
+    /// every `sweep`-th interval.
     private static let beat = Instant.Span.seconds(2)
     private static let sweep = 5
 
@@ -31,7 +32,7 @@ final class Meter {
         FileMark(of: "/sys/fs/cgroup/cgroup.controllers") == nil
         ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup"
 
-    /// Where the processes of a unit that is up are counted.
+    /// Sets the cgroup of a unit that is up; nil stops sampling it.
     func note(_ unit: String, group: String?) { groups[unit] = group }
 
     private func read() {

@@ -5,11 +5,12 @@ import SystemdBus
 import UnitFiles
 import Wire
 
-/// The files of this machine's units: notes that outlive it, and what systemd reads.
+/// Manages the files of this machine's units: the saved assignments, which survive a reboot, and
+/// the unit files, links and secrets that systemd reads.
 struct Papers {
     private let notes: String
     private let units: String
-    /// Secrets and start markers; gone with the machine's next start.
+    /// The runtime directory for secrets and start markers; empty after a reboot.
     private let own: String
     /// systemd's directory of transient units.
     private let transient: String
@@ -34,9 +35,9 @@ struct Papers {
         try SmallFile.makeFolder("\(own)/secrets", mode: 0o700)
     }
 
-    // MARK: Notes
+    // MARK: Saved assignments
 
-    /// What was assigned to this machine. Of one that cannot be read there is nothing.
+    /// Reads the saved assignments. One that cannot be read or decoded is nil.
     func noted() throws(SmallFile.Fault) -> [(name: String, assignment: Assignment?)] {
         try SmallFile.names(in: notes).map { name in
             let note = try? SmallFile.read("\(notes)/\(name)", limit: Papers.longest)
@@ -50,7 +51,7 @@ struct Papers {
         try SmallFile.replace("\(notes)/\(name)", Assignment(order).encoded, mode: 0o600)
     }
 
-    /// That systemd has taken the order to start a unit, until the machine's next start.
+    /// Records, until the next reboot, that systemd has accepted the unit's start job.
     func take(_ name: String) throws(SmallFile.Fault) {
         try SmallFile.replace("\(own)/taken/\(name)", [])
     }
@@ -59,14 +60,14 @@ struct Papers {
 
     // MARK: Units
 
-    /// The unit file that was installed since the machine was started.
+    /// The unit file that was installed since the last boot.
     func installed(_ name: String) -> String? { Papers.text(at: "\(units)/\(name)") }
 
     private static func text(at path: String) -> String? {
         (try? SmallFile.read(path, limit: longest)).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// A unit of the machine's own that has this name, or makes this instance.
+    /// The path of a host unit with this name, or of the host template of this instance.
     func owner(of name: String) -> String? {
         let names = [name] + ((try? UnitName(name))?.template.map { [$0.description] } ?? [])
         for folder in machines {
@@ -145,7 +146,8 @@ struct Papers {
     /// without `[Install]` and carriage returns. The unit keeps running. True if systemd has to reload.
     func upgrade(_ name: String, _ order: Reconciler.Order) throws(SmallFile.Fault) -> Bool {
         if let file = installed(name) {
-            // A unit is noted as started only after its file was written, so the file stems from this text.
+            // A unit is saved as started only after its file was written, so the file came from
+            // this text.
             guard order.isStarted, file != order.text else { return false }
         } else {
             guard Papers.text(at: transientRecord(name)) == order.text else { return false }

@@ -24,7 +24,8 @@ final class SchedulerService: Service {
         options.record.listen = calls.address
         let runsUnits = options.runsUnits && (options.owner == .user || SystemdBus.isHere)
         if options.runsUnits, !runsUnits {
-            log.warning("systemd does not run here: this machine runs no units, and only decides")
+            log.warning(
+                "systemd is not running; this machine takes part in scheduling but runs no units")
         }
         machine = runsUnits ? try MachineDesk(client, options, log) : nil
         do throws(LoopFailure) {
@@ -32,14 +33,15 @@ final class SchedulerService: Service {
                 try FleetDesk(client, path, group: options.fleetGroup)
             }
         } catch {
-            throw StartFailure("cannot serve fleet's API: \(error.description)")
+            throw StartFailure("cannot serve the fleet API: \(error.description)")
         }
         // A worker has no permission to decide where units run.
         dispatcher =
             client.workerName != nil
             ? nil
             : Dispatcher(client, machine: options.machine, isBalancing: options.isBalancing, log)
-        context.ready(machine == nil ? "decides" : "runs units as '\(options.machine)'")
+        context.ready(
+            machine == nil ? "scheduling only" : "running units as machine '\(options.machine)'")
     }
 
     private static func listen(
@@ -47,15 +49,16 @@ final class SchedulerService: Service {
     ) throws -> CallDesk {
         if keyring == nil, !options.listen.isLoopback {
             log.warning(
-                "\(options.listen): tickets and what is typed can be read by everybody on the network; give "
-                    + "certificates ('martlet cert', --cert-file)")
+                "listening on \(options.listen) without TLS: anyone on the network can read "
+                    + "tickets and exec sessions; create certificates with 'martlet cert' and set "
+                    + "--cert-file")
         }
         do throws(LoopFailure) {
             let calls = try CallDesk(client, keyring, options, log)
-            log.info("calls are taken at \(calls.address)")
+            log.info("serving logs and exec sessions on \(calls.address)")
             return calls
         } catch {
-            throw StartFailure("\(error). Choose another address with --listen")
+            throw StartFailure("\(error); choose another address with --listen")
         }
     }
 

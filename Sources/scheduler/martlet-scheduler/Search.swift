@@ -5,21 +5,22 @@ import EventLoop
 import Placement
 import Wire
 
-/// Looks for machines that the store has lost, before their units go elsewhere.
+/// Probes machines whose record in the store has expired, before their units are rescheduled. It
+/// performs the steps of `Suspicion`.
 final class Search {
     private let client: Client
-    /// This machine.
+    /// This machine's name.
     private let me: String
     private let log: Log
     private let witness: Witness
     private var suspicion = Suspicion(seed: Loop.seed())
-    /// Where those that the store has can be asked.
+    /// The addresses of the registered machines.
     private var addresses: [String: Address] = [:]
     private var lines: [MachineLine] = []
-    /// Those of whom it was told that they were reached.
+    /// Lost machines that have already been logged as reachable.
     private var seen: Set<String> = []
     private var timer: Timer?
-    /// Nobody reaches it.
+    /// Called when no probe reaches a lost machine.
     var onDown: (String) -> Void = { _ in }
 
     init(_ client: Client, from machine: String, _ log: Log) {
@@ -30,7 +31,8 @@ final class Search {
         timer = Timer(on: client.loop) { [weak self] _ in self?.look() }
     }
 
-    /// What the store has of a machine now. False: it is looked for, and counts as there until `onDown`.
+    /// Handles a change of a machine's record. Returns false if the machine is now being probed; it
+    /// then counts as present until `onDown`.
     func note(_ machine: String, _ record: MachineRecord?) -> Bool {
         if let record {
             suspicion.clear(machine)
@@ -41,7 +43,7 @@ final class Search {
         guard let address = addresses.removeValue(forKey: machine), machine != me else {
             return true
         }
-        log.notice("the store has lost '\(machine)': it is looked for")
+        log.notice("machine '\(machine)' is no longer registered in the store; probing it")
         suspicion.lost(machine, at: address.description, client.loop.now)
         timer?.start(after: .milliseconds(0))
         return false
@@ -54,7 +56,7 @@ final class Search {
             case .ask(let witnesses, let machine, let address):
                 for name in witnesses { ask(name, about: machine, at: address) }
             case .down(let machine):
-                log.warning("nobody reaches '\(machine)': it counts as down")
+                log.warning("machine '\(machine)' is unreachable; marking it as down")
                 onDown(machine)
             }
         }
@@ -85,13 +87,14 @@ final class Search {
         guard suspicion.suspects(machine) else { return }
         if isReached == true, seen.insert(machine).inserted {
             log.notice(
-                "'\(name)' reaches '\(machine)', which has only lost the store: its units stay")
+                "machine '\(machine)' has lost the store but is reachable from '\(name)'; "
+                    + "not rescheduling its units")
         }
         suspicion.heard(from: name, of: machine, isReached, at: client.loop.now)
         timer?.start(at: suspicion.due)
     }
 
-    /// Another one decides.
+    /// Drops all state, when leadership ends or the cluster state is reloaded.
     func forget() {
         suspicion = Suspicion(seed: Loop.seed())
         addresses = [:]

@@ -4,25 +4,25 @@ import RPC
 import Tickets
 import Wire
 
-/// One open call of proto/machine.proto: what a command says goes out as far as there is credit, and what is
-/// typed goes in as far as there is room.
+/// One log stream, exec session or shell; see proto/machine.proto. Output is sent as far as the
+/// client's flow-control credit allows, and input is acknowledged as the command consumes it.
 final class Visit {
     enum Voice { case output, errors }
 
     let connection: Connection
     let number: UInt32
-    /// For the log: "'web.service': exec top"
+    /// Describes the session in the log: "exec in 'web.service'".
     let what: String
     private let loop: Loop
     private var voices: [EventLoop.Stream] = []
     private var input: EventLoop.Stream?
     private var terminal: Pseudoterminal?
-    /// Inputs that wait for room.
+    /// Input requests that are acknowledged once the input buffer has drained.
     private var waiting: [UInt32] = []
     private var code: UInt32?
     private var timer: Timer?
     private(set) var isOver = false
-    /// Ends the command, and all that it has started.
+    /// Kills the command and all its descendants.
     var onHangUp: () -> Void = {}
     var onSignal: (Int32) -> Void = { _ in }
     var onOver: () -> Void = {}
@@ -35,9 +35,9 @@ final class Visit {
         timer = Timer(on: loop) { [weak self] _ in self?.expire() }
     }
 
-    // MARK: What is said
+    // MARK: Output
 
-    /// Tells that it has begun.
+    /// Notifies the client that the command has started.
     func begin() {
         connection.send(.stream, stream: number, method: .machineCall) { _ in }
     }
@@ -64,7 +64,7 @@ final class Visit {
         stream.resumeReading()
     }
 
-    /// How much of it there was credit for; the rest is shown again when there is more.
+    /// Sends as much as the credit allows and returns that count. The rest is offered again later.
     private func say(_ bytes: Bytes, _ voice: Voice, _ stream: EventLoop.Stream) -> Int {
         var used = 0
         while used < bytes.count {
@@ -87,15 +87,15 @@ final class Visit {
         return used
     }
 
-    /// Bytes of a message around what it brings.
+    /// The bytes that a message needs in addition to its payload.
     private static let envelope = 16
 
-    /// There is credit again.
+    /// Resumes reading the output after the client has granted more credit.
     func goOn() {
         for stream in voices where stream.isPaused { stream.resumeReading() }
     }
 
-    // MARK: What is typed
+    // MARK: Input
 
     func heard(_ request: MachineInputRequest, as number: UInt32) {
         stir()
@@ -118,7 +118,7 @@ final class Visit {
     }
 
     private func endInput() {
-        // On a terminal that is a key, too.
+        // On a terminal, end of input is the character Ctrl-D.
         if let terminal { terminal.stream.send { $0.append(4) } } else { input?.finish() }
         if terminal == nil { input = nil }
         answerAll()
@@ -128,9 +128,9 @@ final class Visit {
         terminal?.resize(columns: Int(window.columns), rows: Int(window.rows))
     }
 
-    // MARK: The end
+    // MARK: Shutdown
 
-    /// The command has ended; what it said last may still be on its way.
+    /// The command has exited. Its last output may still be unread.
     func ended(_ code: UInt32) {
         guard self.code == nil else { return }
         self.code = code
@@ -161,7 +161,7 @@ final class Visit {
         connection.fail(number, .machineCall, WireError(code: code, message: why))
     }
 
-    /// Nobody listens any more.
+    /// Ends the session without a response, and kills the command if it is still running.
     func hangUp() {
         guard !isOver else { return }
         close()
@@ -180,7 +180,7 @@ final class Visit {
         onOver()
     }
 
-    /// Somebody is still there.
+    /// Restarts the idle timeout of a terminal.
     private func stir() {
         if terminal != nil, code == nil { timer?.start(after: Tickets.Limits.idle) }
     }
@@ -191,6 +191,6 @@ final class Visit {
             voices = []
             return settle()
         }
-        fail(.deadlineExceeded, "nobody has typed or said anything for 12 hours")
+        fail(.deadlineExceeded, "the session was closed after 12 hours without input or output")
     }
 }

@@ -1,8 +1,8 @@
 import CLinux
 import Glibc
 
-/// Becomes a command beside a unit: in its cgroup and namespaces, as its user, with its environment and no
-/// more rights than it has. What a filter of system calls forbids the unit is not forbidden here.
+/// Executes a command inside a unit: in its cgroup and namespaces, as its user, with its
+/// environment and its capability bounding set. The unit's system call filter does not apply.
 struct Visitor {
     static let word = "visit"
 
@@ -10,28 +10,30 @@ struct Visitor {
 
     init(_ house: House) { self.house = house }
 
-    /// Comes back only when it cannot.
+    /// Returns only on failure, with the exit code.
     func run() -> Int32 {
         let door = unsafe open("/proc/\(house.process)", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         let process = martlet_process(house.process)
-        guard door >= 0, process >= 0 else { return House.complain("the unit has ended", 126) }
+        guard door >= 0, process >= 0 else {
+            return House.complain("cannot find the unit's main process", 126)
+        }
         let folder = unsafe openat(door, "cwd", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         let environment = House.read("environ", in: door)
         guard House.write("0", to: house.cgroup + "/cgroup.procs") else {
-            return House.complain("cannot go into the unit's cgroup", 126)
+            return House.complain("cannot join the unit's cgroup", 126)
         }
         let kinds = house.foreignKinds
         if kinds != 0, martlet_join(process, kinds) != 0 {
-            return House.complain("cannot go into the unit's namespaces", 126)
+            return House.complain("cannot join the unit's namespaces", 126)
         }
-        // Read from inside: with the numbers that users have there.
+        // Read after joining, so that the IDs are those of the unit's user namespace.
         let facts = Facts(String(decoding: House.read("status", in: door), as: UTF8.self))
         if folder < 0 || fchdir(folder) != 0 { unsafe _ = chdir("/") }
         if house.hasTerminal { _ = fchown(0, facts.user, gid_t.max) }
         let status = unsafe martlet_become(
             facts.user, facts.group, facts.groups, facts.groups.count, facts.rights,
             facts.isBound ? 1 : 0)
-        guard status == 0 else { return House.complain("cannot become the unit's user", 126) }
+        guard status == 0 else { return House.complain("cannot switch to the unit's user", 126) }
         take(environment)
         unsafe House.withStrings(house.command) { unsafe _ = execvp($0[0]!, $0) }
         return House.complain("cannot run '\(house.command[0])'", errno == ENOENT ? 127 : 126)
@@ -46,7 +48,7 @@ struct Visitor {
                 separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false
             )
             .map { String(decoding: $0, as: UTF8.self) }
-            // How it tells systemd of itself is nobody else's.
+            // Skip the variables that are private between the unit and systemd.
             guard halves.count == 2, !Visitor.private.contains(halves[0]) else { continue }
             unsafe _ = setenv(halves[0], halves[1], 1)
         }
@@ -59,7 +61,7 @@ struct Visitor {
         "MAINPID", "INVOCATION_ID", "JOURNAL_STREAM",
     ]
 
-    /// What /proc/PID/status says of a process; proc_pid_status(5).
+    /// The credentials in /proc/PID/status; proc_pid_status(5).
     private struct Facts {
         var user: UInt32 = 65_534
         var group: UInt32 = 65_534

@@ -4,12 +4,12 @@ import EventLoop
 import Placement
 import Wire
 
-/// Looks whether another machine is alive, for those who have not heard of it.
+/// Checks whether another machine responds on its scheduler port, on behalf of the leader.
 final class Witness {
     private let client: Client
     private var lines: [MachineLine] = []
 
-    /// Machines that are looked for at the same time.
+    /// The maximum number of concurrent probes.
     private static let most = 128
 
     init(_ client: Client) { self.client = client }
@@ -26,7 +26,7 @@ final class Witness {
         }
     }
 
-    /// Less than who asks has for the answer.
+    /// Shorter than the leader's timeout, so that a failed probe is still reported in time.
     private static let patience = Instant.Span(
         nanoseconds: Placement::Limits.testimony.nanoseconds / 4 * 3)
 
