@@ -7,13 +7,17 @@ import Wire
     @Test func termsAreRead() throws {
         let route = try Frontend(
             "web=127.0.0.1:8080,policy=least-connections,zone-first,proxy-protocol,"
-                + "connections=5,per-instance=2,connect=2s,idle=10m,answer=30s,drain=1h")
+                + "connections=5,per-instance=2,connect=2s,idle=10m,response=30s,drain=1h")
         #expect(route.service == "web" && route.address == "127.0.0.1:8080")
         #expect(route.policy == .leastConnections && route.transport == .tcp)
         #expect(route.isZoneFirst && route.sendsProxyHeader)
         #expect(route.connections == 5 && route.perInstance == 2)
         #expect(route.patience == .seconds(2) && route.idle == .seconds(600))
         #expect(route.answer == .seconds(30) && route.drain == .seconds(3_600))
+    }
+
+    @Test func answerIsAnAliasOfResponse() throws {
+        #expect(try Frontend("web=1,answer=3s") == Frontend("web=1,response=3s"))
     }
 
     @Test func aPortAloneIsOfTheLoopback() throws {
@@ -23,13 +27,13 @@ import Wire
     }
 
     @Test(arguments: [
-        ("web", "written 'SERVICE=ADDRESS"), ("=1", "written 'SERVICE=ADDRESS"),
-        ("web=", "no address"), ("web=1,policy=best", "write one of round-robin"),
-        ("web=1,weight=2", "no term 'weight'; there are policy"),
-        ("web=1,connections=0", "a number from 1 to"), ("web=1,idle=soon", "a time such as"),
-        ("web=1,idle=0s", "a time such as"), ("web=1,zone-first=yes", "write nothing"),
-        ("web=1,policy", "'' is no value for 'policy'"),
-        ("web=" + String(repeating: "1", count: 2_000), "at most 1024 bytes"),
+        ("web", "expected 'SERVICE=ADDRESS"), ("=1", "expected 'SERVICE=ADDRESS"),
+        ("web=", "no address"), ("web=1,policy=best", "expected one of round-robin"),
+        ("web=1,weight=2", "unknown route option 'weight'; use one of policy"),
+        ("web=1,connections=0", "a number from 1 to"), ("web=1,idle=soon", "a duration such as"),
+        ("web=1,idle=0s", "a duration such as"), ("web=1,zone-first=yes", "expected no value"),
+        ("web=1,policy", "invalid value '' for 'policy'"),
+        ("web=" + String(repeating: "1", count: 2_000), "longer than 1024 bytes"),
     ])
     func mistakesAreNamed(_ text: String, _ words: String) {
         do throws(Frontend.Fault) {
@@ -62,9 +66,10 @@ import Wire
 
     @Test(arguments: [
         ("80", "below port 1024"), ("[::1]:80", "below port 1024"),
-        ("0.0.0.0:8080", "no loopback address"), ("10.0.0.1:8080", "no loopback address"),
-        ("127.example.org:8080", "no loopback address"), ("127.1:8080", "no loopback address"),
-        ("localhost", "no port"), ("127.1.0.1:0", "no port"), ("8080,policy=x", "no value"),
+        ("0.0.0.0:8080", "not a loopback address"), ("10.0.0.1:8080", "not a loopback address"),
+        ("127.example.org:8080", "not a loopback address"),
+        ("127.1:8080", "not a loopback address"),
+        ("localhost", "no port"), ("127.1.0.1:0", "no port"), ("8080,policy=x", "invalid value"),
     ])
     func otherWishesAreRefused(_ value: String, _ words: String) {
         guard case .refused(let why)? = Self.wish(value) else {

@@ -75,7 +75,7 @@ import Wire
 
     @Test func nonsenseIsRefused() throws {
         for (root, words) in [
-            ("apps", "no path"), ("/a/../b", "no path"), ("/a\nroot /", "no path"),
+            ("apps", "invalid path"), ("/a/../b", "invalid path"), ("/a\nroot /", "invalid path"),
         ] {
             do throws(Tenant.Fault) {
                 _ = try Tenant("web", root: root)

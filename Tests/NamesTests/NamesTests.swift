@@ -8,7 +8,7 @@ import Wire
 
 func read(_ message: [UInt8]) -> Response? { Response(reading: message.span) }
 
-/// A small cluster, and what its names say.
+/// A small catalog and a resolver for it.
 struct House {
     var catalog = Catalog()
     var names = Names(domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)

@@ -43,19 +43,26 @@ import Wire
     }
 
     @Test(arguments: [
-        ("[X-Service]\nPort=0", "f:2: Port= is '0', and must be a port from 1 to 65535"),
-        ("[X-Service]\nPort 80", "f:2: write 'Setting=value'"),
+        (
+            "[X-Service]\nPort=0",
+            "f:2: invalid value '0' for Port=; expected a port from 1 to 65535"
+        ),
+        ("[X-Service]\nPort 80", "f:2: expected 'Option=value'"),
         ("[X-Service]\nName=x", "f:1: [X-Service] has no Port="),
         (
             "[X-Service]\nName=a.b",
-            "f:2: Name= is 'a.b', and must be letters, digits and '-', at most 63"
+            "f:2: invalid value 'a.b' for Name=; expected up to 63 letters"
         ),
-        ("[X-Service]\nPort=1\nCheck=ping", "f:3: Check= is 'ping', and must be none, tcp,"),
+        (
+            "[X-Service]\nPort=1\nCheck=ping",
+            "f:3: invalid value 'ping' for Check=; expected none, tcp,"
+        ),
         (
             "[X-Service]\nPort=1\nCheckInterval=1ms",
-            "f:3: CheckInterval= is '1ms', and must be a time"
+            "f:3: invalid value '1ms' for CheckInterval=; expected a duration"
         ),
-        ("[X-Service]\nPort=1\nProt=tcp", "f:3: 'Prot' is not known; there are Name, Port,"),
+        ("[X-Service]\nPort=1\nProt=tcp", "f:3: unknown option 'Prot'; use one of Name, Port,"),
+        ("[X-Service]\nPort=1\nMeta.=x", "f:3: invalid value 'x' for Meta.=; expected text"),
     ]) func saysWhatIsWrong(_ text: String, _ fault: String) {
         let read = read(text + "\n[X-Service other]\nName=other\nPort=9")
         #expect(read.faults.first?.description.hasPrefix(fault) == true)
@@ -63,10 +70,23 @@ import Wire
         #expect(read.offers.map(\.name) == ["other"])
     }
 
+    @Test func theDocumentedDefaultsAreTheParsers() {
+        let plain = read("[X-Service]\nPort=80").offers
+        var checked: [String] = []
+        for (term, text) in ServiceOption.manual {
+            let words = text.split(separator: " ")
+            guard words.dropLast().last == "Default:", words.last != "none." else { continue }
+            let line = term + (words.last ?? "").dropLast()
+            #expect(read("[X-Service]\nPort=80\n" + line).offers == plain, "\(line)")
+            checked.append(term)
+        }
+        #expect(checked.count == 8, "\(checked)")
+    }
+
     @Test func offersEachPortOnce() {
         let read = read("[X-Service]\nPort=1\n[X-Service again]\nPort=1")
         #expect(read.offers.count == 1)
-        #expect(read.faults.map(\.message) == ["'web' is offered on port 1 already"])
+        #expect(read.faults.map(\.message) == ["service 'web' is already declared on port 1"])
     }
 
     @Test(arguments: [
@@ -96,7 +116,9 @@ import Wire
         #expect(NameAnswer([0, 12, 0]) == nil)
         let head: [UInt8] = [0, 12, 0x4D, 0x4C, 0x81, 0x80, 0, 1]
         #expect(NameAnswer(head + [0, 1, 0, 0, 0, 0])?.complaint("a") == nil)
-        #expect(NameAnswer(head + [0, 0, 0, 0, 0, 0])?.complaint("a") == "it does not know 'a'")
+        #expect(
+            NameAnswer(head + [0, 0, 0, 0, 0, 0])?.complaint("a")
+                == "the DNS response has no records for 'a'")
         #expect(NameAnswer([0, 0])?.complaint("a") != nil)
     }
 

@@ -4,7 +4,7 @@ import Glibc
 import Relay
 import Testing
 
-/// A UDP socket of 127.0.0.1 that never waits.
+/// A non-blocking UDP socket on 127.0.0.1.
 private final class Post {
     let socket: Int32
     let address: SocketAddress

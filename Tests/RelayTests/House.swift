@@ -3,7 +3,7 @@ import EventLoop
 import Relay
 import Testing
 
-/// Instances, a gate before them, and people who call there, on one loop.
+/// Backends, a proxy and clients on one event loop.
 final class House {
     let loop = Loop()
     let board: Switchboard
@@ -19,7 +19,7 @@ final class House {
         #expect(loop.openHandles == 0)
     }
 
-    /// Everybody in turn, besides those that were tried.
+    /// Round robin, excluding the backends that were tried.
     var terms: Terms {
         Terms(
             choose: { [weak self] _, tried in
@@ -37,7 +37,7 @@ final class House {
         try Gate(on: board, .host("127.0.0.1", port: 0), terms)
     }
 
-    /// Adds an instance that does `body` with everybody who comes.
+    /// Adds a backend that runs `body` for each connection.
     @discardableResult
     func serve(_ body: @escaping (EventLoop.Stream) -> Void) throws -> Listener {
         let listener = try Listener.open(on: loop, .host("127.0.0.1", port: 0), onStream: body)
@@ -50,7 +50,7 @@ final class House {
         return SocketAddress(literal: host, port: port)!
     }
 
-    /// An address where nobody listens.
+    /// An address with no listener.
     func nobody() throws -> SocketAddress {
         let listener = try Listener.open(on: loop, .host("127.0.0.1", port: 0)) { _ in }
         listener.close()

@@ -90,33 +90,38 @@ import Wire
     }
 
     @Test(arguments: [
-        ("a\n{{getv \"/no\"}}", "t:2: there is no key '/no'"),
+        ("a\n{{getv \"/no\"}}", "t:2: key '/no' not found"),
         ("{{", "t:1: '{{' has no '}}'"), ("{{/* x", "'/*' has no '*/'"),
-        ("\n{{if true}}\n", "t:2: 'if' has no 'end'"), ("{{end}}", "'end' closes nothing"),
-        ("{{range 5}}{{end}}", "'range' goes through lists, and this is a number"),
-        ("{{nope 1}}", "there is no function 'nope'"),
-        ("{{getv}}", "'getv' takes 1 or more values"),
-        ("{{getv 5}}", "takes a text here, not a number"), ("{{$x}}", "there is no '$x'"),
-        ("{{template \"x\"}}", "a template is one file"),
-        ("{{\"a}}", "the closing '\"' is missing"),
-        ("{{if true}}{{else}}{{else}}{{end}}", "a second 'else'"),
-        ("{{break}}", "within a 'range'"),
-        ("{{(1}}", "a ')' is missing"), ("{{1 2}}", "a number does not belong here"),
-        ("{{split \"a\" \",\"}}", "a list cannot be written"),
-        ("{{.}}", "nothing cannot be written"),
+        ("\n{{if true}}\n", "t:2: 'if' has no 'end'"),
+        ("{{end}}", "unexpected 'end' outside a block"),
+        ("{{range 5}}{{end}}", "'range' cannot iterate over a number"),
+        ("{{nope 1}}", "function 'nope' is not defined"),
+        ("{{getv}}", "'getv' takes 1 to 2 arguments, not 0"),
+        ("{{getv 5}}", "expects a string, not a number"), ("{{$x}}", "undefined variable '$x'"),
+        ("{{template \"x\"}}", "a template is a single file"),
+        ("{{\"a}}", "unterminated quoted string"),
+        ("{{if true}}{{else}}{{else}}{{end}}", "unexpected second 'else'"),
+        ("{{break}}", "only inside 'range'"),
+        ("{{(1}}", "missing ')'"), ("{{1 2}}", "unexpected value (a number)"),
+        ("{{split \"a\" \",\"}}", "cannot print a list"),
+        ("{{.}}", "cannot print nil"),
         (
             "{{range service \"web\"}}{{.Adress}}{{end}}",
-            "there is no field '.Adress'; there are .Name"
+            "field '.Adress' not found; the fields are .Name"
         ),
-        ("{{eq 1 \"1\"}}", "cannot compare a number with a text"), ("{{div 1 0}}", "has no result"),
-        ("{{1 | 2}}", "after '|' stands the name of a function"),
-        ("{{ 1.5 }}", "not a whole number"),
+        ("{{eq 1 \"1\"}}", "cannot compare a number with a string"),
+        ("{{div 1 0}}", "divides by zero"),
+        ("{{1 | 2}}", "expected a function name after '|'"),
+        ("{{ 1.5 }}", "not an integer"),
         ("{{range seq 1 99999}}{{range seq 1 99999}}{{end}}{{end}}", "more than 2000000 steps"),
-        ("{{seq 1 100001}}", "at most 100000 numbers"), ("{{json \"{\"}}", "this is not JSON"),
-        ("{{}}", "something is missing here"), ("{{\u{1}}}", "this is no text between"),
-        (String(repeating: "{{if 1}}", count: 65), "blocks nest deeper than 64"),
+        ("{{seq 1 100001}}", "more than 100000 numbers"), ("{{json \"{\"}}", "invalid JSON"),
+        ("{{}}", "missing value"), ("{{\u{1}}}", "non-printable character"),
+        (String(repeating: "{{if 1}}", count: 65), "blocks are nested more than 64 deep"),
         ("{{" + String(repeating: "(", count: 65), "has no '}}'"),
-        ("{{" + String(repeating: "(", count: 65) + "}}", "brackets nest deeper than 64"),
+        (
+            "{{" + String(repeating: "(", count: 65) + "}}",
+            "parentheses are nested more than 64 deep"
+        ),
     ])
     func aMistakeIsNamed(_ text: String, _ expected: String) {
         do throws(TemplateFault) {
@@ -152,7 +157,7 @@ import Wire
             _ = try template.filled(with: facts, steps: 2_000)
             return true
         } catch {
-            #expect(error.message == "this takes more than 2000 steps")
+            #expect(error.message == "rendering takes more than 2000 steps")
             return false
         }
     }

@@ -1,19 +1,17 @@
-/// Who of a service's instances gets the next caller.
+/// Load balancing: chooses the instance of a service that gets the next connection.
 ///
-/// Picture the head waiter of a restaurant with several rooms. He knows how many sit in each, shows
-/// newcomers to one by the house's rule, and for a while sends nobody to a room whose door was just
-/// found locked. A guest who sits is never asked to move because a room was opened or closed.
-///
-/// - `Frontend`: where a service is reached on this machine, and on which terms; read from words.
-/// - `Balancer`: the choice, as a value: who is there, who is busy, who failed lately.
-/// - `ProxyHeader`: tells an instance who the caller is.
-/// - `Shortcut`, `Ruleset`: routes that the kernel follows by itself, and how it is told of them.
+/// - `Frontend`: a route's local address and options, parsed from text.
+/// - `LabelRoute`: a route that a service requests with its Route label.
+/// - `Balancer`: the backends with their connection counts and recent failures, and the choice.
+/// - `ProxyHeader`: the PROXY protocol header, which passes the client's address to an instance.
+/// - `KernelRoute`, `Ruleset`: routes that nftables forwards, and the commands that install them.
 ///
 /// Invariants:
-/// - Time is handed in. Equal histories give equal choices.
-/// - Whoever failed is the last choice for a while, but never out: when all have failed, all are tried.
-/// - Of the priorities, the lowest with somebody usable takes all; then the zone counts, if it is to;
-///   then the policy, and in it the weights.
+/// - Time is an argument. The same history gives the same choices.
+/// - A backend that failed is avoided for a while but never excluded: if all failed, all are tried.
+/// - The lowest priority with a usable backend gets all connections. Within it the zone counts, if
+///   enabled, and then the policy with the weights.
+/// - Adding or removing a backend never moves an established connection.
 ///
 /// Imports: `Wire`, `Base`. Never: sockets, clocks, the catalog.
 internal import Base

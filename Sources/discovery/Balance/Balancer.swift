@@ -2,7 +2,7 @@ package import Base
 
 /// The choice among a service's instances, and what is remembered for it.
 package struct Balancer: Equatable, Sendable {
-    /// One backend, for as long as it is offered or somebody is connected to it.
+    /// The state of one backend, kept while it is in the pool or has connections.
     private struct Seat: Equatable, Sendable {
         var number: Int
         var backend: Backend
@@ -15,7 +15,7 @@ package struct Balancer: Equatable, Sendable {
     }
 
     package struct Choice: Equatable, Sendable {
-        /// Names the backend from now on, also when it is offered no more.
+        /// Identifies the backend, even after it has left the pool.
         package var seat: Int
         package var backend: Backend
     }
@@ -51,8 +51,8 @@ package struct Balancer: Equatable, Sendable {
 
     // MARK: Who is there
 
-    /// From now on these are offered. Names the seats of those that left while somebody is connected
-    /// to them; such connections go on.
+    /// Replaces the pool. Returns the IDs of removed backends that still have connections; those
+    /// connections stay open.
     package mutating func offer(_ backends: [Backend]) -> [Int] {
         var known: [String: Seat] = [:]
         for seat in seats { known[seat.place] = seat }

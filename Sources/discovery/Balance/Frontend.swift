@@ -64,7 +64,8 @@ package struct Frontend: Equatable, Sendable {
     }
 
     private static let names = [
-        "policy", "transport", "connections", "per-instance", "connect", "idle", "answer", "drain",
+        "policy", "transport", "connections", "per-instance", "connect", "idle", "response",
+        "drain",
         "zone-first", "proxy-protocol",
     ]
 
@@ -82,12 +83,12 @@ package struct Frontend: Equatable, Sendable {
         case "per-instance": perInstance = try Frontend.count(name, value)
         case "connect": patience = try Frontend.span(name, value)
         case "idle": idle = try Frontend.span(name, value)
-        case "answer": answer = try Frontend.span(name, value)
+        case "response", "answer": answer = try Frontend.span(name, value)
         case "drain": drain = try Frontend.span(name, value)
         case "zone-first" where value == nil: isZoneFirst = true
         case "proxy-protocol" where value == nil: sendsProxyHeader = true
         case "zone-first", "proxy-protocol":
-            throw .badValue(value ?? "", of: name, wanted: "nothing")
+            throw .badValue(value ?? "", of: name, wanted: "no value")
         default: throw .unknown(name, among: Frontend.names)
         }
     }
@@ -113,7 +114,7 @@ package struct Frontend: Equatable, Sendable {
 
     private static func span(_ name: String, _ value: String?) throws(Fault) -> Instant.Span {
         guard let span = value.flatMap(Quantity.span), span > .milliseconds(0) else {
-            throw .badValue(value ?? "", of: name, wanted: "a time such as '5s'")
+            throw .badValue(value ?? "", of: name, wanted: "a duration such as '5s'")
         }
         return span
     }
@@ -122,13 +123,13 @@ package struct Frontend: Equatable, Sendable {
 extension Frontend.Fault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .noService: "a route is written 'SERVICE=ADDRESS[,TERM…]', as in 'web=127.0.0.1:8080'"
-        case .noAddress: "the route has no address; write 'host:port' or a port"
-        case .tooLong(let limit): "a route has at most \(limit) bytes"
+        case .noService: "expected 'SERVICE=ADDRESS[,OPTION…]', for example 'web=127.0.0.1:8080'"
+        case .noAddress: "the route has no address; use 'host:port' or a port"
+        case .tooLong(let limit): "the route is longer than \(limit) bytes"
         case .unknown(let name, let names):
-            "a route has no term '\(name)'; there are \(names.joined(separator: ", "))"
+            "unknown route option '\(name)'; use one of \(names.joined(separator: ", "))"
         case .badValue(let value, let name, let wanted):
-            "'\(value)' is no value for '\(name)'; write \(wanted)"
+            "invalid value '\(value)' for '\(name)'; expected \(wanted)"
         }
     }
 }

@@ -1,17 +1,17 @@
 package import Wire
 
-/// The address that a service asks for on every machine, by a label of its instances. The label's value
-/// is what follows the '=' of a configured route: `127.0.0.1:8080,policy=least-connections`.
+/// A route that a service requests on every machine with the Route label of its instances. The
+/// value is what follows the '=' in `--route`: `127.0.0.1:8080,policy=least-connections`.
 ///
-/// Whoever may register a service may ask, so there are bounds: only loopback addresses are given, and
-/// of 127.0.0.1 and ::1, which all programs share, only ports that any user could take.
+/// Anyone who can register a service can set the label, so only loopback addresses are allowed, and
+/// on the shared addresses 127.0.0.1 and ::1 only unprivileged ports.
 package enum RouteWish: Equatable, Sendable {
     case route(Frontend)
     case refused(String)
 
     package static let label = "Route"
 
-    /// The first instance that asks is heard; nil when none does.
+    /// Uses the first instance that has the label; nil if none does.
     package static func of(_ service: String, _ instances: [Instance]) -> RouteWish? {
         let labels = instances.lazy.flatMap(\.labels)
         return labels.first { $0.name == label }.map { wish(service, $0.value) }
@@ -27,7 +27,7 @@ package enum RouteWish: Equatable, Sendable {
         }
     }
 
-    /// Why the address is not given.
+    /// Why the address is not allowed; nil if it is.
     private static func bound(_ address: String) -> String? {
         let parts = address.split(separator: ":", omittingEmptySubsequences: false)
         guard let port = parts.last.flatMap({ UInt16($0) }), port > 0 else {
@@ -35,13 +35,13 @@ package enum RouteWish: Equatable, Sendable {
         }
         let host = parts.dropLast().joined(separator: ":")
         let isShared = host == "127.0.0.1" || host == "[::1]"
-        guard isShared || isOwn(host) else { return "'\(address)' is no loopback address" }
+        guard isShared || isOwn(host) else { return "'\(address)' is not a loopback address" }
         return isShared && port < Limits.firstFreePort
-            ? "'\(address)' is below port \(Limits.firstFreePort); ask for an address such as "
-                + "'127.1.0.1:\(port)', or configure it with --route" : nil
+            ? "'\(address)' is below port \(Limits.firstFreePort); use an address such as "
+                + "'127.1.0.1:\(port)', or configure the route with --route" : nil
     }
 
-    /// One of the sixteen million that nobody needs to share.
+    /// Whether `host` is in 127.0.0.0/8.
     private static func isOwn(_ host: String) -> Bool {
         let numbers = host.split(separator: ".", omittingEmptySubsequences: false)
             .map { UInt8($0) }

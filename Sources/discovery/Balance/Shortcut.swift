@@ -1,26 +1,26 @@
 internal import Base
 
-/// A route that the kernel can follow by itself: callers on this machine reach an instance with nobody
-/// in between who would look at what they say.
+/// A route that nftables forwards with DNAT, so that local clients reach an instance without the
+/// proxy.
 package struct Shortcut: Equatable, Sendable {
     package struct Place: Equatable, Sendable {
-        /// Of version 4, as people write it.
+        /// An IPv4 address in dotted form.
         package var address: String
         package var port: UInt16
     }
 
-    /// How callers are told apart.
+    /// How a connection is mapped to a slot.
     enum Order: Equatable, Sendable { case inTurn, byCaller }
 
     let address: String
     let port: UInt16
     let transport: Frontend.Transport
     let order: Order
-    /// Who gets the callers of each slot.
+    /// The backend of each slot.
     let slots: [Place]
 
-    /// Nil when the route takes somebody who stands between: it has a term that the kernel does not know, an
-    /// address that other machines reach, or instances that IPv4 does not.
+    /// Nil if the route needs the proxy: it has an option that nftables cannot implement, an
+    /// address outside 127.0.0.0/8, no backends or too many, or a backend that is not IPv4.
     package init?(_ frontend: Frontend, _ backends: [Backend], zone: String?) {
         let parts = frontend.address.split(separator: ":", omittingEmptySubsequences: false)
         guard !frontend.needsRelay, parts.count == 2, let port = UInt16(parts[1]), port > 0,
@@ -42,8 +42,7 @@ package struct Shortcut: Equatable, Sendable {
             ? numbers : nil
     }
 
-    /// The choices that a relay would make, written down: one for each step of a round, or for each of
-    /// many callers.
+    /// Precomputes the balancer's choices: one per step of a round-robin cycle, or per hash bucket.
     private static func slots(
         _ policy: Frontend.Policy, _ backends: [Backend], _ zone: String?
     ) -> [Place] {
@@ -58,7 +57,7 @@ package struct Shortcut: Equatable, Sendable {
         }
     }
 
-    /// Steps until all begins anew.
+    /// The length of a weighted round-robin cycle.
     private static func round(_ weights: [Int]) -> Int {
         let common = weights.reduce(0) { one, other in
             var (one, other) = (one, other)
@@ -68,12 +67,12 @@ package struct Shortcut: Equatable, Sendable {
         return min(Limits.slots, weights.reduce(0, +) / max(1, common))
     }
 
-    /// By what the kernel finds it; no two have the same.
+    /// The route's unique key in the nftables map.
     var key: String { "\(address) . \(transport.rawValue) . \(port)" }
 
     var chain: String { "to-\(address)-\(port)-\(transport.rawValue)" }
 
-    /// Sends a caller on.
+    /// The DNAT rule.
     var rule: String {
         let match = "meta l4proto \(transport.rawValue) dnat to"
         guard Set(slots.map { "\($0.address):\($0.port)" }).count > 1 else {

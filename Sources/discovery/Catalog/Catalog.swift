@@ -1,18 +1,14 @@
-/// Which programs offer what, on which machine, and who of them is asked.
+/// The service catalog: all instances by service, and which of them receive traffic.
 ///
-/// Picture the board in a hospital's hall that says which doctors are in. The porter moves the names as
-/// he hears of them; whoever asks at the desk is sent to somebody who is in. When the board suddenly
-/// says that nearly everybody is out, the porter doubts the board, not the doctors, and goes on sending
-/// people to those who were there a moment ago.
-///
-/// - `Catalog` holds all instances by service; records come from the store (`put`, `delete`) or from
-///   elsewhere (`set`), each under a name of its own.
-/// - `Service` says who may be sent to: `routable`.
+/// - `Catalog` holds the instances, each under a unique ID, and the machines. Records come from the
+///   store (`note`, `keep`) or from another source (`set`).
+/// - `Service.routable` selects the instances that get new connections.
 ///
 /// Invariants:
-/// - Instances are in the order of their names, whatever the order in which they came.
-/// - Nobody who goes (`draining`) is sent to while anybody else is there.
-/// - More than half that look dead at once are not believed: the last good set goes on.
+/// - Instances are sorted by ID, whatever the order in which they arrived.
+/// - A draining instance is routable only if no other instance is.
+/// - If failing instances outnumber healthy ones, the checks are distrusted and the last good set
+///   stays routable.
 ///
 /// Imports: `Wire`, `Base`. Never: sockets, clocks, the store.
 internal import Base

@@ -64,11 +64,11 @@ package struct Answer: Equatable, Sendable {
     }
 }
 
-/// Writes a message into memory of others.
+/// Encodes a DNS message into a buffer that the caller owns.
 @safe private struct Pen {
     private let memory: UnsafeMutableRawBufferPointer
     private var raw = unsafe cdns_pen()
-    /// Something did not fit since this was last false.
+    /// Set when a write did not fit.
     private var isFull = false
 
     init(_ memory: UnsafeMutableRawBufferPointer, reserve: Int) {
@@ -98,7 +98,7 @@ package struct Answer: Equatable, Sendable {
         put(wire: name.wire, isShortened: isShortened)
     }
 
-    /// How many of them were written: those behind one that does not fit are not.
+    /// Writes records until one does not fit, and returns how many were written.
     mutating func put(_ records: [Record]) -> Int {
         for (place, record) in records.enumerated() {
             let start = count
@@ -150,7 +150,7 @@ package struct Answer: Equatable, Sendable {
         }
     }
 
-    /// There was always room reserved for this.
+    /// Writes into the space that `init` reserved.
     mutating func put(last bytes: [UInt8]) {
         unsafe raw.limit = memory.count
         put(bytes)

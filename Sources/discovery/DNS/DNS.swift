@@ -1,23 +1,20 @@
-/// The language of the domain name system: names, questions, records, and the messages they travel in.
+/// DNS message encoding and decoding.
 ///
-/// Picture a phrase book at a hotel's reception. It knows how a question sounds and how an answer is put
-/// politely, in any order and with the guest's own way of writing the name; who lives in which room, it
-/// does not know.
+/// - `Question` is a query, `Answer` a response to send, and `Response` one received from a server.
+/// - `DomainName`, `Record` and `IPAddress` are their parts.
 ///
-/// Why the C library's reader and writer (<arpa/nameser.h>): it is on every machine already, bounded
-/// and without a copy or an allocation. Measured, a question read and three addresses written take it
-/// 0.2 µs, where libldns takes 2.9 µs; libknot's license is not for us. What would change that: DNSSEC
-/// of our own, for which libldns has the words.
-///
-/// - `Question` is what came; `Answer` is what goes back; `Response` is what others answered.
-/// - `DomainName`, `Record`, `IPAddress` are what they speak of.
+/// The codec is the C library's (<arpa/nameser.h>): it is already on every machine, checks bounds,
+/// and neither copies nor allocates. Parsing a query and writing three addresses was measured at
+/// 0.2 µs, against 2.9 µs with libldns; libknot's license is unsuitable. Signing with DNSSEC would
+/// be a reason to switch to libldns.
 ///
 /// Invariants:
-/// - No bytes that anybody sends stop the program, and none are followed in circles.
-/// - An answer repeats the name in the letters in which it was asked (draft-vixie-dnsext-dns0x20).
-/// - What does not fit is left out record by record, and said to be so.
+/// - No input crashes the program or makes it follow a compression loop.
+/// - A response repeats the queried name in its original case (draft-vixie-dnsext-dns0x20).
+/// - Records that do not fit are omitted whole. Omitting answer or authority records sets the TC
+///   flag.
 ///
-/// Imports: `CDNS`, `Base`. Never: sockets, clocks, who has which name.
+/// Imports: `CDNS`, `Base`. Never: sockets, clocks, zone data.
 internal import CDNS
 
 /// A name, from the host up to the root, whose labels are in lower case.

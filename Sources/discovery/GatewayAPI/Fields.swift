@@ -12,7 +12,7 @@ struct Fields {
         switch json {
         case .object(let members): self.members = members
         case .null: members = []
-        default: throw .malformed("this is no message: an object in braces is needed")
+        default: throw .malformed("expected a JSON object")
         }
     }
 
@@ -58,7 +58,7 @@ struct Fields {
 
     func text(_ name: String) throws(GatewayFault) -> String {
         guard let value = self[name] else { return "" }
-        guard let text = value.text else { throw .malformed("\"\(name)\" is not a text") }
+        guard let text = value.text else { throw .malformed("\"\(name)\" is not a string") }
         return text
     }
 
@@ -70,14 +70,14 @@ struct Fields {
             case .string(let text), .number(let text): Number(text)
             default: nil
             }
-        guard let number else { throw .malformed("\"\(name)\" is not a whole number in its range") }
+        guard let number else { throw .malformed("\"\(name)\" is not an integer in range") }
         return number
     }
 
     func flag(_ name: String) throws(GatewayFault) -> Bool {
         guard let value = self[name] else { return false }
         guard case .bool(let flag) = value else {
-            throw .malformed("\"\(name)\" is neither true nor false")
+            throw .malformed("\"\(name)\" is not a boolean")
         }
         return flag
     }
@@ -108,19 +108,19 @@ struct Fields {
             }
         guard let number, words.indices.contains(number),
             let choice = Choice(rawValue: Int32(number))
-        else { throw .malformed("\"\(name)\" is none of \(words.joined(separator: ", "))") }
+        else { throw .malformed("\"\(name)\" must be one of \(words.joined(separator: ", "))") }
         return choice
     }
 
     func items(_ name: String) throws(GatewayFault) -> [JSON] {
         guard let value = self[name] else { return [] }
-        guard let items = value.items else { throw .malformed("\"\(name)\" is not a list") }
+        guard let items = value.items else { throw .malformed("\"\(name)\" is not an array") }
         return items
     }
 
     func texts(_ name: String) throws(GatewayFault) -> [String] {
         let texts = try items(name).map(\.text)
-        guard !texts.contains(nil) else { throw .malformed("\"\(name)\" is not a list of texts") }
+        guard !texts.contains(nil) else { throw .malformed("\"\(name)\" is not a string array") }
         return texts.compactMap(\.self)
     }
 

@@ -1,18 +1,15 @@
-/// etcd's newer API, as its JSON gateway speaks it (v3 over HTTP), in terms of the store's own calls.
+/// Translates between etcd's v3 JSON gateway (v3 over HTTP) and the store's calls.
 ///
-/// Picture a letter-box with a clerk behind it: letters come in one handwriting, the clerk copies them
-/// onto the house's forms, and copies the answers back. What he cannot find a form for he returns with
-/// a word why.
-///
-/// - `Fields`: a message of proto3 as JSON has it: bytes in base64, long numbers in quotes, either spelling.
-/// - `GatewayPlan`: which call a request comes to, or the answer, if that is known already.
-/// - `GatewayAnswer`: a status and JSON, for every message and every error of the store.
-/// - `UserKeys`: the fence around the keys that are Martlet's own.
+/// - `Fields` reads proto3 JSON: bytes in base64, 64-bit integers in quotes, snake_case or
+///   camelCase.
+/// - `GatewayPlan` is the store call for a request, or the response if no call is needed.
+/// - `GatewayAnswer` is the HTTP status and JSON for a store response or error.
+/// - `UserKeys` keeps requests away from Martlet's system keys.
 ///
 /// Invariants:
-/// - Values in, values out: no sockets, no clock, no waiting.
-/// - No plan names a key that begins with a zero byte but `UserKeys.nowhere`, which nobody has. Ranges
-///   begin at the first key of the users, names of locks and elections are theirs.
+/// - Everything is a pure function: no sockets, clocks or waiting.
+/// - No plan names a key that starts with a zero byte, except `UserKeys.nowhere`, which never
+///   exists. Ranges are clamped to user keys, and lock and election names must be user keys.
 ///
 /// Imports: `Wire`, `Base`. Never: `HTTP`, `Client`.
 internal import Wire

@@ -59,20 +59,20 @@ package enum GatewayPlan: Equatable, Sendable {
     case grantPermission(RoleGrantRequest)
     case revokePermission(RoleRevokeRequest)
 
-    /// One message of those that a watching client sends.
+    /// One message in a client's watch stream.
     package enum WatchOrder: Equatable, Sendable {
-        /// With id 0: a free one.
+        /// An ID of 0 selects an unused one.
         case create(WatchRequest, id: Int64)
         case cancel(Int64)
         case progress
     }
 
-    /// What a caller must be trusted with.
+    /// The access level that a request needs.
     package enum Weight: Sendable {
         case look
         /// Keys, leases, locks and elections.
         case change
-        /// The cluster, and who may use it.
+        /// Members, maintenance, users and roles.
         case govern
     }
 
@@ -129,7 +129,7 @@ package enum GatewayPlan: Equatable, Sendable {
             return try JSON(parsing: Array(text))
         } catch {
             throw .malformed(
-                "the JSON is wrong at byte \(text.startIndex + error.at): \(error.what)")
+                "invalid JSON at byte \(text.startIndex + error.at): \(error.what)")
         }
     }
 
@@ -197,9 +197,10 @@ package enum GatewayPlan: Equatable, Sendable {
         // The store gives space back by itself.
         "maintenance/defragment": one { _ in .answer(GatewayAnswer(.message())) },
         "maintenance/snapshot": refuse(
-            "snapshots are not given over HTTP, as they hold more than users' keys; "
-                + "use 'martlet store backup'"),
-        "maintenance/downgrade": refuse("see 'martlet store version'"),
+            "snapshots are not served over HTTP because they include system keys; use "
+                + "'martlet store backup'"),
+        "maintenance/downgrade": refuse(
+            "downgrade is not supported over HTTP; see 'martlet store version'"),
         "auth/status": one { _ in .accessStatus },
         "auth/enable": one { _ in .enableAccess(true) },
         "auth/disable": one { _ in .enableAccess(false) },
@@ -263,7 +264,7 @@ package enum GatewayPlan: Equatable, Sendable {
         switch action {
         case .get: return .alarms
         case .activate:
-            throw GatewayFault(.unimplemented, "etcdserver: alarms are raised by the store alone")
+            throw GatewayFault(.unimplemented, "etcdserver: only the store can activate alarms")
         case .deactivate: return .clearAlarm(kind, member: try f.number("memberID"))
         }
     }

@@ -109,7 +109,7 @@ extension GatewayPlan.WatchOrder {
             }
         }
         guard !orders.isEmpty else {
-            throw .malformed("a \"create_request\" is missing: nothing is watched")
+            throw .malformed("the watch request has no \"create_request\"")
         }
         return orders
     }

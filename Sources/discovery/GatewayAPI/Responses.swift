@@ -92,7 +92,7 @@ extension Event: GatewayMessage {
     }
 }
 
-/// What a watching client is told.
+/// One message of a watch response stream.
 package struct WatchNews: GatewayMessage {
     package var header: ResponseHeader?
     package var watch: Int64

@@ -1,5 +1,4 @@
-/// The objects of a text, one after the other, as a client writes them into a stream. Each is cut where
-/// its last brace is; whether it is JSON is seen when it is read.
+/// Splits a stream of concatenated JSON objects at their closing braces, without validating them.
 struct Series: Sequence, IteratorProtocol {
     private var rest: ArraySlice<UInt8>
     private var count = 0

@@ -1,10 +1,10 @@
 internal import Base
 package import Wire
 
-/// What a request to `/v2/auth` wants. etcd's users, roles and patterns are the store's users, roles, and
-/// permissions on paths of the tree.
+/// A parsed request to `/v2/auth`. etcd's users, roles and key patterns map to the store's users,
+/// roles and permissions on tree paths.
 package enum AccessPlan: Equatable, Sendable {
-    /// The answer is known already.
+    /// No store call is needed.
     case answer(KeysAnswer)
     case status
     case enable(Bool)

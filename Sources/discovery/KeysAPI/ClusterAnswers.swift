@@ -38,8 +38,8 @@ extension KeysAnswer {
     /// For web pages, which must not reach programs of this machine behind the back of its people.
     package static let foreign = KeysAnswer.plain(
         403,
-        "a request with the header 'Origin', or for a host with a dot in its name, may come from a web "
-            + "page: programs call 127.0.0.1 or localhost")
+        "requests with an 'Origin' header or a dotted host name are rejected because "
+            + "they may come from a web page; use 127.0.0.1 or localhost")
 
     package init(metrics text: [UInt8]) {
         self.init(200, [("Content-Type", "text/plain; version=0.0.4; charset=utf-8")], text)

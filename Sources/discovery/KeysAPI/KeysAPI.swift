@@ -1,19 +1,17 @@
-/// etcd's keys API (v2, HTTP and JSON) in terms of the store's directory tree.
+/// Translates between etcd's v2 HTTP API and the store's directory tree. Responses reproduce
+/// etcd's, including the quirks that clients rely on.
 ///
-/// Picture an interpreter at a counter. Old customers speak a dialect with quirks that their programs
-/// rely on; the clerk behind speaks ours. The interpreter decides nothing: he turns a request into a
-/// `TreeRequest`, and what comes back into the words that the customer expects, byte for byte.
-///
-/// - `Form`: queries and forms as Go reads them, whose habits became part of the API.
-/// - `KeysPlan`: what a request wants, or what is wrong with it.
-/// - `MembersPlan`, `AccessPlan`: the same for what is beside the keys.
-/// - `KeysAnswer`: a status, headers and JSON.
-/// - `Recollection`: what was answered, for as long as it is true.
+/// - `Route` selects the endpoint by path.
+/// - `KeysPlan` parses GET, PUT, POST and DELETE on `/v2/keys` into a `TreeRequest`, a watch or an
+///   error. `Form` parses queries and form bodies as Go's net/http does.
+/// - `AuthPlan`, `MembersPlan` and `RegistryPlan` do the same for `/v2/auth`, `/v2/members` and
+///   etcd's discovery protocol.
+/// - `KeysAnswer` is a status, headers and JSON. `V2ResponseCache` caches GET responses.
+/// - `Tenant` confines a container to its part of the tree.
 ///
 /// Invariants:
-/// - Values in, values out: no sockets, no clock, no waiting.
-/// - Only the tree can be named here. The store's keys and its own records are another keyspace, which
-///   no path leads to.
+/// - No sockets, clocks or waiting: time is an argument.
+/// - Only the tree is reachable. The v3 keys and the system keys are a separate keyspace.
 ///
 /// Imports: `Wire`, `Base`. Never: `HTTP`, `Client`.
 internal import Wire

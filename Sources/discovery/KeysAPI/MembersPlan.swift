@@ -58,7 +58,7 @@ package enum MembersPlan: Equatable, Sendable {
                 status: 415, words: "Bad Content-Type \(kind), accept application/json")
         }
         guard let json = try? JSON(parsing: request.body) else {
-            throw Fault(status: 400, words: "the body is not JSON")
+            throw Fault(status: 400, words: "the request body is not valid JSON")
         }
         guard let url = json["peerURLs"]?.items?.first?.text else {
             throw Fault(status: 400, words: "no valid URLs given")

@@ -1,18 +1,14 @@
 package import Base
 package import Wire
 
-/// What plain looks were answered, for as long as nothing has changed.
-///
-/// Picture a clerk at the counter who remembers what he was told in the back room. He hears through the
-/// door of every change, and forgets what it touches. When the back room is locked, he says what he knows,
-/// and that it may be old.
+/// Caches the responses to non-quorum GET requests. Watch events invalidate the entries that they
+/// affect. While the store is unreachable, entries are served marked as stale.
 ///
 /// Invariants:
-/// - An answer is not older than any change that was acknowledged here (`acknowledge`).
-/// - The index that is told with an answer is one at which it was true: whoever waits from there on
-///   misses nothing.
-/// - What no one hears of is not kept: hidden names, and nodes that end. That a node was refreshed
-///   elsewhere is not heard of either, so that nothing is kept for longer than `freshness`.
+/// - A response is never older than a write that was acknowledged here (`acknowledge`).
+/// - A response was true at the index that it carries, so a watch from that index misses nothing.
+/// - Hidden keys and keys with a TTL are not cached, because watches do not report all their
+///   changes. A TTL refresh elsewhere is not reported either, so entries expire after `freshness`.
 package struct Recollection: Sendable {
     package struct Look: Hashable, Sendable {
         package var path: [UInt8]
@@ -41,32 +37,32 @@ package struct Recollection: Sendable {
         var since: Instant
     }
 
-    /// How long an answer is kept without asking again.
+    /// How long an entry is used without asking the store again.
     package static let freshness = Instant.Span.seconds(1)
-    /// Answers that are kept, and bytes of them. One more, and all are forgotten.
+    /// The maximum number of entries and of bytes. Exceeding either clears the cache.
     static let answers = 10_000
     static let bytes = 16 << 20
 
     private var known: [Look: Known] = [:]
     private var size = 0
-    /// Answers among them that hold all that is below.
+    /// The number of entries for recursive reads.
     private var deep = 0
-    /// Changes up to this index were heard of.
+    /// The index of the latest watch event.
     private var heard: UInt64 = 0
-    /// Changes up to this index were acknowledged here.
+    /// The index of the latest write acknowledged here.
     private var acknowledged: UInt64 = 0
 
     package init() {}
 
-    // MARK: Telling
+    // MARK: Lookup
 
-    /// Tells answers apart: what was said with the same mark is the same.
+    /// Identifies a response: equal versions mean equal responses.
     package struct Mark: Equatable, Sendable {
         fileprivate var index: UInt64
         fileprivate var since: Instant
     }
 
-    /// Of the answer to `look`; nil when the store must be asked.
+    /// The version of the cached response; nil on a miss.
     package func mark(of look: Look, at now: Instant) -> Mark? {
         guard let known = known[look], now.since(known.since) < Recollection.freshness else {
             return nil
@@ -75,22 +71,22 @@ package struct Recollection: Sendable {
         return index < acknowledged ? nil : Mark(index: index, since: known.since)
     }
 
-    /// Nil when the store must be asked.
+    /// Nil on a miss.
     package func answer(to look: Look, at now: Instant) -> KeysAnswer? {
         mark(of: look, at: now).flatMap { known[look]?.answer.at($0.index) }
     }
 
-    /// For when the store cannot be asked.
+    /// The cached response regardless of age, for when the store is unreachable.
     package func staleAnswer(to look: Look) -> KeysAnswer? {
         known[look].map { $0.answer.at($0.index).stale }
     }
 
-    /// Whether what a member said is older than what was acknowledged: then it must ask the others.
+    /// Whether a member's response predates an acknowledged write, so that a quorum read is needed.
     package func isBehind(_ response: TreeResponse) -> Bool {
         (response.failure?.index ?? response.index) < acknowledged
     }
 
-    // MARK: Learning
+    // MARK: Updates
 
     package mutating func keep(
         _ answer: KeysAnswer, _ response: TreeResponse, for look: Look, at now: Instant
@@ -108,13 +104,13 @@ package struct Recollection: Sendable {
         known[look] = Known(answer: answer, index: response.index, since: now)
     }
 
-    /// The answer to a change that was made here.
+    /// Records the response to a write made through this daemon.
     package mutating func acknowledge(_ response: TreeResponse) {
         acknowledged = max(acknowledged, response.index)
         touch(response)
     }
 
-    /// An event, or the word that events come from an index on.
+    /// Applies a watch event, or the notice that the watch was created.
     package mutating func hear(_ response: TreeResponse) {
         guard !response.created else {
             acknowledged = max(acknowledged, response.index)
@@ -130,9 +126,9 @@ package struct Recollection: Sendable {
         deep = 0
     }
 
-    // MARK: Forgetting
+    // MARK: Invalidation
 
-    /// What was told of the node, of what is above it, and, of a directory, of what is below it.
+    /// Removes the entries for the node, its ancestors and, for a directory, its descendants.
     private mutating func touch(_ response: TreeResponse) {
         guard let node = response.node, !known.isEmpty else { return }
         var path = node.key[...]
@@ -159,7 +155,7 @@ package struct Recollection: Sendable {
 }
 
 extension KeysAnswer {
-    /// Stands with an answer that may be old, since the store cannot be reached.
+    /// Marks a response that may be out of date because the store is unreachable.
     package static let staleHeader = "X-Martlet-Stale"
 
     package var stale: KeysAnswer {

@@ -76,7 +76,7 @@ package enum RegistryPlan: Equatable, Sendable {
 extension KeysAnswer {
     /// For those who ask a door that leads nowhere else.
     package static let onlyRegistry = KeysAnswer.plain(
-        404, "only /new and the tokens that it makes are served here")
+        404, "this address serves only /new and its discovery tokens")
 
     /// Where the new token is, for `--discovery`. `host` is what the caller calls this server.
     package init(token: String, host: String) {

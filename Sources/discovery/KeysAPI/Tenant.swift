@@ -109,11 +109,13 @@ package struct Tenant: Equatable, Sendable {
 extension Tenant.Fault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .tooLong(let limit): "a tenant's description has at most \(limit) bytes"
-        case .noName: "a tenant needs a name, of one line"
-        case .badPath(let path): "'\(path)' is no path; write one such as '/apps/web'"
-        case .badService(let name): "'\(name)' is no name of a service"
-        case .badLine(let line): "'\(line)' says nothing about a tenant"
+        case .tooLong(let limit): "the container's name, paths and services exceed \(limit) bytes"
+        case .noName: "the container's name must be one non-empty line"
+        case .badPath(let path):
+            "invalid path '\(path)'; use an absolute path without '.' or '..', such as "
+                + "'/apps/web'"
+        case .badService(let name): "invalid service name '\(name)'"
+        case .badLine(let line): "unknown line '\(line)' in the container's description"
         }
     }
 }

@@ -1,7 +1,7 @@
 package import Base
 package import DNS
 
-/// What others answered, until it is too old.
+/// Caches upstream responses until their TTL expires.
 package struct Cache: Sendable {
     fileprivate struct Kept: Sendable {
         var message: [UInt8]
@@ -10,7 +10,7 @@ package struct Cache: Sendable {
         var until: Instant
     }
 
-    /// When the young fill half of the room, they become the old, and the old go.
+    /// Two generations: when the young one reaches half of the size limit, it replaces the old one.
     private var young: [[UInt8]: Kept] = [:]
     private var old: [[UInt8]: Kept] = [:]
     private var bytes = 0
@@ -19,7 +19,7 @@ package struct Cache: Sendable {
 
     package var count: Int { young.count + old.count }
 
-    /// What is still true, in the letters of the question; nil when nothing is.
+    /// The cached response, with the query's ID and case and the remaining TTLs; nil on a miss.
     package mutating func answer(_ question: Question, at now: Instant) -> [UInt8]? {
         let key = question.essence
         if let kept = young[key] { return kept.until > now ? kept.aged(question, now) : nil }

@@ -1,10 +1,10 @@
 package import Base
 
-/// Our answers as they left, each by the very bytes of its question: most are asked again and again.
+/// Caches encoded local answers, keyed by the bytes of the query.
 package struct Shelf: Sendable {
     private struct Kept: Sendable {
         var question: [UInt8]
-        /// The same records, each time another one first.
+        /// The rotations of the answer's records.
         var answers: [[UInt8]]
         var turn = 0
     }
@@ -14,18 +14,18 @@ package struct Shelf: Sendable {
     private var subjects: [Names.Subject: [UInt64]] = [:]
     private var bytes = 0
 
-    /// `seed` is one that askers cannot know.
+    /// `seed` must be unpredictable to clients, to prevent hash flooding.
     package init(seed: UInt64) { self.seed = seed }
 
     package var count: Int { kept.count }
 
-    /// The number of a question does not matter for its answer.
+    /// The query without its ID.
     @_lifetime(copy question)
     private static func essence(_ question: Bytes) -> Bytes {
         question.extracting(min(2, question.count)..<question.count)
     }
 
-    /// Adds the answer to `out`, if there is one.
+    /// Appends the cached answer to `out`; false on a miss.
     package mutating func answer(_ question: Bytes, into out: inout [UInt8]) -> Bool {
         let essence = Shelf.essence(question)
         guard let place = kept.index(forKey: Hash64.of(essence, seed: seed)) else { return false }
@@ -42,7 +42,7 @@ package struct Shelf: Sendable {
         return true
     }
 
-    /// `answers` has one at least. What is too much makes room by forgetting all.
+    /// `answers` must not be empty. Exceeding the size limit clears the cache.
     package mutating func keep(
         _ question: Bytes, _ answers: [[UInt8]], about subject: Names.Subject
     ) {
@@ -51,7 +51,7 @@ package struct Shelf: Sendable {
         if bytes + size > Limits.shelf { forget() }
         bytes += size
         let key = Hash64.of(essence, seed: seed)
-        // One answer has been given.
+        // The first rotation has just been sent.
         kept[key] = Kept(question: essence.array, answers: answers, turn: 1 % answers.count)
         subjects[subject, default: []].append(key)
     }

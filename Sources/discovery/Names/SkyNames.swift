@@ -1,7 +1,7 @@
 internal import Catalog
 internal import DNS
 
-/// SkyDNS's domain, answered as SkyDNS 2 does.
+/// Resolves the SkyDNS domain as SkyDNS 2 does.
 extension Names {
     func lookSky(_ question: Question, _ catalog: Catalog) -> Outcome {
         if question.name == skyDomain, question.type == .soa {
@@ -43,7 +43,7 @@ extension Names {
         return Answer(code: code, authority: [record])
     }
 
-    /// Addresses; when there are only names, the first, and where that leads.
+    /// The addresses or, if there are only host names, a CNAME for the first one and its target.
     private func skyAddresses(
         _ found: [SkyTree.Found], _ question: Question, _ catalog: Catalog
     ) -> Outcome {
@@ -61,7 +61,7 @@ extension Names {
             ? told(Answer([alias])) : follow(alias, target, question, catalog)
     }
 
-    /// Goes on where an alias leads, but not in circles.
+    /// Follows a CNAME chain, up to a limit.
     private func follow(
         _ alias: Record, _ target: DomainName, _ question: Question, _ catalog: Catalog
     ) -> Outcome {
@@ -95,7 +95,7 @@ extension Names {
         return .answer(answer, about: nil)
     }
 
-    /// Weights are shares of a hundred among those of one priority, rounded down.
+    /// Weights are percentages within one priority, rounded down.
     private func skyServices(_ found: [SkyTree.Found], _ question: Question) -> Answer {
         var answer = Answer()
         for (name, record) in found.map({ ($0.name, $0.record) }) where !record.host.isEmpty {
@@ -144,7 +144,7 @@ extension Names {
             additional: servers.map { Record($0.0, $0.1, .address($0.2)) })
     }
 
-    /// In pieces that a record can hold.
+    /// Splits text into TXT strings of at most 255 bytes.
     private static func strings(_ text: String) -> [String] {
         let bytes = Array(text.utf8)
         return stride(from: 0, to: bytes.count, by: 255).map {

@@ -2,8 +2,8 @@ package import Base
 package import EventLoop
 internal import Glibc
 
-/// A UDP address where callers come in. Whoever sends from one port is one caller, and stays with whom
-/// he was given to until neither has said anything for a while.
+/// A UDP listener that proxies datagrams. Each source address and port is one session, which keeps
+/// its backend until the idle timeout.
 package final class DatagramGate: Party, Entrance {
     let terms: Terms
     private let socket: Int32
@@ -99,7 +99,7 @@ package final class DatagramGate: Party, Entrance {
     }
 }
 
-/// A caller's datagrams, and those that come back to him.
+/// The datagrams between one client and its backend.
 private final class Conversation: Party {
     private unowned let gate: DatagramGate
     private let caller: SocketAddress
@@ -127,7 +127,7 @@ private final class Conversation: Party {
         }
     }
 
-    /// What the board's buffer holds.
+    /// Sends the first `count` bytes of the poller's buffer to the backend.
     func send(_ count: Int) {
         lastMoved = board.loop.now
         let flags = Int32(MSG_DONTWAIT)
@@ -144,7 +144,7 @@ private final class Conversation: Party {
             let flags = Int32(MSG_DONTWAIT)
             let count = unsafe recv(socket, board.buffer.baseAddress, Limits.datagram, flags)
             guard count >= 0 else {
-                // Nobody has that port: the next datagram goes to another.
+                // The backend's port is closed: the next datagram selects a backend again.
                 if errno == ECONNREFUSED { leave(.failed(.refused)) }
                 return
             }

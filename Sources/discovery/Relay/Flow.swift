@@ -2,14 +2,14 @@ internal import Base
 internal import EventLoop
 internal import Glibc
 
-/// One caller's connection.
+/// One proxied TCP connection.
 final class Flow: Party {
     private enum Phase {
-        /// → `connecting` when the next is asked, → `over` when there is nobody or it took too long.
+        /// → `connecting` when a backend is chosen, → `over` if there is none or on timeout.
         case looking
-        /// → `joined`, → `looking` when he does not take it.
+        /// → `established`, → `selecting` if the connection attempt fails.
         case connecting(to: SocketAddress, until: Instant)
-        /// → `over` when both sides have said all, or one broke it off.
+        /// → `over` when both directions have finished, or on an error.
         case joined
         case over
     }
@@ -21,7 +21,7 @@ final class Flow: Party {
     private var phase = Phase.looking
     private(set) var seat: Int?
     private var tried: [Int] = []
-    /// From the caller, and to him.
+    /// From the client, and to the client.
     private var inward = Lane()
     private var outward = Lane()
     private let patienceEnds: Instant
@@ -46,9 +46,9 @@ final class Flow: Party {
 
     func end(by limit: Instant) { end = min(end, limit) }
 
-    // MARK: Finding somebody
+    // MARK: Connecting to a backend
 
-    /// Asks one after the other. When none takes it, all are asked again a moment later.
+    /// Tries the backends in turn. If all fail, they are tried again on the next tick.
     private func seek() {
         while true {
             switch gate.terms.choose(caller, tried) {
@@ -59,17 +59,17 @@ final class Flow: Party {
         }
     }
 
-    /// Whether this is settled for now; else the next is to be asked.
+    /// Returns false if the attempt failed and the next backend should be tried.
     private func connect(to target: Target) -> Bool {
         seat = target.seat
         far = Socket.make(for: target.address, SOCK_STREAM)
-        // Without descriptors of our own others would fare no better.
+        // Out of file descriptors: another backend would not help.
         guard far >= 0 else {
             giveUp(.ended)
             return true
         }
         var status = Socket.connect(far, to: target.address)
-        // On the loopback it is settled by the second time.
+        // On loopback the handshake is complete by the second call.
         if status == -EINPROGRESS { status = Socket.connect(far, to: target.address) }
         switch status {
         case 0: join()
@@ -88,17 +88,17 @@ final class Flow: Party {
         phase = .looking
         _ = Glibc.close(far)
         far = -1
-        guard let seat else { return }
-        tried.append(seat)
-        self.seat = nil
-        gate.terms.tell(seat, .failed(LoopFailure(status: status, "connect to", "it").reason))
+        guard let id = seat else { return }
+        tried.append(id)
+        seat = nil
+        gate.terms.tell(id, .failed(LoopFailure(status: status, "connect to", "it").reason))
     }
 
     private func join() {
         let isWatched = if case .connecting = phase { true } else { false }
         phase = .joined
         lastMoved = board.loop.now
-        if let seat { gate.terms.tell(seat, .answered) }
+        if let id = seat { gate.terms.tell(id, .answered) }
         if let preface = gate.terms.preface, let called = Socket.own(near) {
             inward.begin(with: preface(caller, called))
         }
@@ -108,7 +108,7 @@ final class Flow: Party {
         if gate.terms.preface != nil { goOn() }
     }
 
-    // MARK: Between the two
+    // MARK: Forwarding
 
     override func hear(_ event: Event, at end: End) {
         switch phase {
@@ -156,7 +156,7 @@ final class Flow: Party {
         }
     }
 
-    // MARK: The end
+    // MARK: Closing
 
     private func finish() {
         _ = Glibc.close(near)
@@ -164,7 +164,7 @@ final class Flow: Party {
         leave(.ended)
     }
 
-    /// Both sides learn that it was no orderly end.
+    /// Resets both connections.
     private func giveUp(_ outcome: Outcome?) {
         if case .over = phase { return }
         Socket.reset(near)
@@ -178,7 +178,7 @@ final class Flow: Party {
         outward.close(board)
         board.remove(self)
         gate.left(self)
-        if let seat, let outcome { gate.terms.tell(seat, outcome) }
+        if let id = seat, let outcome { gate.terms.tell(id, outcome) }
         seat = nil
     }
 

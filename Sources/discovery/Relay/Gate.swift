@@ -1,7 +1,7 @@
 package import Base
 package import EventLoop
 
-/// Who a caller is connected to; `seat` is the chooser's name for it.
+/// The backend chosen for a client; `backendID` is the balancer's identifier for it.
 package struct Target {
     package var seat: Int
     package var address: SocketAddress
@@ -29,19 +29,19 @@ package enum Outcome: Equatable, Sendable {
     case ended
 }
 
-/// What a gate asks and tells, and its limits.
+/// The limits and callbacks of a proxy listener.
 package struct Terms {
-    /// Callers at a time; one more is hung up on.
+    /// The maximum number of concurrent clients; further ones are rejected.
     package var connections = 10_000
-    /// How long a caller waits for somebody who takes him.
+    /// How long a client waits for a backend to accept the connection.
     package var patience = Instant.Span.seconds(5)
-    /// How long both sides may be silent.
+    /// The idle timeout.
     package var idle = Instant.Span.seconds(3_600)
-    /// How long the first byte of an answer may take.
+    /// The timeout for the first byte of the backend's response.
     package var answer: Instant.Span?
-    /// What goes before the caller's first byte: from whom, to where he called.
+    /// Bytes to send before the client's data, given the source and destination addresses.
     package var preface: ((_ caller: SocketAddress, _ called: SocketAddress) -> [UInt8])?
-    /// Whom a caller is connected to, besides those that were tried.
+    /// Chooses a backend for a client, excluding those already tried.
     package var choose: (_ caller: SocketAddress, _ tried: [Int]) -> Choice
     package var tell: (_ seat: Int, Outcome) -> Void
 
@@ -54,20 +54,20 @@ package struct Terms {
     }
 }
 
-/// An address where callers come in.
+/// A TCP or UDP listener whose clients are proxied to backends.
 package protocol Entrance: AnyObject {
     var address: Address { get }
-    /// Connections and remembered callers.
+    /// The number of TCP connections or UDP sessions.
     var count: Int { get }
-    /// Callers that were hung up on because there were too many.
+    /// The number of clients rejected because of the connection limit.
     var refused: Int { get }
-    /// Connections with this one go on for `span` at most.
+    /// Closes the connections to this backend after `span`.
     func end(_ seat: Int, after span: Instant.Span)
-    /// Nobody comes in any more; who is connected stays so.
+    /// Stops listening. Established TCP connections stay open.
     func close()
 }
 
-/// A TCP address where callers come in.
+/// A TCP listener that proxies each connection to a backend.
 package final class Gate: Entrance {
     let board: Switchboard
     let terms: Terms

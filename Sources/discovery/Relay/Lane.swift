@@ -1,30 +1,30 @@
 internal import EventLoop
 internal import Glibc
 
-/// One direction of a connection: what is under way, and how far it has come to an end.
+/// One direction of a proxied connection: its buffered data and its shutdown state.
 struct Lane {
     enum Pace: Equatable {
-        /// Nothing can be done until there are news.
+        /// Blocked until the next event.
         case waits
-        /// There is more, but it is the others' turn.
+        /// More data is ready, but other connections run first.
         case hasMore
-        /// All has arrived, and the receiver knows that it was all.
+        /// All data was delivered and the write side was shut down.
         case isDone
         case isBroken
     }
 
-    /// What the receiver has not taken yet.
+    /// Bytes not yet written to the destination.
     private var rest: ArraySlice<UInt8> = []
     private var pipe: Pipe?
     private var mayRead = false
-    /// No news will come of what is behind the next bytes.
+    /// The source has closed, so no further event will come: read until EOF.
     private var readsToTheEnd = false
     private var hasEnded = false
     private(set) var isDone = false
-    /// Something came this way.
+    /// Whether any data was read.
     private(set) var isUsed = false
 
-    /// Goes before all else.
+    /// Queues bytes to be sent before any other data.
     mutating func begin(with bytes: [UInt8]) { rest = bytes[...] }
 
     mutating func heard(_ event: Event) {
@@ -33,7 +33,7 @@ struct Lane {
         if event.hasEnded { readsToTheEnd = true }
     }
 
-    /// Moves what there is, until one side has to wait.
+    /// Forwards data until either side would block.
     mutating func run(from source: Int32, to target: Int32, _ board: Switchboard) -> Pace {
         guard !isDone else { return .isDone }
         for _ in 0..<Limits.moves {
@@ -49,7 +49,7 @@ struct Lane {
         return .hasMore
     }
 
-    /// Nil when nothing is left to deliver.
+    /// Writes buffered data; nil once all of it is written.
     private mutating func deliver(to target: Int32, _ board: Switchboard) -> Pace? {
         while pipe.map({ $0.held > 0 }) ?? false {
             let count = pipe!.drain(to: target)
@@ -67,7 +67,7 @@ struct Lane {
         return nil
     }
 
-    /// How much was read, 0 at the end, or a negative errno.
+    /// Returns the number of bytes read, 0 at EOF, or a negative errno.
     private mutating func copy(_ source: Int32, _ target: Int32, _ board: Switchboard) -> Int {
         let count = unsafe recv(
             source, board.buffer.baseAddress, Limits.copy, Int32(MSG_DONTWAIT))
@@ -112,7 +112,7 @@ struct Lane {
         self.pipe = nil
     }
 
-    /// The connection is over.
+    /// Releases the buffer and the pipe.
     mutating func close(_ board: Switchboard) {
         if let pipe { pipe.held == 0 ? board.giveBack(pipe) : pipe.close() }
         pipe = nil

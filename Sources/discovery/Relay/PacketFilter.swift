@@ -63,10 +63,10 @@ package final class PacketFilter {
     func run(_ commands: String) -> String? {
         guard cnft_may() != 0 else { return "this process lacks CAP_NET_ADMIN" }
         guard let filter = unsafe filter else {
-            return "the library 'libnftables.so.1' is not here; Debian has it in 'libnftables1'"
+            return "cannot load 'libnftables.so.1'; install the Debian package 'libnftables1'"
         }
         guard unsafe cnft_run(filter, commands) != 0 else { return nil }
         let lines = unsafe String(cString: cnft_complaint(filter)).split(separator: "\n")
-        return lines.first.map(String.init) ?? "it does not say why"
+        return lines.first.map(String.init) ?? "nftables reported no reason"
     }
 }

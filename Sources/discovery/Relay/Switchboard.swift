@@ -3,7 +3,7 @@ internal import CLinux
 package import EventLoop
 internal import Glibc
 
-/// What all connections share.
+/// The epoll set, copy buffer and spare pipes that all proxied connections share.
 @safe package final class Switchboard {
     package let loop: Loop
     let buffer: UnsafeMutableRawBufferPointer
@@ -13,11 +13,11 @@ internal import Glibc
     private var timer: Timer?
     private var parties: [Party?] = []
     private var free: [Int] = []
-    /// Free once the news that were taken are told: some may be meant for those who had them.
+    /// Slots that are reused only after the current batch of events, which may still refer to them.
     private var freed: [Int] = []
     private var pipes: [Pipe] = []
     private var restless: [Party] = []
-    /// Connections and remembered callers.
+    /// The number of TCP connections and UDP sessions.
     package private(set) var count = 0
     private var isClosed = false
 
@@ -26,7 +26,7 @@ internal import Glibc
         unsafe buffer = .allocate(byteCount: Limits.datagram, alignment: 16)
         unsafe news = .allocate(capacity: Limits.news)
         epoll = martlet_epoll()
-        guard epoll >= 0 else { throw LoopFailure(status: epoll, "make", "an epoll set") }
+        guard epoll >= 0 else { throw LoopFailure(status: epoll, "create", "an epoll set") }
         readiness = try Readiness(on: loop, epoll, .readable) { [weak self] in self?.hear() }
         timer = Timer(on: loop) { [weak self] _ in self?.lookRound() }
         loop.onStop { [weak self] in self?.close() }
@@ -37,7 +37,7 @@ internal import Glibc
         unsafe news.deallocate()
     }
 
-    /// Hangs up on everybody.
+    /// Closes all connections.
     package func close() {
         guard !isClosed else { return }
         for party in parties { party?.hangUp() }
@@ -49,9 +49,9 @@ internal import Glibc
         _ = Glibc.close(epoll)
     }
 
-    // MARK: Who is to be told
+    // MARK: Event dispatch
 
-    /// Gives the party a place; `watch` tells it of sockets.
+    /// Assigns a slot to the handler; `watch` then registers its sockets.
     func add(_ party: Party) {
         if let place = free.popLast() {
             party.place = place
@@ -75,7 +75,8 @@ internal import Glibc
         if count == 0 { timer?.stop() }
     }
 
-    /// News of `socket` come as those of this end, until it is closed.
+    /// Delivers the events of `socket` to the handler, tagged with `end`, until the socket is
+    /// closed.
     func watch(_ socket: Int32, for party: Party, end: End) -> Bool {
         martlet_epoll_add(epoll, socket, UInt64(party.place) << 1 | end.rawValue) == 0
     }
@@ -99,7 +100,7 @@ internal import Glibc
         for party in parties { party?.look(at: now) }
     }
 
-    /// It has more to do, but others come first.
+    /// Resumes the handler in the next loop iteration, so that others run first.
     func comeBack(to party: Party) {
         restless.append(party)
         guard restless.count == 1 else { return }
@@ -115,7 +116,7 @@ internal import Glibc
 
     func takePipe() -> Pipe? { pipes.popLast() ?? Pipe() }
 
-    /// Only an empty one may come back.
+    /// The pipe must be empty.
     func giveBack(_ pipe: Pipe) {
         if pipes.count < Limits.sparePipes, !isClosed { pipes.append(pipe) } else { pipe.close() }
     }
@@ -130,17 +131,17 @@ struct Event {
     var hasEnded: Bool
 }
 
-/// Somebody with sockets in the set.
+/// The base class of objects with sockets in the epoll set.
 package class Party {
     let board: Switchboard
     fileprivate(set) var place = -1
-    /// Others are only doors.
+    /// False for listeners.
     var isConversation: Bool { true }
 
     init(_ board: Switchboard) { self.board = board }
 
     func hear(_ event: Event, at end: End) {}
-    /// Comes every `Limits.round`.
+    /// Called every `Limits.round` to check timeouts.
     func look(at now: Instant) {}
     func goOn() {}
     func hangUp() {}

@@ -2,7 +2,7 @@ internal import Base
 internal import EventLoop
 internal import Glibc
 
-/// One run of a command, which ends in time, one way or the other.
+/// One run of a shell command. On timeout it gets SIGTERM, then SIGKILL.
 final class Deed {
     private var child: Child?
     private var timer: Timer?
@@ -10,7 +10,7 @@ final class Deed {
     private let timeout: Instant.Span
     private var then: ((String?) -> Void)?
 
-    /// `then` gets why it was not well, or nil.
+    /// `then` receives nil on success, otherwise the reason for the failure.
     init(
         on loop: Loop, _ command: String, timeout: Instant.Span, then: @escaping (String?) -> Void
     ) {
@@ -35,11 +35,11 @@ final class Deed {
     }
 
     private func ended(_ exit: Child.Exit) {
-        if isLate { return end("it took longer than \(timeout.nanoseconds / 1_000_000) ms") }
+        if isLate { return end("timed out after \(timeout.nanoseconds / 1_000_000) ms") }
         switch exit {
         case .status(0): end(nil)
-        case .status(let code): end("it ended with code \(code)")
-        case .signal(let number): end("it was ended by signal \(number)")
+        case .status(let code): end("exited with code \(code)")
+        case .signal(let number): end("killed by signal \(number)")
         }
     }
 
@@ -50,7 +50,7 @@ final class Deed {
         then = nil
     }
 
-    /// Nobody waits for it any more.
+    /// Terminates the command without calling `then`.
     func cancel() {
         then = nil
         timer?.close()

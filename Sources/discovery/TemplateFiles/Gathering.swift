@@ -3,14 +3,14 @@ package import Client
 package import Templates
 internal import Wire
 
-/// What an order's template may look up, kept up as the store has it.
+/// Watches the keys and services that a resource's template can read.
 package final class Gathering {
     package private(set) var facts = Facts()
-    /// Why what is known may be old.
+    /// Why the data may be stale; nil while it is current.
     package private(set) var staleness: String? {
         didSet { if (staleness == nil) != (oldValue == nil) { onDoubt(staleness) } }
     }
-    /// Sources of which nothing was heard yet.
+    /// Sources that have not been loaded yet.
     private var unheard: Set<[UInt8]>
     private var trees: [TreeReplica] = []
     private var ranges: [Replica] = []
@@ -18,8 +18,8 @@ package final class Gathering {
     private let onChange: () -> Void
     private let onDoubt: (String?) -> Void
 
-    /// `onChange` is called when something is new, and all sources were heard; `onDoubt` when the store
-    /// is away, and when it is back.
+    /// `onChange` is called on every change once all sources are loaded. `onStale` is called with a
+    /// reason when the store becomes unavailable, and with nil when it is back.
     package init(
         _ client: Client, _ order: Order, services: Bool, onChange: @escaping () -> Void,
         onDoubt: @escaping (String?) -> Void = { _ in }
@@ -62,7 +62,7 @@ package final class Gathering {
         if isWhole { onChange() }
     }
 
-    // MARK: The tree
+    // MARK: v2 keys
 
     private func heard(_ notice: TreeReplica.Notice, _ path: [UInt8]) {
         switch notice {
@@ -86,7 +86,7 @@ package final class Gathering {
         }
     }
 
-    /// A file, or a directory with all that was in it.
+    /// Removes a key, or a directory and its contents.
     private func forget(_ path: [UInt8]) {
         let slash = UInt8(ascii: "/")
         facts[name(path)] = nil
@@ -98,7 +98,7 @@ package final class Gathering {
         changed()
     }
 
-    // MARK: Keys of the store
+    // MARK: v3 keys and services
 
     private func follow(
         _ client: Client, _ start: [UInt8], whole: @escaping ([KeyValue]) -> Void,

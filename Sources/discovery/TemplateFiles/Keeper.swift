@@ -4,9 +4,10 @@ package import Daemon
 internal import EventLoop
 internal import Templates
 
-/// Keeps one file as its order and the cluster want it.
+/// Keeps one file up to date: renders its template, checks the result, replaces the file and runs
+/// the reload command.
 ///
-/// It reads and writes small files on the loop, and belongs into a process that has little else to do.
+/// It does blocking file IO on the loop, so it belongs in a process with little other work.
 package final class Keeper {
     package let order: Order
     private let client: Client
@@ -17,10 +18,11 @@ package final class Keeper {
     private var gathering: Gathering?
     private var followsServices = false
     private var deed: Deed?
-    /// What was said last, so that it is said once.
+    /// The last error logged, to avoid repeating it.
     private var trouble: String?
 
     private struct Failure: Error { var message: String }
+    private typealias FileError = Placement.Fault
 
     package init(_ client: Client, _ order: Order, _ log: Log) {
         self.client = client
@@ -31,7 +33,7 @@ package final class Keeper {
         changed()
     }
 
-    /// Whatever was begun is given up; what was not told is told by the next keeper.
+    /// Cancels work in progress. A pending reload is run by the next updater of this file.
     package func close() {
         timer?.close()
         gathering?.cancel()
@@ -60,26 +62,26 @@ package final class Keeper {
     private func ended(_ failure: String? = nil) {
         deed = nil
         if let failure, failure != trouble { log.warning(failure) }
-        if failure == nil, trouble != nil { log.notice("'\(order.target)' is in order again") }
+        if failure == nil, trouble != nil { log.notice("'\(order.target)' is up to date again") }
         trouble = failure
         pace.ended(isWell: failure == nil, at: client.loop.now)
         arm()
     }
 
-    // MARK: One file
+    // MARK: Rendering
 
     private func make() throws(Failure) {
         let template = try readTemplate()
-        guard let gathering, followsServices || !template.asksForServices else {
+        guard let loaded = gathering, followsServices || !template.asksForServices else {
             gather(template)
             return ended()
         }
-        guard gathering.isWhole else { return ended() }
+        guard loaded.isWhole else { return ended() }
         let bytes: [UInt8]
         do throws(TemplateFault) {
-            bytes = try template.filled(with: gathering.facts)
+            bytes = try template.filled(with: loaded.facts)
         } catch {
-            throw Failure(message: "\(error); '\(order.target)' stays as it is")
+            throw Failure(message: "\(error); '\(order.target)' is unchanged")
         }
         try placing { () throws(Placement.Fault) in
             guard try !placement.holds(bytes) else {
@@ -91,10 +93,10 @@ package final class Keeper {
     }
 
     private func readTemplate() throws(Failure) -> Template {
-        do throws(OrderFault) {
+        do {
             return try order.readTemplate()
         } catch {
-            throw Failure(message: "\(error.message); '\(order.target)' stays as it is")
+            throw Failure(message: "\(error.message); '\(order.target)' is unchanged")
         }
     }
 
@@ -106,24 +108,24 @@ package final class Keeper {
         } onDoubt: { [weak self] why in
             self?.doubt(why)
         }
-        // A template that asks for nothing is ready as it is.
+        // A template without data sources can be rendered at once.
         if gathering?.isWhole == true { changed() }
     }
 
     private func doubt(_ why: String?) {
         if let why {
-            log.warning("'\(order.target)' stays as it is until the store is back: \(why)")
+            log.warning("not updating '\(order.target)' until the store is available: \(why)")
         } else {
-            log.notice("'\(order.target)' follows the store again")
+            log.notice("the store is available; resuming updates of '\(order.target)'")
         }
     }
 
-    private func placing(_ body: () throws(Placement.Fault) -> Void) throws(Failure) {
-        do throws(Placement.Fault) {
+    private func placing(_ body: () throws(FileError) -> Void) throws(Failure) {
+        do {
             try body()
         } catch {
             placement.dropDraft()
-            throw Failure(message: "\(order.file): \(error.message); the file stays as it is")
+            throw Failure(message: "\(order.file): \(error.message); the file is unchanged")
         }
     }
 
@@ -137,8 +139,8 @@ package final class Keeper {
             guard let why else { return replace() }
             placement.dropDraft()
             ended(
-                "\(order.file): the new '\(order.target)' was not found good by '\(check)': \(why); the "
-                    + "old one stays")
+                "\(order.file): check command '\(check)' rejected the new '\(order.target)': "
+                    + "\(why); keeping the old file")
         }
     }
 
@@ -151,7 +153,7 @@ package final class Keeper {
         } catch {
             return ended(error.message)
         }
-        log.info("'\(order.target)' is new")
+        log.info("updated '\(order.target)'")
         reload()
     }
 
@@ -164,8 +166,8 @@ package final class Keeper {
                 return ended()
             }
             ended(
-                "\(order.file): '\(order.target)' is new, but '\(reload)' failed: \(why); it is tried "
-                    + "again")
+                "\(order.file): updated '\(order.target)', but reload command '\(reload)' "
+                    + "failed: \(why); retrying")
         }
     }
 }

@@ -3,33 +3,33 @@ package import Daemon
 internal import Glibc
 package import Templates
 
-/// Why an order cannot be carried out, for people.
+/// Why a template resource cannot be rendered.
 package struct OrderFault: Error, Equatable, Sendable {
     package var message: String
 
     package init(message: String) { self.message = message }
 }
 
-/// What one file of the configuration wants: which file, made of which template and keys.
+/// One configuration file, like confd's template resource: a template, its keys and its target.
 package struct Order: Equatable, Sendable {
-    /// The file that it stands in.
+    /// The path of the configuration file.
     package var file: String
     /// The template's path.
     package var template: String
     package var target: String
-    /// "user", "user:group" or ":group"; nil leaves it as it is.
+    /// "user", "user:group" or ":group"; nil keeps the current owner.
     package var owner: String?
     package var mode: UInt32?
-    /// A command that says whether the new file is good; `{{.src}}` in it stands for its path.
+    /// A command that validates the new file; `{{.src}}` is replaced by its path.
     package var check: String?
-    /// A command that tells somebody of the new file.
+    /// A command to run after the file has been replaced.
     package var reload: String?
     package var timeout: Instant.Span
-    /// Comes before each of `keys` and `storeKeys`, and is not seen in the template.
+    /// Prepended to `keys` and `storeKeys`, and stripped from the names that the template sees.
     package var prefix: String
-    /// Paths of the directory tree.
+    /// Paths in the v2 tree.
     package var keys: [String]
-    /// How keys of the store begin.
+    /// Prefixes of v3 keys.
     package var storeKeys: [String]
 
     package static let known: [ConfigFile.Key] = [
@@ -38,7 +38,7 @@ package struct Order: Equatable, Sendable {
         .init("store-keys", repeats: true),
     ]
 
-    /// Everything that is wrong, a line each, with file and line.
+    /// All errors in a configuration file, one per line, with file name and line number.
     package struct Mistakes: Error, Equatable, Sendable {
         package var lines: [String]
     }
@@ -66,24 +66,24 @@ package struct Order: Equatable, Sendable {
         template =
             source.hasPrefix("/") || !config.file.contains("/") ? source : "\(folder)/\(source)"
         target =
-            try config.value("target", wanted: "a path that begins with '/'") {
+            try config.value("target", wanted: "an absolute path") {
                 $0.hasPrefix("/") && !$0.hasSuffix("/") ? $0 : nil
             } ?? ""
         owner = config["owner"]?.value
-        mode = try config.value("mode", wanted: "octal digits, as in 0644") { text in
+        mode = try config.value("mode", wanted: "an octal mode such as 0644") { text in
             UInt32(text, radix: 8).flatMap { $0 <= 0o7777 ? $0 : nil }
         }
         check = config["check"]?.value
         reload = config["reload"]?.value
         timeout =
-            try config.value("timeout", wanted: "a time, as in 30s or 2m", Quantity.span)
+            try config.value("timeout", wanted: "a duration such as 30s or 2m", Quantity.span)
             ?? Limits.command
         let prefix = config["prefix"]?.value ?? ""
         self.prefix = prefix
         var paths: [String] = []
         for entry in config.all("keys") {
             paths.append(
-                try config.value(of: entry, wanted: "a path that begins with '/'") {
+                try config.value(of: entry, wanted: "an absolute path") {
                     $0.hasPrefix("/") ? Order.clean(prefix + $0) : nil
                 })
         }
@@ -91,22 +91,22 @@ package struct Order: Equatable, Sendable {
         storeKeys = config.all("store-keys").map { prefix + $0.value }
     }
 
-    /// The one spelling that the tree knows.
+    /// Normalizes a tree path.
     private static func clean(_ path: String) -> String {
         "/" + path.split(separator: "/").joined(separator: "/")
     }
 
     private func complaint() -> String? {
         if template.isEmpty || template.hasSuffix("/") {
-            return "it does not say which template; write 'template = FILE'"
+            return "no template is set; add 'template = FILE'"
         }
-        if target.isEmpty { return "it does not say which file to make; write 'target = /…'" }
+        if target.isEmpty { return "no target is set; add 'target = /PATH'" }
         for path in keys {
             guard let other = storeKeys.first(where: { $0.hasPrefix(path) || path.hasPrefix($0) })
             else { continue }
             return
-                "'keys' and 'store-keys' overlap in '\(other)': a template could not tell which is "
-                + "meant"
+                "'keys' and 'store-keys' overlap in '\(other)', which makes key names in the "
+                + "template ambiguous"
         }
         return nil
     }
@@ -125,36 +125,36 @@ package struct Order: Equatable, Sendable {
         }
     }
 
-    /// What lies at the target now; empty when nothing does.
+    /// The target's current content; empty if it does not exist.
     package func current() throws(OrderFault) -> [UInt8] {
-        do throws(Placement.Fault) {
+        do {
             return try Placement.content(of: target) ?? []
         } catch {
             throw OrderFault(message: error.message)
         }
     }
 
-    // MARK: The folder
+    // MARK: Loading a directory
 
-    /// All orders of a folder, in order of their names, and what is wrong with the others. Of two for
-    /// one target the first counts.
+    /// Loads a directory's resources in name order, and returns the errors of the invalid ones. If
+    /// two have the same target, the first is used.
     package static func all(in folder: String) -> (orders: [Order], mistakes: [String]) {
         var orders: [Order] = []
         var mistakes: [String] = []
         let names = files(in: folder)
         guard let names else {
-            return ([], ["cannot read the folder '\(folder)': \(System.reason())"])
+            return ([], ["cannot read the directory '\(folder)': \(System.reason())"])
         }
         if names.count > Limits.orders {
-            mistakes.append("'\(folder)' has over \(Limits.orders) files; the rest is left out")
+            mistakes.append("'\(folder)' has more than \(Limits.orders) files; ignoring the rest")
         }
         for name in names.prefix(Limits.orders) {
-            do throws(Mistakes) {
+            do {
                 let order = try Order(loading: "\(folder)/\(name)")
                 if let first = orders.first(where: { $0.place == order.place }) {
                     mistakes.append(
-                        "\(order.file): '\(order.target)' is made by '\(first.file)' already; this one "
-                            + "is left out")
+                        "\(order.file): '\(order.target)' is already the target of '\(first.file)'; "
+                            + "ignoring this file")
                 } else {
                     orders.append(order)
                 }
@@ -165,7 +165,7 @@ package struct Order: Equatable, Sendable {
         return (orders, mistakes)
     }
 
-    /// The target without links on the way to it.
+    /// The target path with symbolic links resolved.
     package var place: String {
         if let path = System.resolved(target) { return path }
         let slash = target.lastIndex(of: "/")!

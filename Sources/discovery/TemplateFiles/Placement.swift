@@ -27,11 +27,11 @@ enum System {
     }
 }
 
-/// One file's place: what lies there, and what is to lie there instead.
+/// The target of a template resource, which is replaced atomically.
 struct Placement {
     struct Fault: Error { var message: String }
 
-    /// Without links, so that a link stays what it is.
+    /// Has symbolic links resolved, so that replacing the file preserves them.
     let path: String
     private let order: Order
 
@@ -45,9 +45,9 @@ struct Placement {
         return "\(path[...slash]).\(path[path.index(after: slash)...]).\(ending)"
     }
 
-    /// Where a new file waits until it is found good.
+    /// The temporary file that holds the new content until it passes the check.
     var draft: String { beside("new") }
-    /// Is there as long as nobody was told of the file.
+    /// A marker file that exists until the reload command has succeeded.
     private var mark: String { beside("untold") }
 
     var isUntold: Bool { unsafe access(mark, F_OK) == 0 }
@@ -55,7 +55,7 @@ struct Placement {
     func told() { unsafe _ = unlink(mark) }
     func dropDraft() { unsafe _ = unlink(draft) }
 
-    /// What lies there; nil when nothing does.
+    /// The file's content; nil if it does not exist.
     static func content(of path: String) throws(Fault) -> [UInt8]? {
         do throws(SmallFile.Fault) {
             return try SmallFile.read(path, limit: Templates.Limits.output)
@@ -65,7 +65,7 @@ struct Placement {
         }
     }
 
-    /// Whether the file is as it should be, to its owner and mode.
+    /// Whether the file already has this content and the configured owner and mode.
     func holds(_ bytes: [UInt8]) throws(Fault) -> Bool {
         guard try Placement.content(of: path) == bytes else { return false }
         var facts = stat()
@@ -83,16 +83,16 @@ struct Placement {
         var group: gid_t?
         if let name = parts.first, !name.isEmpty {
             user = System.user(name)
-            guard user != nil else { throw Fault(message: "there is no user '\(name)'") }
+            guard user != nil else { throw Fault(message: "user '\(name)' not found") }
         }
         if parts.count == 2, !parts[1].isEmpty {
             group = System.group(parts[1])
-            guard group != nil else { throw Fault(message: "there is no group '\(parts[1])'") }
+            guard group != nil else { throw Fault(message: "group '\(parts[1])' not found") }
         }
         return (user, group)
     }
 
-    /// Writes the new file beside the old one, with its owner and mode.
+    /// Writes the temporary file next to the target, with its owner and mode.
     func prepare(_ bytes: [UInt8]) throws(Fault) {
         var facts = stat()
         let isThere = unsafe stat(path, &facts) == 0
@@ -116,7 +116,7 @@ struct Placement {
         guard ownerIsRight else {
             let reason = System.reason()
             unsafe _ = unlink(path)
-            throw Fault(message: "cannot give '\(path)' its owner: \(reason)")
+            throw Fault(message: "cannot set the owner of '\(path)': \(reason)")
         }
         var rest = bytes[...]
         var isWritten = fchmod(file, mode) == 0
@@ -134,10 +134,10 @@ struct Placement {
         }
     }
 
-    /// Puts the new file in the place of the old one, in one movement.
+    /// Renames the temporary file over the target.
     func replace() throws(Fault) {
         guard unsafe rename(draft, path) == 0 else {
-            throw Fault(message: "cannot put a new file at '\(path)': \(System.reason())")
+            throw Fault(message: "cannot replace '\(path)': \(System.reason())")
         }
     }
 }

@@ -1,17 +1,17 @@
-/// What stands between the separators of a text, from left to right; at least one piece.
+/// The parts of a byte string between occurrences of a separator; always at least one.
 ///
-/// Knuth, Morris and Pratt, "Fast pattern matching in strings" (1977): no byte is gone back to, however
-/// much of the separator the text repeats.
+/// Runs in linear time, by Knuth, Morris and Pratt, "Fast pattern matching in strings" (1977).
 struct Cuts: Sequence, IteratorProtocol {
     private let separator: [UInt8]
-    /// For each beginning of the separator, the longest shorter one that it ends with.
+    /// For each prefix of the separator, the length of its longest proper prefix that is also a
+    /// suffix.
     private var borders: [Int32] = [0]
     private var rest: ArraySlice<UInt8>?
     private var left: Int
 
-    /// After `limit` separators, all the rest is one piece.
+    /// After `limit` separators, the remainder is one part.
     init(_ text: [UInt8], at separator: [UInt8], atMost limit: Int = .max) {
-        precondition(!separator.isEmpty, "there is something to cut at")
+        precondition(!separator.isEmpty, "the separator is not empty")
         self.separator = separator
         rest = text[...]
         left = limit

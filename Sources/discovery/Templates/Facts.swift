@@ -1,7 +1,7 @@
 package import Catalog
 internal import Wire
 
-/// What there is to be looked up: keys with their values, and who offers which service.
+/// The data that a template can read: keys with their values, and the service catalog.
 package struct Facts: Equatable, Sendable {
     package struct Pair: Equatable, Sendable {
         package var name: [UInt8]
@@ -13,7 +13,7 @@ package struct Facts: Equatable, Sendable {
         }
     }
 
-    /// In order of their names.
+    /// Sorted by name.
     package private(set) var pairs: [Pair] = []
     package var catalog = Catalog()
 
@@ -47,7 +47,7 @@ package struct Facts: Equatable, Sendable {
         }
     }
 
-    /// Takes away all that begins with `prefix`.
+    /// Removes all keys that start with `prefix`.
     package mutating func remove(prefix: [UInt8]) {
         let first = place(of: prefix)
         let end = pairs[first...].firstIndex { !$0.name.starts(with: prefix) } ?? pairs.count
@@ -56,7 +56,7 @@ package struct Facts: Equatable, Sendable {
 
     // MARK: Looking up
 
-    /// Those whose names `pattern` describes, as a path's: `*` and `?` stand for all but '/'.
+    /// The pairs that match a glob pattern, in which `*` and `?` do not match '/'.
     func matches(_ pattern: [UInt8]) -> [Pair] {
         pairs.filter { Facts.matches($0.name[...], pattern[...]) }
     }
@@ -77,7 +77,7 @@ package struct Facts: Equatable, Sendable {
             } else if name.isEmpty, pattern.isEmpty {
                 return true
             } else {
-                // The last star takes one byte more.
+                // Backtrack: the last `*` matches one more byte.
                 guard let last = retry, let byte = last.name.first, byte != UInt8(ascii: "/") else {
                     return false
                 }
@@ -88,7 +88,7 @@ package struct Facts: Equatable, Sendable {
         }
     }
 
-    /// The names right below `path`; with `onlyFolders` those that have names below them.
+    /// The direct children of `path`; with `onlyFolders`, only those that have children.
     func children(of path: [UInt8], onlyFolders: Bool) -> [[UInt8]] {
         let slash = UInt8(ascii: "/")
         let folder = path.last == slash ? path : path + [slash]
@@ -104,7 +104,7 @@ package struct Facts: Equatable, Sendable {
         return names
     }
 
-    /// Who may be sent to; see `Service.routable`.
+    /// The service's routable instances; see `Service.routable`.
     func instances(of service: String) -> [Value] {
         catalog[service].routable.map { instance in
             .record(

@@ -13,8 +13,8 @@ package struct TemplateFault: Error, Equatable, Sendable, CustomStringConvertibl
     package var description: String { "\(file):\(line): \(message)" }
 }
 
-/// The same, before it is known in which line.
-struct Trouble: Error, Equatable {
+/// An evaluation error that has no file and line yet.
+struct EvaluationError: Error, Equatable {
     var message: String
 
     init(_ message: String) { self.message = message }

@@ -1,15 +1,16 @@
 package import Base
 
-/// When a file is made anew: not with every change of many, and not at once again after a failure.
+/// Decides when to render a file: debounces changes, and backs off after failures.
 package struct Pace: Equatable, Sendable {
     package enum Phase: Equatable, Sendable {
-        /// → `settles` when something changes.
+        /// → `debouncing` on a change.
         case rests
-        /// Waits for more changes since the first; → `works` when it is time.
+        /// Waits for further changes; → `rendering` at the deadline.
         case settles(since: Instant, until: Instant)
-        /// A file is being made; → `rests`, `settles` when something changed meanwhile, or `waits`.
+        /// → `idle` on success, `backingOff` on failure, `debouncing` if there was a change
+        /// meanwhile.
         case works(isOutdated: Bool)
-        /// The last try failed; → `works` when it is time, `settles` when something changes.
+        /// The last attempt failed; → `rendering` at the deadline, `debouncing` on a change.
         case waits(until: Instant)
     }
 
@@ -18,7 +19,7 @@ package struct Pace: Equatable, Sendable {
 
     package init() {}
 
-    /// When `isDue` is to be asked next; nil when nothing is to be done.
+    /// When to call `isDue` next; nil if nothing is pending.
     package var next: Instant? {
         switch phase {
         case .rests, .works: nil
@@ -39,7 +40,7 @@ package struct Pace: Equatable, Sendable {
             since: since, until: min(now + Limits.settling, since + Limits.longestSettling))
     }
 
-    /// Whether a file is to be made now; then `ended` must follow.
+    /// Whether to render now. If true, `ended` must be called afterwards.
     package mutating func isDue(at now: Instant) -> Bool {
         guard let next, next <= now else { return false }
         phase = .works(isOutdated: false)

@@ -21,7 +21,7 @@ struct Parser {
 
     mutating func whole() throws(TemplateFault) -> [Part] {
         let (parts, end) = try block()
-        if let end { throw fault("'\(end.word)' closes nothing") }
+        if let end { throw fault("unexpected '\(end.word)' outside a block") }
         return parts
     }
 
@@ -54,7 +54,7 @@ struct Parser {
             case "else", "end": return (parts, End(word: word, rest: rest))
             case "break", "continue":
                 guard loops > 0, rest.isEmpty else {
-                    throw fault("'\(word)' stands alone, within a 'range'")
+                    throw fault("'\(word)' is allowed only inside 'range', without arguments")
                 }
                 parts.append(.leave(isForGood: word == "break", line: line))
             default: parts.append(try nested(word, rest))
@@ -67,7 +67,7 @@ struct Parser {
         depth += 1
         defer { depth -= 1 }
         guard depth <= Limits.nesting else {
-            throw fault("blocks nest deeper than \(Limits.nesting)")
+            throw fault("blocks are nested more than \(Limits.nesting) deep")
         }
         return word == "range" ? try loop(words) : try choice(word, words)
     }
@@ -92,7 +92,7 @@ struct Parser {
                 return .choice(branches, otherwise: try last(word, start))
             }
             guard next == .name("if") || next == .name("with") else {
-                throw fault("after 'else' only 'if' can stand")
+                throw fault("expected 'if', 'with' or '}}' after 'else'")
             }
             word = next == .name("if") ? "if" : "with"
             words = Array(end.rest.dropFirst())
@@ -108,8 +108,8 @@ struct Parser {
     }
 
     private func close(_ end: End) throws(TemplateFault) {
-        guard end.word == "end" else { throw fault("a second 'else'; 'end' was expected") }
-        guard end.rest.isEmpty else { throw fault("after 'end' only '}}' can stand") }
+        guard end.word == "end" else { throw fault("unexpected second 'else'; expected 'end'") }
+        guard end.rest.isEmpty else { throw fault("expected '}}' after 'end'") }
     }
 
     private mutating func loop(_ words: [Word]) throws(TemplateFault) -> Part {
@@ -134,25 +134,26 @@ struct Parser {
     private mutating func declaring(
         _ words: [Word], after word: String, atMost limit: Int
     ) throws(TemplateFault) -> ([String], Expression) {
-        guard !words.isEmpty else { throw fault("what follows '\(word)' is missing") }
+        guard !words.isEmpty else { throw fault("missing value after '\(word)'") }
         guard let sign = words.firstIndex(of: .declare) else { return ([], try expression(words)) }
         var names: [String] = []
         for (place, part) in words[..<sign].enumerated() {
             if place % 2 == 1, part == .comma { continue }
             guard place % 2 == 0, case .variable(let name) = part, !name.isEmpty else {
-                throw fault("before ':=' stand names, as in '$name'")
+                throw fault("expected a variable such as '$name' before ':='")
             }
             names.append(name)
         }
         guard (1...limit).contains(names.count), sign == names.count * 2 - 1 else {
-            throw fault("'\(word)' takes at most \(limit) name\(limit == 1 ? "" : "s") before ':='")
+            throw fault(
+                "'\(word)' takes at most \(limit) variable\(limit == 1 ? "" : "s") before ':='")
         }
         return (names, try expression(Array(words[(sign + 1)...])))
     }
 
     private mutating func simple(_ words: [Word]) throws(TemplateFault) -> Part {
         if case .name(let name) = words.first, Parser.foreign.contains(name) {
-            throw fault("'\(name)' is not to be had here: a template is one file")
+            throw fault("'\(name)' is not supported: a template is a single file")
         }
         guard words.count > 1, case .variable(let name) = words[0], !name.isEmpty,
             words[1] == .declare || words[1] == .assign
@@ -165,7 +166,7 @@ struct Parser {
     private mutating func expression(_ words: [Word]) throws(TemplateFault) -> Expression {
         var rest = words[...]
         let expression = try pipeline(&rest)
-        if let next = rest.first { throw fault("\(Parser.shown(next)) does not belong here") }
+        if let next = rest.first { throw fault("unexpected \(Parser.shown(next))") }
         return expression
     }
 
@@ -176,7 +177,7 @@ struct Parser {
         brackets += 1
         defer { brackets -= 1 }
         guard brackets <= Limits.nesting else {
-            throw fault("brackets nest deeper than \(Limits.nesting)")
+            throw fault("parentheses are nested more than \(Limits.nesting) deep")
         }
         var expression = try command(&words, with: nil)
         var stages = 0
@@ -197,7 +198,7 @@ struct Parser {
     ) throws(TemplateFault) -> Expression {
         guard case .name(let name) = words.first else {
             let value = try operand(&words)
-            guard last == nil else { throw fault("after '|' stands the name of a function") }
+            guard last == nil else { throw fault("expected a function name after '|'") }
             return value
         }
         words.removeFirst()
@@ -212,13 +213,14 @@ struct Parser {
         _ name: String, _ given: [Expression]
     ) throws(TemplateFault) -> Expression {
         guard let function = Function.named[name] else {
-            throw fault("there is no function '\(name)'; martlet-template(1) lists them")
+            throw fault("function '\(name)' is not defined; see martlet-template(1)")
         }
         guard function.takes.contains(given.count) else {
             let least = function.takes.lowerBound
             let most = function.takes.upperBound
-            let wanted = least == most ? "\(least)" : "\(least) or more"
-            throw fault("'\(name)' takes \(wanted) values, not \(given.count)")
+            let wanted = least == most ? "\(least)" : "\(least) to \(most)"
+            throw fault(
+                "'\(name)' takes \(wanted) argument\(most == 1 ? "" : "s"), not \(given.count)")
         }
         called.insert(name)
         return Expression(term: .call(name, given), line: line)
@@ -227,7 +229,7 @@ struct Parser {
     private mutating func operand(_ words: inout ArraySlice<Word>) throws(TemplateFault)
         -> Expression
     {
-        guard let word = words.popFirst() else { throw fault("something is missing here") }
+        guard let word = words.popFirst() else { throw fault("missing value") }
         var value: Expression
         switch word {
         case .value(let known): value = Expression(term: .value(known), line: line)
@@ -238,9 +240,9 @@ struct Parser {
             if !name.isEmpty { value = Expression(term: .field(value, name), line: line) }
         case .open:
             value = try pipeline(&words)
-            guard words.popFirst() == .close else { throw fault("a ')' is missing") }
+            guard words.popFirst() == .close else { throw fault("missing ')'") }
         case .close, .pipe, .comma, .declare, .assign:
-            throw fault("\(Parser.shown(word)) does not belong here")
+            throw fault("unexpected \(Parser.shown(word))")
         }
         var fields = 0
         while case .field(let name, isJoined: true) = words.first, !name.isEmpty {
@@ -259,7 +261,7 @@ struct Parser {
         case .name(let name): "'\(name)'"
         case .variable(let name): "'$\(name)'"
         case .field(let name, _): "'.\(name)'"
-        case .value(let value): value.kind
+        case .value(let value): "value (\(value.kind))"
         case .open: "'('"
         case .close: "')'"
         case .pipe: "'|'"

@@ -91,7 +91,7 @@ struct Scanner {
                 try skipComment()
                 isComment = true
             } else {
-                guard !isComment else { throw fault("after a comment only '}}' can stand") }
+                guard !isComment else { throw fault("expected '}}' after a comment") }
                 words.append(try word(isJoined: !hadBlank))
             }
         }
@@ -145,7 +145,7 @@ struct Scanner {
             let shown = String(decoding: [byte], as: UTF8.self)
             throw fault(
                 byte > 0x20 && byte < 0x7F
-                    ? "'\(shown)' does not belong here" : "this is no text between '{{' and '}}'")
+                    ? "unexpected '\(shown)'" : "unexpected non-printable character after '{{'")
         }
     }
 
@@ -181,7 +181,7 @@ struct Scanner {
         }
         let digits = String(decoding: bytes[start..<at], as: UTF8.self)
         guard let number = Int64(digits) else {
-            throw fault("'\(digits)' is not a whole number")
+            throw fault("'\(digits)' is not an integer")
         }
         return number
     }
@@ -193,7 +193,7 @@ struct Scanner {
             if byte == UInt8(ascii: "\"") { return text }
             text.append(byte == UInt8(ascii: "\\") ? try escaped() : byte)
         }
-        throw fault("the closing '\"' is missing")
+        throw fault("unterminated quoted string")
     }
 
     private mutating func escaped() throws(TemplateFault) -> UInt8 {
@@ -204,7 +204,7 @@ struct Scanner {
         case UInt8(ascii: "t"): return 0x09
         case UInt8(ascii: "r"): return 0x0D
         case UInt8(ascii: "\""), UInt8(ascii: "\\"): return letter
-        default: throw fault("after '\\' only n, t, r, '\"' or '\\' can stand")
+        default: throw fault("invalid escape; expected n, t, r, '\"' or '\\' after '\\'")
         }
     }
 
@@ -216,6 +216,6 @@ struct Scanner {
             if byte == UInt8(ascii: "`") { return Array(bytes[start..<(at - 1)]) }
             if byte == 0x0A { line += 1 }
         }
-        throw TemplateFault(file, first, "the closing '`' is missing")
+        throw TemplateFault(file, first, "unterminated raw string")
     }
 }

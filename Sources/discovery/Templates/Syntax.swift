@@ -41,11 +41,11 @@ struct Expression: Equatable, Sendable {
     var line: Int
 }
 
-/// The smallest pieces of what stands between double braces.
+/// A token between double braces.
 enum Word: Equatable, Sendable {
     case name(String)
     case variable(String)
-    /// `.` alone, or `.Name`; `isJoined` when nothing stands between it and what comes before.
+    /// `.` or `.Name`; `isJoined` if no white space precedes it.
     case field(String, isJoined: Bool)
     case value(Value)
     case open

@@ -23,7 +23,7 @@ package struct Template: Equatable, Sendable {
     }
 }
 
-/// One filling in: what was written so far, and which names stand for what.
+/// One rendering of a template: its output so far and its variables.
 private struct Filling {
     private let file: String
     private let facts: Facts
@@ -32,10 +32,10 @@ private struct Filling {
     private var variables: [(name: String, value: Value)] = [("", .nothing)]
     private let mostSteps: Int
     private var steps = 0
-    /// Of the last step: text between actions has none of its own.
+    /// The line of the last step, since text between actions has no line number.
     private var line = 1
 
-    /// How a loop goes on.
+    /// Control flow after a part: normal, `continue` or `break`.
     enum Flow { case onward, nextRound, out }
 
     init(_ file: String, _ facts: Facts, _ mostSteps: Int) {
@@ -48,7 +48,7 @@ private struct Filling {
         self.line = line
         steps += weight
         guard steps <= mostSteps else {
-            throw TemplateFault(file, line, "this takes more than \(mostSteps) steps")
+            throw TemplateFault(file, line, "rendering takes more than \(mostSteps) steps")
         }
     }
 
@@ -87,9 +87,9 @@ private struct Filling {
     private mutating func write(_ expression: Expression) throws(TemplateFault) {
         let value = try value(of: expression)
         guard let text = value.written else {
-            let advice = value == .nothing ? "" : "; take a field of it, or use 'range' or 'join'"
+            let advice = value == .nothing ? "" : "; select a field, or use 'range' or 'join'"
             throw TemplateFault(
-                file, expression.line, "\(value.kind) cannot be written into a file\(advice)")
+                file, expression.line, "cannot print \(value.kind)\(advice)")
         }
         try write(text)
     }
@@ -138,7 +138,7 @@ private struct Filling {
         return .onward
     }
 
-    /// Each with its place, and only when it is come to: a loop may be left early.
+    /// The index or key and the value of each item; lazy, because a loop may exit early.
     private mutating func items(
         of expression: Expression
     ) throws(TemplateFault) -> LazyMapSequence<Range<Int>, (Value, Value)> {
@@ -151,7 +151,7 @@ private struct Filling {
             return places.map { (.string(record.fields[$0].name), record.fields[$0].value) }
         case .text, .number, .truth:
             throw TemplateFault(
-                file, expression.line, "'range' goes through lists, and this is \(value.kind)")
+                file, expression.line, "'range' cannot iterate over \(value.kind)")
         }
     }
 
@@ -160,7 +160,7 @@ private struct Filling {
     private mutating func place(of name: String, _ line: Int) throws(TemplateFault) -> Int {
         guard let place = variables.lastIndex(where: { $0.name == name }) else {
             throw TemplateFault(
-                file, line, "there is no '$\(name)' here; '$\(name) := …' makes one")
+                file, line, "undefined variable '$\(name)'; declare it with '$\(name) := …'")
         }
         try step(line, weight: (variables.count - place) / Limits.perStep)
         return place
@@ -175,9 +175,9 @@ private struct Filling {
         case .field(let whole, let name):
             let value = try value(of: whole)
             try step(expression.line, weight: value.size / Limits.perStep)
-            return try located(expression.line) { () throws(Trouble) in
+            return try located(expression.line) { () throws(EvaluationError) in
                 guard case .record(let record) = value else {
-                    throw Trouble("\(value.kind) has no field '.\(name)'")
+                    throw EvaluationError("\(value.kind) has no field '.\(name)'")
                 }
                 return try record.value(of: name)
             }
@@ -190,21 +190,21 @@ private struct Filling {
         }
     }
 
-    /// What a function goes through and what it makes are work, too.
+    /// The sizes of the arguments and of the result count towards the step limit.
     private mutating func call(
         _ name: String, _ values: [Value], _ line: Int
     ) throws(TemplateFault) -> Value {
         let function = Function.named[name]!
         let size = values.reduce(function.searches ? facts.pairs.count : 0) { $0 + $1.size }
         try step(line, weight: size / Limits.perStep)
-        let made = try located(line) { () throws(Trouble) in
+        let made = try located(line) { () throws(EvaluationError) in
             try function.body(Given(name: name, values: values, facts: facts))
         }
         try step(line, weight: made.weight)
         return made
     }
 
-    /// What comes after it is not looked at, so that `and (exists $k) (getv $k)` is safe.
+    /// Short-circuits, so that `and (exists $k) (getv $k)` is safe.
     private mutating func first(
         of given: [Expression], thatIs wanted: Bool
     ) throws(TemplateFault) -> Value {
@@ -217,9 +217,9 @@ private struct Filling {
     }
 
     private func located(
-        _ line: Int, _ body: () throws(Trouble) -> Value
+        _ line: Int, _ body: () throws(EvaluationError) -> Value
     ) throws(TemplateFault) -> Value {
-        do throws(Trouble) {
+        do throws(EvaluationError) {
             return try body()
         } catch {
             throw TemplateFault(file, line, error.message)

@@ -47,12 +47,12 @@ indirect enum Value: Equatable, Sendable {
     /// For messages.
     var kind: String {
         switch self {
-        case .nothing: "nothing"
-        case .text: "a text"
+        case .nothing: "nil"
+        case .text: "a string"
         case .number: "a number"
-        case .truth: "true or false"
+        case .truth: "a boolean"
         case .list: "a list"
-        case .record: "a record"
+        case .record: "an object"
         }
     }
 
@@ -102,10 +102,10 @@ struct Record: Equatable, Sendable {
         self.init(fields.map { Field(name: $0.key, value: $0.value) })
     }
 
-    func value(of name: String) throws(Trouble) -> Value {
+    func value(of name: String) throws(EvaluationError) -> Value {
         if let field = fields.first(where: { $0.name == name }) { return field.value }
         if isOpen { return .nothing }
         let names = fields.map { ".\($0.name)" }.joined(separator: ", ")
-        throw Trouble("there is no field '.\(name)'; there are \(names)")
+        throw EvaluationError("field '.\(name)' not found; the fields are \(names)")
     }
 }

@@ -3,7 +3,8 @@ import HTTP
 import KeysAPI
 import Wire
 
-/// Answers `/v2/auth`. One request there is several calls to the store, made one after the other.
+/// Serves `/v2/auth`: users, roles and enabling authentication. One HTTP request becomes several
+/// sequential calls to the store.
 final class AccessDesk {
     func serve(_ plan: AccessPlan, _ exchange: Exchange, by line: Client) {
         switch plan {
@@ -64,7 +65,7 @@ final class AccessDesk {
             })
     }
 
-    // MARK: Several at a time
+    // MARK: Listing
 
     private func allRoles(
         _ exchange: Exchange, _ line: Client, _ then: @escaping ([RoleResponse]) -> Void
@@ -112,7 +113,7 @@ final class AccessDesk {
         }
     }
 
-    /// The user root has the role root from the beginning.
+    /// The user root is always created with the role root.
     private func addUser(_ change: UserChange, _ exchange: Exchange, _ line: Client) {
         let request = UserAddRequest(
             name: change.name, password: change.password, noPassword: change.password.isEmpty)
@@ -201,13 +202,13 @@ final class AccessDesk {
     }
 }
 
-/// A request that asks for one thing by its name.
+/// A request for one user or role, by name.
 private protocol Named { init(name: String) }
 extension UserGetRequest: Named {}
 extension RoleGetRequest: Named {}
 
 extension Exchange {
-    /// Goes on, or tells why `name` could not be looked at or changed.
+    /// Calls `then` on success; otherwise responds with the error about the user or role `name`.
     fileprivate func access<Answer>(
         _ name: String, _ then: @escaping (Answer) -> Void
     ) -> Client.Then<Answer> {

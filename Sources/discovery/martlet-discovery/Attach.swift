@@ -3,67 +3,82 @@ import Daemon
 import EventLoop
 import KeysAPI
 
-/// Opens sockets on the loopback of a container, and brings them to the daemon.
+/// Opens sockets on a container's loopback interface and passes them to the daemon.
 struct Attach: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "attach",
-        abstract: "Serve the keys API and names on the loopback of a container, too.",
+        abstract: "Serve the etcd API and DNS on a container's loopback interface.",
         discussion: """
-            It goes into the container's network, opens the ports there, and hands them to the \
-            martlet-discovery of this machine, which needs no rights for that. It stays until the \
-            container ends, so that a restart of the daemon loses no connection:
+            Enters the container's network namespace, opens the ports there and passes the \
+            sockets to this machine's martlet-discovery, which therefore needs no privileges for \
+            it. The command runs until the container exits, so that clients can keep connecting \
+            while the daemon restarts:
               martlet-discovery attach "$(runc state web | jq .pid)" --name web --root /apps/web
               martlet-discovery attach /run/netns/web --name web --read /config --write /state
 
-            Paths are those of the directory tree (/v2/keys). Without --read and --write all below \
-            the root may be read and written; with one of them, only what is named, and no other \
-            part of the API.
+            Paths refer to the v2 tree (/v2/keys). By default the container can read and write \
+            everything under its root; with --read or --write, only the given paths. With any \
+            of these restrictions it can use only /v2/keys, /version and /health.
 
-            Names are answered at port 53, so that its /etc/resolv.conf can say 'nameserver 127.0.0.1'.
+            DNS is served on port 53, so the container's /etc/resolv.conf can use \
+            'nameserver 127.0.0.1'.
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "A process of the container, or the path of its network namespace.",
+            "The PID of a process in the container, or the path of its network namespace.",
             valueName: "process|path"))
     var network: String
 
-    @Option(help: "What it is called in the log. Default: what it is found by.")
+    @Option(help: "The container's name in log messages. Default: the PID or path.")
     var name: String?
 
-    @Option(help: ArgumentHelp("The directory that is '/' to it.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp("The v2 directory that the container sees as '/'.", valueName: "path"))
     var root = "/"
 
-    @Option(help: ArgumentHelp("It may read what is there. May be repeated.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "Allow the container to read this path. May be repeated.", valueName: "path"))
     var read: [String] = []
 
     @Option(
-        help: ArgumentHelp("It may read and write there. May be repeated.", valueName: "path"))
+        help: ArgumentHelp(
+            "Allow the container to read and write this path. May be repeated.", valueName: "path"))
     var write: [String] = []
 
-    @Option(help: "Where it is served there. May be repeated. Default: 4001 and 2379.")
+    @Option(
+        help: ArgumentHelp(
+            "A port for the etcd API in the container. May be repeated, up to 6 times. "
+                + "Default: 4001 and 2379."))
     var port: [UInt16] = []
 
-    @Flag(inversion: .prefixedNo, help: "Whether names are answered there.")
+    @Flag(inversion: .prefixedNo, help: "Serve DNS on port 53 in the container.")
     var dns = true
 
     @Option(
         help: ArgumentHelp(
-            "It may ask for the names of this service. May be repeated. Default: of all.",
+            "Allow the container to resolve this service. May be repeated. Default: all "
+                + "services.",
             valueName: "name"))
     var service: [String] = []
 
-    @Option(help: ArgumentHelp("Where the daemon takes containers.", valueName: "path"))
-    var to = Options.attachSocket
+    @Option(
+        help: ArgumentHelp(
+            "The daemon's --attach-socket. Default: \(Options.attachSocket).", valueName: "path"))
+    var daemonSocket: String?
 
-    /// As many as can be handed over together with those for names.
+    @Option(help: ArgumentHelp("An alias of --daemon-socket.", visibility: .private))
+    var to: String?
+
+    /// The number of API ports whose sockets fit in one message together with the DNS sockets.
     private static let mostPorts = 6
 
     func run() throws {
         guard port.count <= Attach.mostPorts, !port.contains(NamesOptions.port) else {
             throw ValidationError(
-                "--port: at most \(Attach.mostPorts) ports are possible, and \(NamesOptions.port) is "
-                    + "for names")
+                "invalid --port: give at most \(Attach.mostPorts) ports, and not "
+                    + "\(NamesOptions.port), which is reserved for DNS")
         }
         let tenant: Tenant
         do throws(Tenant.Fault) {
@@ -74,7 +89,8 @@ struct Attach: ParsableCommand {
         }
         let log = Log(program: "martlet-discovery", level: .info)
         let porter = Porter(
-            tenant, ports: port.isEmpty ? [4001, 2379] : port, withNames: dns, to, log)
+            tenant, ports: port.isEmpty ? [4001, 2379] : port, withNames: dns,
+            daemonSocket ?? to ?? Options.attachSocket, log)
         do throws(Network.Fault) {
             let place = try Network(network)
             try place.enter()
@@ -86,7 +102,7 @@ struct Attach: ParsableCommand {
     }
 }
 
-/// Holds the sockets, and brings them to whoever is the daemon.
+/// Keeps the container's sockets open and passes them to the daemon, again after each restart.
 private final class Porter {
     private let tenant: Tenant
     private let ports: [UInt16]
@@ -109,7 +125,8 @@ private final class Porter {
         self.log = log
     }
 
-    /// Until the descriptor is readable, or somebody says stop; whether it could begin.
+    /// Runs until `life` becomes readable or a stop signal arrives. Returns false if it could not
+    /// start.
     func run(until life: Int32) -> Bool {
         do throws(LoopFailure) {
             for port in ports { try open(port) }
@@ -128,20 +145,20 @@ private final class Porter {
         }
     }
 
-    /// ::1 is served where it is.
+    /// Binds 127.0.0.1, and ::1 if it is available.
     private func open(_ port: UInt16) throws(LoopFailure) {
         sockets.append(try Door.reserve(.host("127.0.0.1", port: port)))
         if let six = try? Door.reserve(.host("::1", port: port)) { sockets.append(six) }
     }
 
-    /// The container may have a name server of its own there; the rest goes on.
+    /// The container may run its own DNS server on that port, so a failure is not fatal.
     private func openNames() {
         do throws(LoopFailure) {
             try reserveNames()
         } catch {
             log.warning(
-                "no names are answered in '\(tenant.name)': \(error). It is tried again; '--no-dns' "
-                    + "leaves that port alone")
+                "cannot serve DNS in '\(tenant.name)': \(error); retrying. Use --no-dns to "
+                    + "leave the port to the container")
             names?.start(every: Options.namesPause)
         }
     }
@@ -183,22 +200,22 @@ private final class Porter {
             self?.served()
             return $0.count
         }
-        stream.onEnd = { [weak self] _ in self?.lost("the daemon has ended, or refused") }
+        stream.onEnd = { [weak self] _ in self?.lost("it exited or rejected the container") }
         stream.resumeReading()
         let isSent = stream.descriptor.map {
             Handover.send(Array(tenant.text.utf8), sockets, over: $0)
         }
-        if isSent != true { lost("the sockets could not be handed over") }
+        if isSent != true { lost("cannot pass the sockets to it") }
     }
 
     private func served() {
         hasComplained = false
-        let words = "'\(tenant.name)' is served on its loopback"
+        let words = "serving '\(tenant.name)' on its loopback interface"
         log.info(words)
         notify.ready(words)
     }
 
-    /// Callers wait in the queues of the sockets until there is a daemon again.
+    /// Clients wait in the sockets' queues until the daemon is back.
     private func lost(_ why: String) {
         stream?.close()
         stream = nil

@@ -2,13 +2,13 @@ import Base
 import DNS
 import EventLoop
 
-/// Somebody who asks for names over a connection: RFC 7766.
+/// One DNS client connection over TCP (RFC 7766).
 final class Caller {
-    /// Connections at one time; one more is hung up on.
+    /// The maximum number of concurrent connections; further ones are closed.
     static let most = 1_000
-    /// A connection on which nothing is asked for so long is closed.
+    /// A connection without a query for this long is closed.
     private static let patience = Instant.Span.seconds(30)
-    /// Answers that wait to be read; a slower reader is not heard until he has read them.
+    /// Bytes of unsent responses at which reading pauses until the client catches up.
     private static let unread = 1 << 20
 
     private let stream: Stream

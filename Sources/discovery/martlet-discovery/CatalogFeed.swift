@@ -9,7 +9,7 @@ import Wire
 final class CatalogFeed {
     private(set) var catalog = Catalog()
     /// Why what is known may be old; nil while it is fresh.
-    private(set) var staleness: String? = "the store was not reached yet"
+    private(set) var staleness: String? = "the store has not been reached yet"
     private var replicas: [Replica] = []
     private var listeners: [(String) -> Void] = []
     private var nodeListeners: [() -> Void] = []

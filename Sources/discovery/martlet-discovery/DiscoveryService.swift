@@ -53,14 +53,17 @@ final class DiscoveryService: Service {
         tenants.open(options.attachSocket, to: server)
         for address in options.registry {
             let at = try server.open(address, number: FrontDesk.registryDoor)
-            log.info("clusters are founded at \(at)")
+            log.info("serving etcd discovery tokens on \(at)")
         }
         if served.isEmpty {
-            log.warning("the keys API is not served: no usual port is free; name one with --listen")
+            log.warning(
+                "not serving the etcd API: cannot listen on any default port; choose an "
+                    + "address with --listen")
         } else {
-            log.info("the keys API is served on \(served)")
+            log.info("serving the etcd API on \(served)")
         }
-        context.ready(served.isEmpty ? "serves no keys API" : "serves \(served)")
+        context.ready(
+            served.isEmpty ? "not serving the etcd API" : "serving the etcd API on \(served)")
     }
 
     /// Another program may have one of the usual ports; the rest goes on.
@@ -90,7 +93,7 @@ final class DiscoveryService: Service {
     }
 }
 
-/// Ports that systemd has opened for us, where the usual ones are wanted.
+/// Sockets from systemd's socket activation, used unless flags name other addresses.
 private struct Given {
     var keys: [Int32] = []
     var names: [Int32] = []

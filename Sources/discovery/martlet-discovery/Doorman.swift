@@ -4,19 +4,19 @@ import EventLoop
 import HTTP
 import Wire
 
-/// Who may do what over HTTP, and by whose line to the store.
+/// Authenticates and authorizes HTTP requests, and selects the store client that serves each.
 ///
-/// A caller with a name and a password is served by a line of his own, on which the store knows him and
-/// judges by itself. All others are strangers, and share the daemon's line, which may do everything:
-/// so what a stranger may do is decided here.
+/// While authentication is enabled, a request with credentials uses a client logged in as that
+/// user, so the store enforces the user's permissions. Anonymous requests share the daemon's own
+/// client, which has full access, so they are authorized here.
 final class Doorman {
-    /// What callers without a name may do.
+    /// What anonymous requests may do: the values of `--anonymous`.
     enum Strangers: String, CaseIterable {
         case nothing = "none"
         case readOnly = "read-only"
         /// Keys, leases, locks and elections.
         case readWrite = "read-write"
-        /// Members, users and upkeep too.
+        /// Also members, users and maintenance.
         case full
     }
 
@@ -24,12 +24,12 @@ final class Doorman {
         case look, change, govern
     }
 
-    /// A caller who says who it is.
+    /// A user name and password.
     struct Visitor: Equatable {
         var user: String
         var password: String
 
-        /// - Parameter header: `Authorization`, of the kind Basic (RFC 7617).
+        /// - Parameter header: the `Authorization` header, with the Basic scheme (RFC 7617).
         init?(_ header: String?) {
             guard let header, header.prefix(6).lowercased() == "basic ",
                 let bytes = Base64.decode(String(header.dropFirst(6).drop { $0 == " " })),
@@ -45,49 +45,50 @@ final class Doorman {
         }
     }
 
-    /// What a caller shows who has said once who it is.
+    /// The state of a token issued by `/v3/auth/authenticate`.
     private struct Token {
         var who: Visitor
         var usedAt: Instant
     }
 
     enum Refusal {
-        /// The request comes from a web page, or was led here by a name that is not ours.
+        /// The request may come from a web page: it has an `Origin` or an untrusted `Host`.
         case foreign
         case notAllowed
-        /// What it shows is no token, or was not used for too long.
+        /// The token is unknown or has expired.
         case unknownToken
-        /// Nobody knows whether the store asks for names.
+        /// The store has not yet reported whether authentication is enabled.
         case unavailable(String)
     }
 
-    /// How long it is believed that the store asks for names, or does not.
+    /// How long the store's authentication status is cached.
     private static let belief = Instant.Span.seconds(1)
-    /// How long the store may be silent until what was true last is believed.
+    /// How long to wait for the store before using the last known status.
     private static let hesitation = Instant.Span.milliseconds(250)
-    /// Lines of callers with a name; of more, the one that was used least recently is closed.
+    /// The maximum number of per-user clients; the least recently used one is closed.
     private static let lines = 32
 
-    /// A token that is not used for so long is forgotten, as etcd does it; and so is the oldest of too many.
+    /// As in etcd, a token expires when unused for this long. At `maxTokens`, the least recently
+    /// used one is dropped.
     private static let tokenLife = Instant.Span.seconds(300)
     private static let tokenCount = 1_000
 
     private let house: Client
     private let open: (Visitor) -> Client
     private let strangers: Strangers?
-    /// Whether access control is on.
+    /// Whether authentication is enabled; nil until the store has reported it.
     private var isLocked: Bool?
     private var lookedAt = Instant.zero
     private var isAway = false
     private var waiting: [(String?) -> Void] = []
-    /// What we were called last, and may be called.
+    /// The last `Host` header that was accepted.
     private var familiarHost: String?
     private var tokens: [String: Token] = [:]
     private var known: [(who: Visitor, line: Client)] = []
 
     /// - Parameters:
-    ///   - strangers: nil is `readWrite` until access control is on, then `nothing`.
-    ///   - open: makes a line for a caller with a name.
+    ///   - strangers: nil means `readWrite` until authentication is enabled, then `nothing`.
+    ///   - open: creates a store client for a user.
     init(_ house: Client, strangers: Strangers?, open: @escaping (Visitor) -> Client) {
         self.house = house
         self.strangers = strangers
@@ -96,7 +97,7 @@ final class Doorman {
 
     func close() { for entry in known { entry.line.close() } }
 
-    /// Calls one of the two, at once or when the store has said whether it asks for names.
+    /// Calls `refuse` or `then`, immediately or once the authentication status is known.
     func admit(
         _ exchange: Exchange, for wish: Wish, refuse: @escaping (Refusal) -> Void,
         then: @escaping (Client) -> Void
@@ -123,7 +124,8 @@ final class Doorman {
 
     // MARK: Tokens
 
-    /// Gives a token to a caller whom the store knows; with the store's answer to him.
+    /// Verifies the credentials with the store and issues a token. `refuse` gets nil for a
+    /// cross-origin request.
     func greet(
         _ exchange: Exchange, _ who: Visitor, refuse: @escaping (ClientFailure?) -> Void,
         then: @escaping (AuthStatusResponse, String) -> Void
@@ -131,9 +133,9 @@ final class Doorman {
         guard !isForeign(exchange) else { return refuse(nil) }
         house.accessStatus { [self] outcome in
             guard case .success(let status) = outcome else { return refuse(outcome.failure) }
-            // Without access control nobody is known, and nobody asked.
+            // With authentication disabled there is nothing to verify.
             guard status.enabled else { return then(status, "") }
-            // Or the token would not be looked at until it is looked up again.
+            // Update the cached status, or the new token would be ignored until the next refresh.
             isLocked = true
             lookedAt = house.loop.now
             line(of: who).accessStatus { [self] outcome in
@@ -165,7 +167,7 @@ final class Doorman {
         return token.who
     }
 
-    /// Whether it is known already that a look is permitted to whoever asks.
+    /// Whether the cached status shows that any client may read.
     func letsLook(_ exchange: Exchange) -> Bool {
         isLocked == false && permits(.look, false)
             && house.loop.now.since(lookedAt) < Doorman.belief
@@ -217,8 +219,8 @@ final class Doorman {
         return false
     }
 
-    /// Browsers say from which page a request comes. A page can also call us by a name of its own that
-    /// it has pointed at this machine; programs say an address, or a name without a dot.
+    /// Detects requests from web pages. Browsers send `Origin`, and a DNS rebinding attack uses a
+    /// host name with a dot; programs use an IP address or a name without a dot.
     static func isForeign(_ origin: String?, _ host: String?) -> Bool {
         if origin != nil { return true }
         guard let host, !host.hasPrefix("[") else { return false }

@@ -11,101 +11,126 @@ struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Where the keys API is served. May be repeated. Default: port 4001 and 2379 of "
-                + "127.0.0.1 and ::1.", valueName: "host:port"))
+            "Address to serve the etcd v2 and v3 HTTP APIs on. May be repeated. Default: "
+                + "ports 4001 and 2379 on 127.0.0.1 and ::1.", valueName: "host:port"))
     var listen: [String] = []
 
     @OptionGroup var names: NamesFlags
 
     @Option(
         help: ArgumentHelp(
-            "Where clients of the keys API are told that it is served. May be repeated. Default: where "
-                + "the one who asks has asked.", valueName: "host:port"))
+            "Address to advertise as the client URL in member lists. May be repeated. "
+                + "Default: the Host header of the request.", valueName: "host:port"))
     var advertise: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "What callers over HTTP may do who do not say who they are: none, read-only, read-write (keys, "
-                + "leases, locks), or full (members and users too). Default: read-write, and none once "
-                + "the store's access control is on.", valueName: "right"))
+            "Access for HTTP clients without credentials: none, read-only, read-write "
+                + "(keys, leases, locks and elections) or full (also members, users and "
+                + "maintenance). Default: read-write, or none once authentication is enabled.",
+            valueName: "level"))
     var anonymous: String?
 
     @Option(
         help: ArgumentHelp(
-            "What this machine is called in the catalog. Default: its host name.",
+            "This machine's name in the service catalog. Default: its host name.",
             valueName: "name"))
     var machine: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where other machines reach the services of this one. Default: its first address "
-                + "that is not of the loopback.", valueName: "address"))
+            "The address at which other machines reach this machine's services. Default: "
+                + "its first non-loopback address.", valueName: "address"))
     var address: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where this machine stands: callers of the same zone may be sent here first.",
+            "This machine's zone. Routes with 'zone-first' prefer instances in the same zone.",
             valueName: "name"))
     var zone: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where programs of this machine may register services and say how they are. Default: "
-                + "/run/martlet/discovery.sock.", valueName: "path"))
+            "Unix socket on which local programs register services and report their "
+                + "health. Default: /run/martlet/discovery.sock.", valueName: "path"))
     var socket: String?
 
     @Option(
         help: ArgumentHelp(
-            "Show services to programs that look for registrator's keys 'PATH/service/id', and take "
-                + "those that others write there for services. Whoever may write there can then draw "
-                + "callers to himself. Default: neither.", valueName: "path"))
+            "Publish healthy instances as registrator keys 'PATH/service/id', and add "
+                + "the keys that others write there to the catalog. Anyone who can write there "
+                + "can then redirect traffic. Default: disabled.", valueName: "path"))
     var registrator: String?
 
     @Option(
         help: ArgumentHelp(
-            "The same with SkyDNS's records of this domain, as in 'cluster.local'.",
+            "Like --registrator, but with the SkyDNS records of this domain, for example "
+                + "'cluster.local'.",
             valueName: "domain"))
     var skydns: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where a service is reached on this machine, and how its instances take turns, as in "
-                + "'web=127.0.0.1:8080,policy=least-connections'. May be repeated. Terms: "
-                + "policy=round-robin|least-connections|consistent-hash, zone-first, "
-                + "transport=tcp|udp, proxy-protocol, connections=N, per-instance=N, connect=TIME, "
-                + "idle=TIME, answer=TIME, drain=TIME.", valueName: "service=address"))
+            "Listen on a local address and balance its connections across a service's "
+                + "instances, for example 'web=127.0.0.1:8080,policy=least-connections'. May "
+                + "be repeated. Options: policy=round-robin|least-connections|consistent-hash, "
+                + "zone-first, transport=tcp|udp, proxy-protocol, connections=N, "
+                + "per-instance=N, connect=TIME, idle=TIME, response=TIME, drain=TIME.",
+            valueName: "service=address"))
     var route: [String] = []
 
-    @Flag(
-        inversion: .prefixedNo,
-        help: "Whether services get the loopback address that their label 'Route' asks for.")
-    var routeWishes = true
+    @Flag(exclusivity: .chooseLast) var labelRoutes: LabelRoutesFlag?
 
     @Flag(
         help: ArgumentHelp(
-            "Have the kernel (nftables) send callers of this machine on by itself, at routes of 127.0.0.0/8 "
-                + "with no other terms than policy, transport and zone-first; the others are relayed. "
-                + "It looks at no connection: a caller whose instance does not answer must call again. "
-                + "Takes CAP_NET_ADMIN."))
+            "Forward local connections with nftables instead of the proxy. Applies to "
+                + "routes in 127.0.0.0/8 with no options other than policy (except "
+                + "least-connections), transport and zone-first. The kernel does not fail "
+                + "over: if an instance does not respond, the client must reconnect. Requires "
+                + "CAP_NET_ADMIN."))
     var kernelRoutes = false
 
-    @Option(help: ArgumentHelp("Where 'attach' brings the ports of containers.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "Unix socket on which 'attach' passes in the sockets of containers.", valueName: "path")
+    )
     var attachSocket = Options.attachSocket
 
     @Option(
         help: ArgumentHelp(
-            "Where other machines found clusters of etcd: /new and its tokens are served here, and "
-                + "nothing else. May be repeated.", valueName: "host:port"))
+            "Address to serve etcd's discovery protocol on, for bootstrapping etcd "
+                + "clusters. Only /new and its tokens are served there. May be repeated.",
+            valueName: "host:port"))
     var registry: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Serve nobody, and keep the files up to date that the templates of this folder describe; "
-                + "see martlet-template(1).", valueName: "folder"))
+            "Render the templates in this directory and keep their files up to date, "
+                + "instead of serving the APIs, DNS and routes. See martlet-template(1).",
+            valueName: "directory"))
     var templates: String?
 }
 
-/// What the flags come to.
+/// `--label-routes`, its negation and their hidden aliases. They are one flag so that the last one
+/// wins, and the command line overrides the config file whichever name each uses.
+enum LabelRoutesFlag: EnumerableFlag {
+    case labelRoutes, noLabelRoutes, routeWishes, noRouteWishes
+
+    var isEnabled: Bool { self == .labelRoutes || self == .routeWishes }
+
+    static func help(for value: LabelRoutesFlag) -> ArgumentHelp? {
+        switch value {
+        case .labelRoutes:
+            ArgumentHelp(
+                "Open the loopback route that a service requests with its Route label. This is "
+                    + "the default.")
+        case .noLabelRoutes: "Ignore Route labels, and open only the routes given with --route."
+        case .routeWishes, .noRouteWishes: .private
+        }
+    }
+}
+
+/// The validated flags, with defaults applied.
 struct Options {
     static let version = DaemonMain.version
 
@@ -145,7 +170,7 @@ struct Options {
         if let word = flags.anonymous {
             guard let right = Doorman.Strangers(rawValue: word) else {
                 let rights = Doorman.Strangers.allCases.map(\.rawValue).joined(separator: ", ")
-                throw ValidationError("--anonymous '\(word)': write one of \(rights)")
+                throw ValidationError("invalid --anonymous '\(word)': use one of \(rights)")
             }
             anonymous = right
         }
@@ -161,12 +186,12 @@ struct Options {
             zone: flags.zone ?? "")
         guard Offer.isName(host.machine), host.zone.isEmpty || Offer.isName(host.zone) else {
             throw ValidationError(
-                "the machine is called '\(host.machine)', its zone '\(host.zone)': letters, digits and "
-                    + "'-' are possible. Name them with --machine and --zone")
+                "invalid machine name '\(host.machine)' or zone '\(host.zone)': use up to 63 "
+                    + "letters, digits, '-' and '_'; set them with --machine and --zone")
         }
         attachSocket = flags.attachSocket
         routes = try flags.route.map(Options.route)
-        grantsRouteWishes = flags.routeWishes
+        grantsRouteWishes = flags.labelRoutes?.isEnabled ?? true
         hasKernelRoutes = flags.kernelRoutes
         registry = try flags.registry.map { try Address(flag: $0) }
     }
@@ -176,7 +201,7 @@ struct Options {
         do throws(Frontend.Fault) {
             route = try Frontend(text)
         } catch {
-            throw ValidationError("--route '\(text)': \(error)")
+            throw ValidationError("invalid --route '\(text)': \(error)")
         }
         _ = try Address(flag: route.address)
         return route

@@ -53,14 +53,14 @@ final class Forwarder {
     }
 }
 
-/// One question on its way from server to server.
+/// One forwarded query, tried on each upstream server in turn.
 private final class Inquiry {
     struct Asker {
         var question: Question
         var limit: Int
         var then: Forwarder.Then
 
-        /// Nil when nobody knew.
+        /// Replies to the client; with SERVFAIL if `message` is nil.
         func hear(_ message: [UInt8]?) {
             let failed = Answer(code: .failed, isAuthoritative: false)
             then(
@@ -69,7 +69,7 @@ private final class Inquiry {
         }
     }
 
-    /// How long one server may take, and how often all of them are asked.
+    /// The timeout per server, and the number of passes over the server list.
     private static let patience = Instant.Span.milliseconds(1_500)
     private static let rounds = 2
 
@@ -84,7 +84,7 @@ private final class Inquiry {
     private var connect: Connect?
     private var stream: Stream?
     private var timer: Timer?
-    /// What a server said who did not know either.
+    /// The last SERVFAIL or REFUSED response, returned if no server does better.
     private var excuse: [UInt8]?
 
     init(
@@ -105,7 +105,7 @@ private final class Inquiry {
         next()
     }
 
-    /// A new port and a new number each time: nobody else can guess how to answer.
+    /// Tries the next server, with a new source port and query ID to make spoofing hard.
     private func next() {
         drop()
         guard let server = servers.popFirst() else { return end(excuse, nil) }

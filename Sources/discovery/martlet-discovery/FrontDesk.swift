@@ -6,18 +6,19 @@ import HTTP
 import KeysAPI
 import Wire
 
-/// Where every request comes in: sends it to the desk that it is for, past the doorman; what is about the
-/// cluster is answered here.
+/// Routes each HTTP request through the `Authenticator` to its handler. Requests about the cluster
+/// itself (health, members, statistics) are handled here.
 final class FrontDesk {
     private let client: Client
     private let doorman: Doorman
     private let keys: KeysDesk
-    /// Where clients are told to come; empty for where they are.
+    /// The client addresses to advertise; if empty, the request's `Host` is used.
     private let advertised: [String]
     private let access = AccessDesk()
     private let tenants: TenantsDesk
     private let registry: RegistryDesk
-    /// Who comes in here reaches the registry alone, and needs no name for it.
+    /// The listener number of `--registry`, which serves only discovery tokens and needs no
+    /// credentials.
     static let registryDoor = 1
 
     init(
@@ -33,7 +34,7 @@ final class FrontDesk {
 
     func serve(_ exchange: Exchange) {
         if exchange.door >= TenantsDesk.first {
-            // Who is still connected when his container was let go is nobody's tenant, and not ours either.
+            // A connection that outlives its container's attachment must not get the host's access.
             guard let tenant = tenants[exchange.door] else {
                 return exchange.answer(503, [("Connection", "close"), ("Retry-After", "1")], [])
             }
@@ -82,7 +83,7 @@ final class FrontDesk {
         }
     }
 
-    /// Who has bounds reaches his part of the tree, and hears how the cluster is.
+    /// A restricted container can reach only its part of the tree, `/version` and `/health`.
     private func serve(_ tenant: Tenant, _ exchange: Exchange) {
         let request = KeysRequest(exchange)
         switch Route(request) {
@@ -151,7 +152,7 @@ final class FrontDesk {
             })
     }
 
-    // MARK: About the cluster
+    // MARK: Cluster endpoints
 
     private func health(_ exchange: Exchange) {
         client.tree(TreeRequest(path: [UInt8(ascii: "/")])) { outcome in
@@ -166,7 +167,7 @@ final class FrontDesk {
         }
     }
 
-    /// Members speak another language on their own addresses: HTTP is spoken here.
+    /// The addresses to report as client URLs. Members do not serve HTTP; this daemon does.
     private func faces(_ exchange: Exchange) -> [String] {
         advertised.isEmpty ? [exchange.header("Host") ?? "127.0.0.1:4001"] : advertised
     }
@@ -225,7 +226,7 @@ extension Exchange {
         }
     }
 
-    /// What became of a change of the member `id`.
+    /// Responds with the result of a change to the member `id`.
     fileprivate func changed(
         _ id: UInt64, _ words: @escaping (MemberListResponse) -> KeysAnswer
     ) -> Client.Then<MemberListResponse> {

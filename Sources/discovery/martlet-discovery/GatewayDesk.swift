@@ -5,17 +5,17 @@ import GatewayAPI
 import HTTP
 import Wire
 
-/// Answers the JSON gateway: makes the call that a `GatewayPlan` names, and hands its words on.
+/// Serves etcd's v3 JSON gateway: makes the store call in a `GatewayPlan` and encodes the response.
 final class GatewayDesk {
-    /// Seconds that a lock lives for a caller without a lease, as etcd has it.
+    /// The TTL in seconds of the lease created for a lock request without one, as in etcd.
     private static let leaseSeconds: Int64 = 60
 
     private let client: Client
 
-    /// Where members are said to be reached over HTTP.
+    /// The addresses to report as the members' client URLs.
     private let faces: [String]
 
-    /// - Parameter client: the caller's own line to the store, or the daemon's.
+    /// - Parameter client: the authenticated user's store client, or the daemon's.
     init(_ client: Client, _ faces: [String]) {
         self.client = client
         self.faces = faces
@@ -45,7 +45,7 @@ final class GatewayDesk {
         }
     }
 
-    /// Of a whole range, one frame holds too little.
+    /// A range may exceed one frame, so it is read in parts.
     private func range(_ request: RangeRequest, _ exchange: Exchange) {
         guard !request.rangeEnd.isEmpty, !request.countOnly else {
             _ = client.range(request, then: exchange.tell())
@@ -96,8 +96,8 @@ final class GatewayDesk {
         }
     }
 
-    /// A lease that holds keys of Martlet's own is neither ended nor prolonged from here: with it, a
-    /// machine's services would go, or stay.
+    /// Calls `then` unless the lease holds system keys. Revoking or renewing such a lease would
+    /// remove a machine's services or keep them alive.
     private func ifUsers(_ lease: Int64, _ exchange: Exchange, _ then: @escaping () -> Void) {
         client.timeToLive(LeaseTimeToLiveRequest(id: lease, keys: true)) { outcome in
             switch outcome {
@@ -118,7 +118,7 @@ final class GatewayDesk {
         }
     }
 
-    /// One that has ended is told of without a time to live.
+    /// An expired lease is reported without a TTL.
     private func kept(
         _ outcome: Result<LeaseKeepAliveResponse, ClientFailure>,
         _ requests: ArraySlice<LeaseKeepAliveRequest>, _ exchange: Exchange
@@ -139,7 +139,7 @@ final class GatewayDesk {
         keepAlive(requests.dropFirst(), exchange)
     }
 
-    /// What stands above every answer, for those that the store does not give.
+    /// Fetches a response header, for responses that are built here and not by the store.
     private func header(_ then: @escaping (ResponseHeader?) -> Void) {
         client.range(RangeRequest(key: SystemKeys.users, countOnly: true)) {
             then((try? $0.get())?.header)
@@ -181,7 +181,7 @@ final class GatewayDesk {
             client.proclaim(request, then: exchange.tell { .header($0.header) })
         case .resign(let request):
             client.resign(request) { outcome in
-                // Who leads no more has nothing to give up.
+                // Resigning succeeds if the caller is no longer the leader.
                 guard outcome.failure?.code == .notHeld else {
                     return exchange.tell { .header($0.header) }(outcome)
                 }
@@ -199,8 +199,8 @@ final class GatewayDesk {
         }
     }
 
-    /// Waits under the lease, or under a new one that is kept alive for as long as the caller waits: until
-    /// `wait` calls what it is given.
+    /// Runs `wait` with the given lease or, for lease 0, with a new one that is kept alive until
+    /// `wait` calls its completion closure or the client disconnects.
     private func under(
         _ lease: Int64, _ exchange: Exchange,
         _ wait: @escaping (Int64, Patience, @escaping () -> Void) -> Errand
@@ -242,7 +242,7 @@ final class GatewayDesk {
         exchange.onLeft { errand.cancel() }
     }
 
-    // MARK: The cluster
+    // MARK: Members and maintenance
 
     private func members(_ plan: GatewayPlan, _ exchange: Exchange) {
         let then: Client.Then<MemberListResponse> = exchange.tell { [faces] in
@@ -269,7 +269,7 @@ final class GatewayDesk {
         }
     }
 
-    // MARK: Access
+    // MARK: Users and roles
 
     private func users(_ plan: GatewayPlan, _ exchange: Exchange) {
         switch plan {
@@ -312,7 +312,8 @@ enum Limits {
     /// Bytes of keys and values in one answer over HTTP.
     static let range = 64 << 20
     static let rangeWords =
-        "etcdserver: the range holds more than \(range >> 20) MiB; ask for less with 'limit'"
+        "etcdserver: the range is larger than \(range >> 20) MiB; request fewer keys "
+        + "with 'limit'"
 }
 
 extension Result {
@@ -340,7 +341,7 @@ extension Exchange {
 
     func refuse(_ fault: GatewayFault) { answer(GatewayAnswer(fault)) }
 
-    /// What becomes of a call is told as it is.
+    /// Responds with the call's result or error.
     func tell<Answer: GatewayMessage>() -> Client.Then<Answer> { tell(\.json) }
 
     func tell<Answer>(_ words: @escaping (Answer) -> JSON) -> Client.Then<Answer> {

@@ -2,12 +2,12 @@ import ArgumentParser
 import Offers
 import Roff
 
-/// The manual page, martlet-discovery(8): its settings come from the flags themselves.
+/// The man page martlet-discovery(8). Its options come from the flags and from `ServiceOption`.
 enum Handbook {
     static var page: Page {
         Page(
             daemon: MartletDiscovery._dumpHelp(), version: Options.version,
-            [services, checks, registration, ports, files, signals, examples],
+            [services, unitOptions, checks, registration, ports, files, signals, examples],
             seeAlso: [
                 ("martlet-service", 1), ("martlet-keys", 1), ("martlet-dns", 1),
                 ("martlet-template", 1), ("martlet-store", 8), ("systemd.unit", 5),
@@ -17,76 +17,86 @@ enum Handbook {
     private static let services = Chapter(
         "Services",
         [
-            "A systemd unit offers a service by a section [X-Service] in its file or in a drop-in; "
-                + "a unit with several has sections [X-Service NAME]. It is offered while the unit "
-                + "is up and its checks pass. '%n', '%N', '%p', '%i' and '%%' stand for what they do "
-                + "in systemd. What is wrong with a section is logged, and keeps only that one away.",
-            "Before such a unit is stopped by 'systemctl stop' or 'restart', it leaves the catalog, "
-                + "and those who are connected may leave: see Drain=.",
-        ], terms: Offer.manual)
+            "A systemd unit registers a service with an [X-Service] section in its unit file or "
+                + "in a drop-in. To register several, use sections named [X-Service NAME]. An "
+                + "instance receives traffic while its unit is active and its health check passes.",
+            "When 'systemctl stop' or 'restart' stops such a unit, it is drained first: it gets "
+                + "no new connections, and existing ones have time to finish. See Drain=.",
+        ])
 
-    private static let checks = Chapter("Checks", terms: Check.manual)
+    private static let unitOptions = Chapter(
+        "Unit options",
+        [
+            "These options belong in an [X-Service] section. The specifiers %n, %N, %p, %i and %% "
+                + "expand as in systemd. A duration is an integer followed by ms, s, sec, m, min "
+                + "or h; a bare number is seconds. An invalid section is logged and ignored, and "
+                + "does not affect the others."
+        ], terms: ServiceOption.manual)
+
+    private static let checks = Chapter(
+        "Health checks", ["Check= takes one of these values."], terms: Check.manual)
 
     private static let registration = Chapter(
-        "Registration by programs",
+        "Registration API",
         [
-            "Who may open the socket of --socket can speak HTTP there. UNIT is a name of one's own, "
-                + "without the suffix '.service'."
+            "Any process that can open the Unix socket set by --socket can use this HTTP API. To "
+                + "register a service, choose any UNIT name that does not end in '.service'."
         ],
         terms: [
-            ("GET /services, /services/NAME", "Who offers what, as this machine knows it."),
-            ("PUT /units/UNIT", "Offer what the body says, as an [X-Service] section does."),
-            ("DELETE /units/UNIT", "Offer it no more."),
-            ("PUT, DELETE /units/UNIT/drain", "Keep new callers away; let them come again."),
+            ("GET /services, /services/NAME", "List instances from this machine's catalog."),
+            ("PUT /units/UNIT", "Register the services in the body's [X-Service] sections."),
+            ("DELETE /units/UNIT", "Deregister the unit's services."),
             (
-                "PUT /units/UNIT/leave",
-                "It will be stopped: new callers are kept away, and the answer comes when it may be."
+                "PUT, DELETE /units/UNIT/drain",
+                "Stop routing new connections to the unit (PUT), or resume (DELETE)."
             ),
             (
-                "PUT /units/UNIT/well, /units/UNIT/ill",
-                "For those with Check=ttl: how it is; the body says why."
+                "PUT /units/UNIT/pre-stop",
+                "Drain a unit that is about to stop. The response is sent when it can be stopped."
+            ),
+            (
+                "PUT /units/UNIT/healthy, /units/UNIT/unhealthy",
+                "Report the health of a unit with Check=ttl. The body of /unhealthy is the reason."
             ),
         ])
 
     private static let ports = Chapter(
         "Ports",
         terms: [
-            ("4001, 2379 (TCP, loopback)", "Keys over HTTP; see --listen."),
-            ("53 (UDP and TCP, loopback)", "Names; see --dns-listen."),
+            ("4001, 2379 (TCP, loopback)", "The etcd v2 and v3 HTTP APIs; see --listen."),
+            ("53 (UDP and TCP, loopback)", "DNS; see --dns-listen."),
             ("4404 (TCP, loopback)", "Metrics and health; see --metrics-address."),
-            ("others", "Those of --route, of the label Route, and of --registry."),
+            ("others", "The addresses in --route, in Route labels and in --registry."),
         ])
 
     private static let files = Chapter(
         "Files",
         terms: [
-            ("/etc/martlet/discovery.conf", "The configuration; with --templates, templates.conf."),
-            (
-                "/etc/martlet/cluster.conf",
-                "The store's endpoints and the certificate; see --store."
-            ),
-            ("/run/martlet/store.sock", "The store, unless --store says another place."),
-            ("/run/martlet/discovery.sock", "Where programs register services."),
-            ("/run/martlet/attach.sock", "Where 'attach' brings the ports of containers."),
-            ("/etc/resolv.conf", "Who is asked for names that are not the cluster's."),
+            ("/etc/martlet/discovery.conf", "The config file; with --templates, templates.conf."),
+            ("/etc/martlet/cluster.conf", "The store endpoints and the certificate; see --store."),
+            ("/run/martlet/store.sock", "The default store endpoint."),
+            ("/run/martlet/discovery.sock", "The registration API; see --socket."),
+            ("/run/martlet/attach.sock", "The socket used by 'attach'; see --attach-socket."),
+            ("/etc/resolv.conf", "The default upstream DNS servers; see --dns-upstream."),
             (
                 "/etc/martlet/templates",
-                "What martlet-discovery@templates.service keeps up to date."
+                "The templates that martlet-discovery@templates.service renders."
             ),
         ])
 
     private static let signals = Chapter(
         "Signals",
         terms: [
-            ("SIGTERM, SIGINT", "Stop in order; with the second one, at once."),
-            ("SIGHUP", "With --templates: reload the templates. Also reload the certificate."),
+            ("SIGTERM, SIGINT", "Shut down gracefully. A second signal exits immediately."),
+            ("SIGHUP", "Reload the certificate and, with --templates, the templates."),
         ])
 
     private static let examples = Chapter(
         "Examples",
         [
-            "In shop.service: offered at port 8080 while its page answers. Then 'curl "
-                + "http://shop.service.martlet:8080/' finds it from every machine."
+            "This section in shop.service registers the service 'shop' on port 8080, healthy while "
+                + "/health returns 200. 'curl http://shop.service.martlet:8080/' then reaches it "
+                + "from any machine."
         ],
         example: """
             [X-Service]

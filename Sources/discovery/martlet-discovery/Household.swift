@@ -3,27 +3,28 @@ import EventLoop
 import KeysAPI
 import Names
 
-/// Those who ask for names at the same sockets: the programs of this machine, or those of a container,
-/// whose sockets stand on its own loopback. An answer leaves from where it was asked for.
+/// The DNS sockets of one group of clients, and the names that they may resolve. The host has one
+/// view and each attached container another. A response is sent from the socket that received the
+/// query.
 final class Household {
-    /// Connections of a container, and questions that others are asked for it, at one time: it cannot take
-    /// what is there for all.
+    /// A container's limit on TCP connections and on forwarded queries, so that it cannot exhaust
+    /// the shared limits.
     private static let most = 100
 
-    /// Nil for this machine.
+    /// Nil for the host.
     private let tenant: Tenant?
     private let seesSky: Bool
-    /// Knows all names: it can be answered like others.
+    /// The view is unrestricted, so it can use the shared answer cache.
     let isPlain: Bool
     var sockets: [Datagrams] = []
     var listeners: [Listener] = []
     private var callers: [ObjectIdentifier: Caller] = [:]
-    /// Questions that others are asked.
+    /// The number of forwarded queries in flight.
     var errands = 0
 
     init(_ tenant: Tenant?) {
         self.tenant = tenant
-        // Clients of SkyDNS write to the tree: who may not read it there does not hear of it here.
+        // SkyDNS records are keys in the tree: a tenant that cannot read them cannot resolve them.
         seesSky = tenant?.reads("/skydns") ?? true
         isPlain = tenant?.services == nil && seesSky
     }

@@ -5,16 +5,16 @@ import HTTP
 import KeysAPI
 import Wire
 
-/// Answers the keys API: asks the store what a `KeysPlan` wants, and hands its words on. What was answered
-/// is remembered until it changes.
+/// Serves `/v2/keys`: GET in `get`, watches in `watch`, and PUT, POST and DELETE in `putOrDelete`.
+/// It makes the store call in a `KeysPlan`, and caches GET responses until their keys change.
 final class KeysDesk {
-    /// How long the store is left in peace after it could not be reached, if there is something to tell.
+    /// The interval between attempts to reach an unavailable store.
     private static let respite = Instant.Span.seconds(1)
 
-    /// How long the store may be silent until what is known is told in its stead.
+    /// How long to wait for the store before serving a stale response.
     private static let hesitation = Instant.Span.milliseconds(250)
 
-    /// Wordings of looks that are remembered.
+    /// The maximum number of request targets with an encoded response.
     private static let glances = 10_000
 
     private struct Glance {
@@ -24,16 +24,16 @@ final class KeysDesk {
     }
 
     private let client: Client
-    /// Every answer names the cluster, also those that the store is not asked for.
+    /// The cluster ID, which every response carries, even one that does not come from the store.
     private var cluster: UInt64 = 0
     private var memory = Recollection()
     private var glances: [String: Glance] = [:]
     private var feed: TreeWatch?
     private var pause: Timer?
     private var watches: [SharedWatch.Place: SharedWatch] = [:]
-    /// The newest change that was made here.
+    /// The index of the latest write made through this daemon.
     private var acknowledged: UInt64 = 0
-    /// Since a look that got no answer; every second another one tries.
+    /// Set when a read gets no response; one read per second then probes the store.
     private var isAway = false
     private var nextTry = Instant.zero
 
@@ -43,7 +43,7 @@ final class KeysDesk {
         follow()
     }
 
-    /// Hears of every change in the tree, for as long as the daemon lives.
+    /// Watches the whole tree to invalidate the cache.
     private func follow() {
         feed = client.watchTree(
             TreeWatchRequest(path: [UInt8(ascii: "/")], recursive: true),
@@ -54,7 +54,7 @@ final class KeysDesk {
             },
             onAnswer: { [weak self] in self?.memory.hear($0) },
             then: { [weak self] outcome in
-                // What was missed is gone from the store's memory too.
+                // Events may have been missed, so no cached response can be trusted.
                 self?.memory.forgetAll()
                 if outcome.failure != .cancelled { self?.pause?.start(after: KeysDesk.respite) }
             })
@@ -64,7 +64,7 @@ final class KeysDesk {
         method == "GET" || method == "HEAD" ? .look : .change
     }
 
-    /// - Parameter line: the caller's own line to the store, or the daemon's.
+    /// - Parameter line: the authenticated user's store client, or the daemon's.
     func serve(_ request: KeysRequest, _ exchange: Exchange, by line: Client) {
         guard Route.keysMethods.contains(request.method) else {
             return exchange.answer(Route.refuse(allowing: Route.keysMethods))
@@ -86,9 +86,9 @@ final class KeysDesk {
         }
     }
 
-    // MARK: Looking
+    // MARK: GET
 
-    /// The answer to a plain look that was asked for in the same words before, ready to be sent.
+    /// The encoded response to an earlier GET of the same target, if it is still valid.
     func glance(_ target: String) -> Reply? {
         let now = client.loop.now
         guard let glance = glances[target], let mark = memory.mark(of: glance.look, at: now) else {
@@ -116,7 +116,7 @@ final class KeysDesk {
         guard let old = memory.staleAnswer(to: look) else {
             return learn(ask, look, exchange.target, Patience()) { exchange.answer($0) }
         }
-        // Whoever can be told something is not made to wait for a store that is silent.
+        // With a stale response available, do not wait long for an unresponsive store.
         guard isAway else {
             let patience = Patience(timeout: KeysDesk.hesitation, rounds: 1)
             return learn(ask, look, exchange.target, patience) { exchange.answer($0) }
@@ -127,7 +127,7 @@ final class KeysDesk {
         learn(ask, look, exchange.target, Patience()) { _ in }
     }
 
-    /// Asks the store, and remembers what it says; without an answer, tells what is known.
+    /// Reads from the store and caches the response; falls back to a stale one on failure.
     private func learn(
         _ ask: TreeRequest, _ look: Recollection.Look, _ target: String, _ patience: Patience,
         then: @escaping (KeysAnswer) -> Void
@@ -143,7 +143,7 @@ final class KeysDesk {
             guard !memory.isBehind(response) else { return insist(ask, response, look, then) }
             isAway = false
             let answer = KeysAnswer(response)
-            // Nobody knows whether others have gone on: it is told, and not kept.
+            // Without a leader the member may be behind: mark the response stale, do not cache it.
             guard !response.leaderless else { return then(answer.stale) }
             memory.keep(answer, response, for: look, at: client.loop.now)
             remember(target, look)
@@ -151,8 +151,8 @@ final class KeysDesk {
         }
     }
 
-    /// The member that answered has missed what was acknowledged here, so that all must be asked. One that
-    /// knows no leader may be all that there is: then this is not waited for long, and once only.
+    /// Repeats the read with a quorum, because the member has not applied a write that was
+    /// acknowledged here. If the member has no leader, this is tried once, with a short timeout.
     private func insist(
         _ ask: TreeRequest, _ response: TreeResponse, _ look: Recollection.Look,
         _ then: @escaping (KeysAnswer) -> Void
@@ -168,7 +168,7 @@ final class KeysDesk {
         }
     }
 
-    /// One frame is enough for most; what is longer comes in parts.
+    /// Reads in one frame if the response fits, otherwise in parts.
     private func list(
         _ ask: TreeRequest, _ line: Client, _ patience: Patience = Patience(),
         then: @escaping Client.Then<TreeResponse>
@@ -189,12 +189,12 @@ final class KeysDesk {
         }
     }
 
-    // MARK: Changing
+    // MARK: PUT, POST and DELETE
 
     private func change(
         _ ask: TreeRequest, _ hidesNodes: Bool, _ exchange: Exchange, _ line: Client
     ) {
-        // A store that is known to be silent gets less time.
+        // Use a shorter timeout if the store is known to be unavailable.
         let patience = isAway ? Patience(timeout: KeysDesk.respite) : Patience()
         line.tree(ask, patience) { [self] outcome in
             guard case .success(let response) = outcome else {
@@ -209,7 +209,7 @@ final class KeysDesk {
         }
     }
 
-    // MARK: Waiting
+    // MARK: Watches
 
     private func watch(
         _ request: TreeWatchRequest, _ streams: Bool, _ exchange: Exchange, _ line: Client
@@ -225,8 +225,8 @@ final class KeysDesk {
         watch.join(exchange, from: request.waitIndex, streams: streams, after: acknowledged)
     }
 
-    /// For who wants to hear of the past. The head goes out at once: it says from which index on the
-    /// caller is told.
+    /// Opens a separate watch, for a past index or an authenticated user. The headers are sent at
+    /// once because they carry the index at which the watch starts.
     private func watchAlone(
         _ request: TreeWatchRequest, _ streams: Bool, _ exchange: Exchange, _ line: Client
     ) {

@@ -2,32 +2,37 @@ import ArgumentParser
 import Daemon
 import EventLoop
 
-/// Stands between the order to stop a unit and its end: see services/martlet-drain@.service.
+/// Drains a unit before systemd stops it: see services/martlet-drain@.service.
 struct Leave: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave",
-        abstract: "Keep new callers away from a unit, and wait until it may be stopped.",
+        commandName: "drain",
+        abstract: "Stop routing new connections to a unit, and wait until it can be stopped.",
         discussion: """
-            It ends when nobody is connected to the unit's services any more, or when the time is \
-            over that its 'Drain=' gives. Units that offer services have a companion, \
-            martlet-drain@UNIT, which does this when they are stopped.
+            Exits when the unit's services have no connections left, or when their Drain= timeout \
+            expires. martlet-drain@UNIT runs this command when a unit with services is stopped. \
+            To drain a unit that keeps running, use 'martlet service drain'.
             """)
 
-    @Argument(help: "As systemd calls it, or as it was registered.")
+    @Argument(help: "The systemd unit, or the name under which it was registered.")
     var unit: String
 
-    @Option(help: ArgumentHelp("Where the daemon hears programs.", valueName: "path"))
-    var to = Options.socket
+    @Option(
+        help: ArgumentHelp(
+            "The daemon's --socket. Default: \(Options.socket).", valueName: "path"))
+    var daemonSocket: String?
 
-    /// Without the daemon nobody can be sent elsewhere: that keeps no unit from being stopped.
+    @Option(help: ArgumentHelp("An alias of --daemon-socket.", visibility: .private))
+    var to: String?
+
+    /// Succeeds even if the daemon is unreachable, so that it never prevents a unit from stopping.
     func run() throws {
         let log = Log(program: "martlet-discovery", level: .info)
         let loop = Loop()
         var stream: EventLoop.Stream?
-        Connect.start(on: loop, to: .unix(to)) { [unit] outcome in
+        Connect.start(on: loop, to: .unix(daemonSocket ?? to ?? Options.socket)) { [unit] outcome in
             switch outcome {
             case .failure(let failure):
-                log.warning("callers of '\(unit)' are not sent elsewhere: \(failure)")
+                log.warning("cannot drain '\(unit)': \(failure)")
                 loop.stop()
             case .success(let found):
                 stream = found
@@ -37,10 +42,21 @@ struct Leave: ParsableCommand {
                 }
                 found.onEnd = { _ in loop.stop() }
                 found.resumeReading()
+                // During an upgrade the running daemon may not know /pre-stop yet.
                 let request = "PUT /units/\(unit)/leave HTTP/1.1\r\nHost: localhost\r\n"
                 found.send { $0 += Array((request + "Content-Length: 0\r\n\r\n").utf8) }
             }
         }
         withExtendedLifetime(stream) { loop.run() }
     }
+}
+
+/// The hidden alias "leave" of the drain subcommand.
+struct DrainAlias: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "leave", abstract: "An alias of 'drain'.", shouldDisplay: false)
+
+    @OptionGroup var drain: Leave
+
+    func run() throws { try drain.run() }
 }

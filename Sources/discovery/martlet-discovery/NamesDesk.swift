@@ -5,7 +5,8 @@ import Daemon
 import EventLoop
 import Names
 
-/// Answers by DNS: our own names from the catalog, others with the help of whom this machine asked before.
+/// The DNS server. It answers for the cluster's domains from the catalog and the SkyDNS records,
+/// and forwards other queries upstream.
 final class NamesDesk {
     private let loop: Loop
     private let log: Log
@@ -17,7 +18,7 @@ final class NamesDesk {
     private let house = Household(nil)
     private var turn = 0
 
-    /// `given` are sockets that somebody else has opened.
+    /// - Parameter given: sockets from systemd's socket activation.
     init(
         on loop: Loop, _ client: Client, _ feed: CatalogFeed, _ options: NamesOptions,
         _ given: [Int32], _ log: Log
@@ -47,9 +48,9 @@ final class NamesDesk {
         shelf.forget(.sky)
     }
 
-    // MARK: Doors
+    // MARK: Listeners
 
-    /// Whoever has a port keeps it: the rest of the daemon goes on.
+    /// An address that is in use is skipped; the daemon keeps running.
     private func open(_ addresses: [Address], _ given: [Int32]) {
         var failures: [String] = []
         var served: Set<String> = []
@@ -74,11 +75,11 @@ final class NamesDesk {
         }
         if sockets.isEmpty, let failure = failures.first {
             log.warning(
-                "no names are served: \(failure). Choose an address with --dns-listen; the rest goes on"
+                "not serving DNS: \(failure); choose another address with --dns-listen"
             )
         } else if !sockets.isEmpty {
             let places = sockets.map { "\($0.address)" }.joined(separator: ", ")
-            log.info("names below '\(names.domain)' are served on \(places)")
+            log.info("serving DNS for '\(names.domain)' on \(places)")
         }
     }
 
@@ -88,8 +89,8 @@ final class NamesDesk {
         }
         do throws(LoopFailure) {
             house.listeners.append(
-                try Listener.open(on: loop, socket.address) { [weak self, house] in
-                    self?.enter($0, house)
+                try Listener.open(on: loop, socket.address) { [weak self, view = house] in
+                    self?.enter($0, view)
                 })
         } catch {
             socket.close()
@@ -98,32 +99,32 @@ final class NamesDesk {
         house.sockets.append(socket)
     }
 
-    /// Answers at a socket that was opened elsewhere for a household.
-    func adopt(_ descriptor: Int32, for household: Household) throws(LoopFailure) -> Address {
+    /// Serves a view on a socket that another process opened.
+    func adopt(_ descriptor: Int32, for view: Household) throws(LoopFailure) -> Address {
         guard Datagrams.fits(descriptor) else {
             let listener = try Listener.adopt(on: loop, descriptor: descriptor, .tcp) {
-                [weak self, weak household] stream in
-                household.map { self?.enter(stream, $0) }
+                [weak self, weak view] stream in
+                view.map { self?.enter(stream, $0) }
             }
-            household.listeners.append(listener)
+            view.listeners.append(listener)
             return listener.address
         }
-        let socket = try attend(household) { hearer throws(LoopFailure) in
+        let socket = try attend(view) { hearer throws(LoopFailure) in
             try Datagrams.adopt(
                 on: loop, descriptor: descriptor, largest: DNS.Limits.datagram, hearer)
         }
-        household.sockets.append(socket)
+        view.sockets.append(socket)
         return socket.address
     }
 
     private func attend(
-        _ household: Household,
+        _ view: Household,
         _ open: (@escaping Datagrams.Hearer) throws(LoopFailure) -> Datagrams
     ) throws(LoopFailure) -> Datagrams {
         var opened: Datagrams?
-        let socket = try open { [weak self, weak household] message, sender, answer in
-            guard let household else { return }
-            self?.hear(message, sender, &answer, opened, household)
+        let socket = try open { [weak self, weak view] message, sender, answer in
+            guard let view else { return }
+            self?.hear(message, sender, &answer, opened, view)
         }
         opened = socket
         return socket
@@ -135,45 +136,45 @@ final class NamesDesk {
         house.close()
     }
 
-    // MARK: Questions
+    // MARK: Queries
 
     private func hear(
         _ message: Bytes, _ sender: Datagrams.Sender, _ answer: inout [UInt8],
-        _ socket: Datagrams?, _ household: Household
+        _ socket: Datagrams?, _ view: Household
     ) {
-        if household.isPlain, shelf.answer(message, into: &answer) { return }
+        if view.isPlain, shelf.answer(message, into: &answer) { return }
         let asker = sender.address
         var known: [UInt8] = []
         var isNow = true
-        take(message, byStream: false, household) { [weak socket] reply in
-            // What is known at once goes back with the others of this turn.
+        take(message, byStream: false, view) { [weak socket] reply in
+            // An immediate response is batched with the others of this loop iteration.
             if isNow { known = reply } else if let asker { socket?.send(reply, to: asker) }
         }
         isNow = false
         answer += known
     }
 
-    /// `reply` is called once, now or later; never for what is no question.
+    /// Calls `reply` once, now or later; never for a message that is not a query.
     private func take(
-        _ message: Bytes, byStream: Bool, _ household: Household,
+        _ message: Bytes, byStream: Bool, _ view: Household,
         _ reply: @escaping ([UInt8]) -> Void
     ) {
         do throws(Question.Fault) {
             let question = try Question(reading: message)
-            switch household.known(of: names).look(question, in: feed.catalog) {
+            switch view.known(of: names).look(question, in: feed.catalog) {
             case .answer(let answer, let subject):
-                let subject = household.isPlain ? subject : nil
+                let subject = view.isPlain ? subject : nil
                 reply(encode(answer, question, message, byStream, subject))
             case .follow(let answer, let target):
-                follow(answer, target, question, byStream, household, reply)
-            case .elsewhere: ask(question, message.array, byStream, household, reply)
+                follow(answer, target, question, byStream, view, reply)
+            case .elsewhere: ask(question, message.array, byStream, view, reply)
             }
         } catch {
             if case .refused(let code) = error { reply(Question.refusal(of: message, code)) }
         }
     }
 
-    /// Those who come by datagram find the records in another order each time.
+    /// Encodes the answer with its records rotated, and caches the rotations for UDP.
     private func encode(
         _ answer: Answer, _ question: Question, _ message: Bytes, _ byStream: Bool,
         _ subject: Names.Subject?
@@ -193,10 +194,10 @@ final class NamesDesk {
 
     private func follow(
         _ answer: Answer, _ target: DomainName, _ question: Question, _ byStream: Bool,
-        _ household: Household, _ reply: @escaping ([UInt8]) -> Void
+        _ view: Household, _ reply: @escaping ([UInt8]) -> Void
     ) {
         let further = Question(target, question.type, id: 0)
-        ask(further, further.encoded, byStream, household) { message in
+        ask(further, further.encoded, byStream, view) { message in
             var whole = answer
             whole.records += Response(reading: message.span)?.records ?? []
             let limit = byStream ? DNS.Limits.message : question.datagram
@@ -205,20 +206,20 @@ final class NamesDesk {
     }
 
     private func ask(
-        _ question: Question, _ message: [UInt8], _ byStream: Bool, _ household: Household,
+        _ question: Question, _ message: [UInt8], _ byStream: Bool, _ view: Household,
         _ reply: @escaping ([UInt8]) -> Void
     ) {
-        guard !household.isBusy else { return reply(Question.refusal(of: message.span, .failed)) }
-        household.errands += 1
+        guard !view.isBusy else { return reply(Question.refusal(of: message.span, .failed)) }
+        view.errands += 1
         forwarder.ask(question, message, byStream: byStream) {
-            household.errands -= 1
+            view.errands -= 1
             reply($0)
         }
     }
 
-    private func enter(_ stream: Stream, _ household: Household) {
-        household.enter(stream) { [weak self, weak household] message, reply in
-            household.map { self?.take(message, byStream: true, $0, reply) }
+    private func enter(_ stream: Stream, _ view: Household) {
+        view.enter(stream) { [weak self, weak view] message, reply in
+            view.map { self?.take(message, byStream: true, $0, reply) }
         }
     }
 }

@@ -7,44 +7,44 @@ struct NamesFlags: ParsableArguments {
     @Option(
         name: .customLong("dns-listen"),
         help: ArgumentHelp(
-            "Where names are served, by UDP and TCP; 'none' for nowhere. May be repeated. Default: "
-                + "port 53 of 127.0.0.1 and ::1.", valueName: "host:port"))
+            "Address to serve DNS on, over UDP and TCP, or 'none'. May be repeated. "
+                + "Default: port 53 on 127.0.0.1 and ::1.", valueName: "host:port"))
     var listen: [String] = []
 
     @Option(
         name: .customLong("dns-domain"),
         help: ArgumentHelp(
-            "Below which domain services and machines have their names. Default: martlet.",
+            "The DNS domain of services and machines. Default: martlet.",
             valueName: "name"))
     var domain: String?
 
     @Option(
         name: .customLong("dns-upstream"),
         help: ArgumentHelp(
-            "Who is asked for other names. May be repeated. Default: the name servers of "
-                + "/etc/resolv.conf.", valueName: "host:port"))
+            "Upstream DNS server for all other names. May be repeated. Default: the name "
+                + "servers in /etc/resolv.conf.", valueName: "host:port"))
     var upstreams: [String] = []
 
     @Option(
         name: .customLong("skydns-domain"),
         help: ArgumentHelp(
-            "The domain of names that clients of SkyDNS write to '/skydns'. Default: skydns.local.",
+            "The DNS domain of the SkyDNS records under '/skydns'. Default: skydns.local.",
             valueName: "name"))
     var skyDomain: String?
 }
 
 struct NamesOptions {
-    /// Where names are asked for (RFC 1035): resolv.conf can say no other port.
+    /// The DNS port (RFC 1035); resolv.conf cannot specify another.
     static let port: UInt16 = 53
 
     var listen: [Address]
     var isUsual: Bool
     var domain: DomainName
     var skyDomain: DomainName
-    /// Empty for those of /etc/resolv.conf.
+    /// If empty, the servers in /etc/resolv.conf are used.
     var upstreams: [SocketAddress]
 
-    /// Bytes of a domain, so that every name below it can be written.
+    /// The maximum length of a domain in bytes, which leaves room for the names under it.
     private static let longestDomain = 100
     private static let usual = ["127.0.0.1:53", "[::1]:53"]
 
@@ -55,7 +55,8 @@ struct NamesOptions {
         listen = try places.map { try Address(flag: $0, defaultPort: NamesOptions.port) }
         if let all = listen.first(where: \.isWildcard) {
             throw ValidationError(
-                "--dns-listen '\(all)': name the addresses one by one; answers must leave from them"
+                "invalid --dns-listen '\(all)': responses must come from the queried "
+                    + "address, so list each address instead of a wildcard"
             )
         }
         domain = try NamesOptions.name(flags.domain ?? "martlet", "--dns-domain")
@@ -64,11 +65,12 @@ struct NamesOptions {
             let place = try Address(flag: text, defaultPort: NamesOptions.port)
             guard case .host(let host, let port) = place,
                 let address = SocketAddress(literal: host, port: port)
-            else { throw ValidationError("--dns-upstream '\(text)': write an IP address") }
+            else { throw ValidationError("invalid --dns-upstream '\(text)': use an IP address") }
             return address
         }
         if let own = upstreams.first(where: { listen.contains($0.address) }) {
-            throw ValidationError("--dns-upstream '\(own.address)' is where we listen ourselves")
+            throw ValidationError(
+                "invalid --dns-upstream '\(own.address)': this daemon listens on that address")
         }
     }
 
@@ -76,7 +78,8 @@ struct NamesOptions {
         guard let name = DomainName(text), !name.labels.isEmpty, text.utf8.count <= longestDomain
         else {
             throw ValidationError(
-                "\(flag) '\(text)': write a domain name of at most \(longestDomain) characters")
+                "invalid \(flag) '\(text)': use a domain name of at most \(longestDomain) "
+                    + "characters")
         }
         return name
     }

@@ -5,8 +5,8 @@ import EventLoop
 import Offers
 import Wire
 
-/// Keeps peace with programs that look for services in the tree of directories, or write them there: what
-/// this machine offers is mirrored, what others have written is in the catalog.
+/// Bridges the catalog and registrator or SkyDNS keys in the v2 tree: it exports this machine's
+/// instances, and imports the keys that other programs write.
 final class OldRecordsDesk {
     private let client: Client
     private let feed: CatalogFeed
@@ -18,8 +18,8 @@ final class OldRecordsDesk {
     private var beat: Timer?
     private var pause: Timer?
 
-    /// Seconds for which a mirror outlives its machine; thrice in that time it is kept alive, which wakes
-    /// no watcher.
+    /// The TTL of an exported key in seconds. It is refreshed three times per TTL, which does not
+    /// trigger watches.
     private static let life: UInt64 = 60
     private static let rest = Instant.Span.seconds(1)
 
@@ -34,9 +34,9 @@ final class OldRecordsDesk {
         read()
     }
 
-    // MARK: Ours, for them
+    // MARK: Export
 
-    /// They know no health: only who can be sent to is shown.
+    /// The formats have no health field, so only healthy instances are exported.
     func show(_ instance: Instance) {
         guard instance.condition == .healthy else { return hide(instance) }
         let path = form.path(of: instance)
@@ -57,7 +57,7 @@ final class OldRecordsDesk {
             action: .set, path: Array(path.utf8), value: value, expires: true,
             ttl: OldRecordsDesk.life)
         client.tree(request, Patience(mayRepeat: true)) { [weak self] outcome in
-            // Withdrawn while it was on its way.
+            // Delete the key if the instance was withdrawn while the write was in flight.
             guard case .success = outcome, let self, mirrored[path] == nil else { return }
             client.tree(TreeRequest(action: .delete, path: Array(path.utf8))) { _ in }
         }
@@ -75,7 +75,7 @@ final class OldRecordsDesk {
         }
     }
 
-    // MARK: Theirs, for us
+    // MARK: Import
 
     private func read() {
         let root = Array(form.root.utf8)
@@ -105,7 +105,7 @@ final class OldRecordsDesk {
     private func note(_ node: TreeNode) {
         let path = String(decoding: node.key, as: UTF8.self)
         if !node.hasValue {
-            // A directory that goes takes with it what was in it.
+            // Deleting a directory deletes the keys in it.
             for inner in known.keys.sorted() where inner.hasPrefix(path + "/") { note(inner, nil) }
         }
         note(path, node.hasValue ? form.instance(at: path, node.value) : nil)

@@ -4,7 +4,7 @@ import HTTP
 import KeysAPI
 import Wire
 
-/// Serves the registry where the members of a new etcd cluster find each other.
+/// Serves etcd's discovery protocol, by which the members of a new etcd cluster find each other.
 final class RegistryDesk {
     private let keys: KeysDesk
 
@@ -30,7 +30,7 @@ final class RegistryDesk {
         }
     }
 
-    /// Nobody joins what was never founded.
+    /// Registers a member, if the token exists.
     private func join(
         _ request: TreeRequest, _ token: String, _ exchange: Exchange, _ line: Client
     ) {
@@ -45,7 +45,7 @@ final class RegistryDesk {
 
     private static let isThere: UInt32 = 105
 
-    /// A member that lost its data says again what it said before, and keeps its place.
+    /// A member that lost its data may register the same value again and keeps its position.
     private func enter(_ request: TreeRequest, _ exchange: Exchange, _ line: Client) {
         line.tree(request) { [keys] outcome in
             guard case .success(let answer) = outcome,

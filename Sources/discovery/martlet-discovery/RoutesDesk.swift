@@ -6,14 +6,14 @@ import EventLoop
 import Relay
 import Wire
 
-/// Opens an address of this machine for each route, and connects who comes there to an instance of the
+/// Listens on a local address for each route, and proxies its connections to the instances of the
 /// route's service.
 final class RoutesDesk {
     private let board: Switchboard
     private let feed: CatalogFeed
     private let log: Log
     private let machine: String
-    /// May services ask for an address by their label?
+    /// Whether a service's Route label opens a route.
     private let grantsWishes: Bool
     private let shortcuts: ShortcutsDesk?
     private var routes: [Route] = []
@@ -58,7 +58,7 @@ final class RoutesDesk {
         feed.catalog.nodes.first { $0.name == machine }.flatMap { $0.zone.isEmpty ? nil : $0.zone }
     }
 
-    // MARK: Wishes
+    // MARK: Routes from labels
 
     private func follow(_ wish: RouteWish?, of service: String) {
         let old = routes.first { $0.isWish && $0.frontend.service == service }
@@ -69,7 +69,7 @@ final class RoutesDesk {
             open(frontend, isWish: true)
         case .refused(let why)?:
             close(old)
-            log.warning("the route that '\(service)' asks for is not opened: \(why)")
+            log.warning("ignoring the Route label of service '\(service)': \(why)")
         case nil: close(old)
         }
     }
@@ -84,15 +84,16 @@ final class RoutesDesk {
 
     // MARK: Opening
 
-    /// An address that cannot be had is told; the others go on.
+    /// A failure to listen is logged and does not affect other routes.
     private func open(_ frontend: Frontend, isWish: Bool) {
         let route = Route(frontend, isWish)
         do throws(LoopFailure) {
             let entrance = try entrance(route)
             route.entrance = entrance
-            log.info("'\(frontend.service)' is reached at \(entrance.address)")
+            log.info("opened a route to '\(frontend.service)' on \(entrance.address)")
         } catch {
-            log.warning("'\(frontend.service)' is not reached at \(frontend.address): \(error)")
+            log.warning(
+                "cannot open a route to '\(frontend.service)' on \(frontend.address): \(error)")
         }
         routes.append(route)
         offer(route)
@@ -129,7 +130,7 @@ final class RoutesDesk {
     }
 }
 
-/// One address, whose it is, and who gets the next caller. Lives on with its connections.
+/// A route's listener and balancer. It stays alive until its last connection closes.
 private final class Route {
     let frontend: Frontend
     let isWish: Bool
@@ -144,7 +145,7 @@ private final class Route {
 
     func choose(_ caller: SocketAddress, _ tried: [Int], at now: Instant) -> Choice {
         guard !balancer.isEmpty else { return .hangUp }
-        // The same machine is the same caller: its ports change with every connection.
+        // Hash only the client's IP address: its port changes with every connection.
         let number = Hash64.of(caller.octets)
         guard let choice = balancer.choose(for: number, besides: tried, at: now),
             let address = SocketAddress(

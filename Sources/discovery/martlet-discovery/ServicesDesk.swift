@@ -6,8 +6,8 @@ import Offers
 import Probes
 import Wire
 
-/// What this machine offers: from its units and from wishes, looked at, and told to the catalog at once and
-/// to the store as soon as it can be.
+/// Registers this machine's services, from systemd units and from manual registrations, and runs
+/// their health checks. Changes reach the local catalog at once and the store when it is available.
 final class ServicesDesk {
     private let loop: Loop
     private let log: Log
@@ -21,14 +21,14 @@ final class ServicesDesk {
     private var face: ServicesFace?
     private let old: [OldRecordsDesk]
     private var granted: [[UInt8]: String] = [:]
-    /// Records of a former life, until it is known what of them still holds.
+    /// IDs of the records left by a previous run, until it is known which are still valid.
     private var past: Set<String> = []
     private var isWaitingFor: Set<String> = ["units", "wishes", "records", "name"]
-    /// All that is offered, here and elsewhere, is known.
+    /// Called once the initial state of local and remote services has been loaded.
     var onKnown: (() -> Void)?
     private let seal: Seal
     private var hasNamesake = false
-    /// Units that are to be stopped, and wait for their callers to go.
+    /// Units that are draining before they stop.
     private var departures: [Departure] = []
     private var goodbye: Timer?
 
@@ -38,7 +38,7 @@ final class ServicesDesk {
         var then: () -> Void
     }
 
-    /// Between two looks at who is still connected.
+    /// The interval at which a draining unit's connections are counted.
     private static let look = Instant.Span.milliseconds(100)
 
     init(on loop: Loop, _ client: Client, _ feed: CatalogFeed, _ options: Options, _ log: Log) {
@@ -52,11 +52,10 @@ final class ServicesDesk {
             client, leaseID: { seal.lease(Loop.seed()) },
             onTrouble: { why in
                 guard let why else {
-                    return log.info("the store knows again what this machine offers")
+                    return log.info("this machine's services are published to the store again")
                 }
                 log.warning(
-                    "cannot tell the store what this machine offers: \(why); it is told as soon as it "
-                        + "can be")
+                    "cannot publish this machine's services to the store: \(why); retrying")
             })
         prober = Prober(on: loop, agent: "martlet-discovery/\(Options.version)")
         old = options.oldRecords.map { OldRecordsDesk(client, feed, $0, log) }
@@ -94,11 +93,12 @@ final class ServicesDesk {
         } catch  where error.reason == .addressInUse {
             isWaitingFor.insert("the other's end")
             log.error(
-                "another martlet-discovery of this machine answers at '\(socket)': nothing is offered by "
-                    + "this one. Stop one of them, or give this one a --socket and a --machine of its own"
+                "another martlet-discovery is listening on '\(socket)', so this one "
+                    + "publishes no services; stop one of them, or give this one its own --socket "
+                    + "and --machine"
             )
         } catch {
-            log.warning("programs of this machine cannot register services: \(error)")
+            log.warning("cannot serve the registration API: \(error)")
         }
     }
 
@@ -106,7 +106,7 @@ final class ServicesDesk {
         change { $0.declare(unit, all, at: $1, wall: $2) }
     }
 
-    // MARK: The board
+    // MARK: Publishing and health checks
 
     private func change(_ body: (inout Offers, Instant, Instant) -> Void) {
         body(&offers, loop.now, Loop.wallClock)
@@ -118,7 +118,7 @@ final class ServicesDesk {
             let name = String(change.id.prefix { $0 != "/" })
             feed.set(change.id, of: name, change.instance)
             registrar.want(SystemKeys.services + Array(change.id.utf8), change.instance?.encoded)
-            log.debug("'\(change.id)' is \(change.instance.map { "\($0.condition)" } ?? "gone")")
+            log.debug("'\(change.id)' is \(change.instance.map { "\($0.condition)" } ?? "removed")")
         }
         let due = offers.nextDue
         due == .never ? timer?.stop() : timer?.start(at: due)
@@ -134,9 +134,9 @@ final class ServicesDesk {
         }
     }
 
-    // MARK: Leaving
+    // MARK: Draining
 
-    /// Nobody new is sent to the unit. `then` is called when it may be told to end.
+    /// Stops routing new connections to the unit, and calls `then` when it may be stopped.
     private func leave(_ unit: String, then: @escaping () -> Void) {
         guard let farewell = offers.farewell(of: unit, at: loop.now) else { return then() }
         change { $0.note(unit, .leaving, at: $1, wall: $2) }
@@ -151,7 +151,7 @@ final class ServicesDesk {
         for one in all where !departures.contains(where: { $0.unit == one.unit }) { one.then() }
     }
 
-    /// One that has ended by itself keeps nobody waiting.
+    /// A unit that has already exited needs no draining.
     private func isOver(_ departure: Departure) -> Bool {
         let callers = departure.farewell.ports.map { ThisMachine.callers(at: $0) }
         return offers.farewell(of: departure.unit, at: loop.now) == nil
@@ -160,14 +160,15 @@ final class ServicesDesk {
                 callers: callers.contains(nil) ? nil : callers.reduce(0) { $0 + ($1 ?? 0) })
     }
 
-    // MARK: The machine's name
+    // MARK: Machine name conflicts
 
     private func heard(namesake: KeyValue?) {
         let machine = offers.host.machine
         guard let namesake, !seal.fits(namesake.lease) else {
             if hasNamesake {
                 log.info(
-                    "nobody else is called '\(machine)' any more: what it offers is told again")
+                    "the machine name '\(machine)' is no longer in conflict; publishing services again"
+                )
                 if isWaitingFor.isEmpty { registrar.begin() }
             }
             hasNamesake = false
@@ -178,16 +179,17 @@ final class ServicesDesk {
         registrar.fallSilent()
         let node = try? NodeRecord(decoding: namesake.value.span)
         log.error(
-            "the name '\(machine)' belongs to a machine at \(node?.addresses.first ?? "another address"): "
-                + "while that one lives, nothing is told of this one's services, nor known here of the "
-                + "other's. Give one of them another name with --machine")
+            "the machine name '\(machine)' is in use by a machine at "
+                + "\(node?.addresses.first ?? "another address"); until that one is gone, this "
+                + "machine neither publishes its services nor sees that machine's. Rename one "
+                + "of them with --machine")
     }
 
-    // MARK: A former life
+    // MARK: Records of a previous run
 
     private func found(_ id: String, _ instance: Instance?) {
         guard !isWaitingFor.isEmpty else {
-            // Somebody has deleted what we say, or a lease took it with it.
+            // Restore a record that was deleted or whose lease expired.
             return instance == nil ? registrar.missed(SystemKeys.services + Array(id.utf8)) : ()
         }
         past.insert(id)
@@ -202,7 +204,7 @@ final class ServicesDesk {
         onKnown?()
     }
 
-    // MARK: Wishes
+    // MARK: Manual registrations and drains
 
     private func heard(_ notice: Replica.Notice, _ prefix: [UInt8]) {
         switch notice {
@@ -229,22 +231,26 @@ final class ServicesDesk {
         switch words[0] {
         case "drain": change { offers, _, wall in offers.drain(unit, value != nil, wall: wall) }
         case "offer": offer(unit, value)
-        default: log.warning("a wish is not understood: '\(words[0])'; this version is too old")
+        default:
+            log.warning(
+                "ignoring a request of unknown kind '\(words[0])'; upgrade martlet-discovery")
         }
     }
 
     private func offer(_ unit: String, _ text: [UInt8]?) {
         guard !unit.hasSuffix(".service") else {
             return log.warning(
-                "'\(unit)' cannot be registered by hand: units declare their services")
+                "cannot register '\(unit)' manually: a systemd unit declares its services in "
+                    + "[X-Service]")
         }
         let read = UnitText([("the registration", text ?? [])], unit: unit)
-        for fault in read.faults { log.warning("'\(unit)' does not offer a service: \(fault)") }
-        // Who may write to the store may not therefore run programs here.
+        for fault in read.faults { log.warning("cannot register a service of '\(unit)': \(fault)") }
+        // Write access to the store must not allow running programs on this machine.
         let allowed = read.offers.filter { if case .exec = $0.check { false } else { true } }
         if allowed.count < read.offers.count {
             log.warning(
-                "'\(unit)' does not offer a service: 'exec' checks stand in unit files only")
+                "cannot register a service of '\(unit)': 'exec' checks are allowed only in "
+                    + "unit files")
         }
         declare(unit, allowed)
         change { $0.note(unit, text == nil ? .down : .up, at: $1, wall: $2) }

@@ -8,15 +8,18 @@ import HTTP
 import Offers
 import Wire
 
-/// What programs of this machine ask of discovery by HTTP, on a unix socket: who may open it is trusted.
+/// The HTTP API for local programs, on a Unix socket. Any process that can open the socket is
+/// trusted.
 ///
-///     GET    /services, /services/NAME     who offers what, as this machine knows it
-///     PUT    /units/UNIT                   offer what the body says, as an [X-Service] section does
-///     DELETE /units/UNIT                   offer it no more
-///     PUT    /units/UNIT/drain             keep new callers away; DELETE lets them come again
-///     PUT    /units/UNIT/leave             it will be stopped: answered when it may be
-///     PUT    /units/UNIT/well              for those with Check=ttl: I am
-///     PUT    /units/UNIT/ill               I am not; the body says why
+///     GET    /services, /services/NAME   list instances from the local catalog
+///     PUT    /units/UNIT                 register the [X-Service] sections in the body
+///     DELETE /units/UNIT                 deregister
+///     PUT    /units/UNIT/drain           stop routing new connections; DELETE resumes
+///     PUT    /units/UNIT/pre-stop        drain, and respond when the unit may be stopped
+///     PUT    /units/UNIT/healthy         pass a Check=ttl check
+///     PUT    /units/UNIT/unhealthy       fail it; the body is the reason
+///
+/// /leave, /well and /ill are hidden aliases of the last three.
 final class ServicesFace {
     private let client: Client
     private let feed: CatalogFeed
@@ -43,7 +46,7 @@ final class ServicesFace {
         self.server = server
     }
 
-    /// For this process's user and group.
+    /// Binds the socket, accessible to this process's user and group.
     private static func bound(_ path: String) throws(LoopFailure) -> Int32 {
         let descriptor = try Door.reserve(.unix(path))
         guard unsafe chmod(path, 0o660) == 0 else {
@@ -68,22 +71,31 @@ final class ServicesFace {
             wish("drain", path[1], [], exchange)
         case ("DELETE", 3) where path[0] == "units" && path[2] == "drain":
             wish("drain", path[1], nil, exchange)
-        case ("PUT", 3) where path[0] == "units" && path[2] == "leave":
+        case ("PUT", 3) where path[0] == "units" && ["pre-stop", "leave"].contains(path[2]):
             onLeave(path[1]) { exchange.answer(200, [:]) }
-        case ("PUT", 3) where path[0] == "units" && ["well", "ill"].contains(path[2]):
+        case ("PUT", 3) where path[0] == "units" && ["healthy", "well"].contains(path[2]):
+            report(path[1], failure: nil, exchange)
+        case ("PUT", 3) where path[0] == "units" && ["unhealthy", "ill"].contains(path[2]):
             let why = String(decoding: exchange.body.prefix(1_024), as: UTF8.self)
-            let isKnown = onWord(
-                path[1], path[2] == "well" ? nil : why.isEmpty ? "it says so" : why)
-            exchange.answer(
-                isKnown ? 200 : 404,
-                isKnown ? [:] : ["message": "'\(path[1])' has no service with Check=ttl"])
+            report(path[1], failure: why.isEmpty ? "reported as unhealthy" : why, exchange)
         default:
             exchange.answer(
-                404, ["message": "there are /services and /units: see martlet-discovery(8)"])
+                404,
+                [
+                    "message":
+                        "not found; the paths are /services and /units, see martlet-discovery(8)"
+                ])
         }
     }
 
-    /// Wishes live in the store, so that they outlive this process.
+    private func report(_ unit: String, failure: String?, _ exchange: Exchange) {
+        guard onWord(unit, failure) else {
+            return exchange.answer(404, ["message": "'\(unit)' has no service with Check=ttl"])
+        }
+        exchange.answer(200, [:])
+    }
+
+    /// Requests are kept in the store so that they survive a restart of this process.
     private func wish(_ kind: String, _ unit: String, _ value: [UInt8]?, _ exchange: Exchange) {
         let key = SystemKeys.wishes + Array("\(machine)/\(kind)/\(unit)".utf8)
         let operation: Operation.Choice =

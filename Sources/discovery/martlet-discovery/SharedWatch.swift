@@ -19,10 +19,10 @@ final class SharedWatch {
         var streams: Bool
     }
 
-    /// An event as it is told: written down once for all.
+    /// An event, encoded once for all waiters.
     private struct News {
         let index: UInt64
-        /// For who waits for one event, and for who hears of all.
+        /// The encodings for a one-shot watch and for a streaming watch.
         let only: Part
         let next: Part
 
@@ -33,7 +33,7 @@ final class SharedWatch {
             next = Part(line)
         }
 
-        /// Whether he waits on.
+        /// Sends the event if the waiter wants it. Returns whether the waiter keeps waiting.
         func tell(_ waiter: Waiter) -> Bool {
             if index >= waiter.from { waiter.exchange.send(waiter.streams ? next : only) }
             return !waiter.exchange.isOver

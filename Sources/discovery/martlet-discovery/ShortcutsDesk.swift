@@ -3,15 +3,15 @@ import Daemon
 import EventLoop
 import Relay
 
-/// Has the kernel send callers of this machine on by itself, where a route takes nothing more. Our own
-/// doors stay open behind it: whoever the kernel does not send on is served as ever.
+/// Programs nftables to forward local connections for the routes that need no proxy. The proxy
+/// keeps listening, and serves any connection that the kernel does not forward.
 final class ShortcutsDesk {
     private enum State {
-        /// What a former life has told the kernel holds, until all is known that is offered. → `idle`
+        /// The previous run's rules stay in place until the catalog is loaded. → `idle`
         case waiting
         /// → `busy` when something changes.
         case idle
-        /// → `idle`; → `over` when the kernel refuses all.
+        /// → `idle`; → `over` when the kernel rejects the complete ruleset.
         case busy
         case over
     }
@@ -32,11 +32,11 @@ final class ShortcutsDesk {
 
     func set(_ route: Frontend, _ shortcut: Shortcut?, present: [Backend]) {
         ruleset.set("\(route.transport) \(route.address)", shortcut, present: present)
-        // What changes in one turn is told together.
+        // Changes in one loop iteration are applied in one transaction.
         loop.nextTurn { [weak self] in self?.push() }
     }
 
-    /// All that is offered is known.
+    /// Called once the catalog is loaded.
     func begin() {
         filter.run(Ruleset.question) { [weak self] complaint in
             guard let self, case .waiting = state else { return }
@@ -57,16 +57,16 @@ final class ShortcutsDesk {
         guard case .busy = state else { return }
         state = .idle
         if let complaint {
-            // Somebody may have emptied the kernel's tables. All of it at once must do.
+            // Another program may have flushed the tables: retry once with the complete ruleset.
             guard !hasFailed else { return giveUp(complaint) }
             hasFailed = true
             ruleset.isLost()
         } else {
             hasFailed = false
             guard PacketFilter.letLoopbackPass(true) else {
-                return giveUp("'\(PacketFilter.setting)' cannot be set")
+                return giveUp("cannot set '\(PacketFilter.setting)'")
             }
-            if !hasSpoken { log.info("the kernel sends callers of this machine on by itself") }
+            if !hasSpoken { log.info("kernel routes are enabled") }
             hasSpoken = true
         }
         push()
@@ -82,7 +82,7 @@ final class ShortcutsDesk {
     }
 
     private func giveUp(_ why: String) {
-        log.warning("the kernel does not send callers on by itself: \(why). All routes are relayed")
+        log.warning("cannot use kernel routes: \(why); proxying all routes instead")
         end()
     }
 
@@ -91,7 +91,7 @@ final class ShortcutsDesk {
         filter.end(Ruleset.end, isOpener: ruleset.isOpener, or: Ruleset.question)
     }
 
-    /// What the kernel was told stays, and connections with it, when this process is to come back.
+    /// On a restart the rules stay in place, so that established connections survive.
     func close(comesBack: Bool) {
         if !comesBack { end() }
         state = .over

@@ -27,7 +27,8 @@ final class TemplatesService: Service {
         let (orders, mistakes) = Order.all(in: folder)
         for mistake in mistakes { context.log.warning(mistake) }
         keepers = orders.map { Keeper(client, $0, context.log) }
-        let status = "keeps \(keepers.count) file\(keepers.count == 1 ? "" : "s") of '\(folder)'"
+        let status =
+            "managing \(keepers.count) file\(keepers.count == 1 ? "" : "s") from '\(folder)'"
         context.log.info(status)
         context.ready(status)
     }

@@ -3,11 +3,12 @@ import EventLoop
 import HTTP
 import KeysAPI
 
-/// Serves the loopbacks of containers: `martlet-discovery attach` brings sockets that it has opened
-/// there, and so it is known who comes in by them.
+/// Accepts the sockets that `martlet-discovery attach` opened in containers, and serves them. The
+/// socket on which a request arrives identifies its container.
 ///
-/// They are served for as long as the one who brought them stays connected. He keeps them open: when
-/// this process begins anew, callers wait in the kernel's queue, and he brings them again.
+/// A container is served while its attach process stays connected. That process keeps the sockets
+/// open, so during a restart of the daemon clients wait in the kernel's queue until it passes them
+/// again.
 final class TenantsDesk {
     private let loop: Loop
     private let names: NamesDesk
@@ -15,9 +16,9 @@ final class TenantsDesk {
     private let log: Log
     private var door: Door?
     private var visitors: [Int32: Visitor] = [:]
-    /// Doors of tenants are numbered from here on.
+    /// The first listener number used for tenants.
     static let first = 1_000
-    /// Connections over HTTP that a container may have at one time: it cannot take what is there for all.
+    /// A container's limit on HTTP connections, so that it cannot exhaust the shared limit.
     private static let connections = 1_000
     private var lastNumber = TenantsDesk.first
     private var tenants: [Int: Tenant] = [:]
@@ -34,17 +35,17 @@ final class TenantsDesk {
         self.log = log
     }
 
-    /// Nobody else than our own user, and root, can bring anything to `path`. Without it the rest goes on.
+    /// Only the daemon's user and root can connect to `path`. A failure to listen is not fatal.
     func open(_ path: String, to server: Server) {
         self.server = server
         do throws(LoopFailure) {
             door = try Door.open(on: loop, .unix(path)) { [weak self] in self?.enter($0) }
         } catch {
-            log.warning("containers cannot be attached: \(error)")
+            log.warning("cannot attach containers: \(error)")
         }
     }
 
-    /// Who comes in by this door; nil when it is not a tenant's.
+    /// The tenant of a listener number, if it has one.
     subscript(door: Int) -> Tenant? { tenants[door] }
 
     private func enter(_ socket: Int32) {
@@ -72,35 +73,35 @@ final class TenantsDesk {
             serve(tenant, descriptors, socket)
         } catch {
             for descriptor in descriptors { Handover.close(descriptor) }
-            log.warning("a container is not served: \(error)")
+            log.warning("cannot attach a container: \(error)")
             leave(socket)
         }
     }
 
     private func serve(_ tenant: Tenant, _ descriptors: [Int32], _ socket: Int32) {
-        let household = Household(tenant)
-        visitors[socket]?.household = household
+        let view = Household(tenant)
+        visitors[socket]?.household = view
         var places: [String] = []
         for descriptor in descriptors {
             do throws(LoopFailure) {
-                let place = "\(try open(descriptor, household, socket))"
+                let place = "\(try open(descriptor, view, socket))"
                 if !places.contains(place) { places.append(place) }
             } catch {
-                log.warning("'\(tenant.name)' is not served: \(error)")
+                log.warning("cannot serve a socket of container '\(tenant.name)': \(error)")
             }
         }
         if !places.isEmpty {
-            log.info("'\(tenant.name)' is served at its own \(places.joined(separator: ", "))")
+            log.info("attached container '\(tenant.name)' on \(places.joined(separator: ", "))")
         }
         _ = Handover.send(Array("served\n".utf8), [], over: socket)
     }
 
-    /// Names have a port of their own; at all others HTTP is spoken.
+    /// Serves DNS on port 53 and HTTP on any other port.
     private func open(
-        _ descriptor: Int32, _ household: Household, _ socket: Int32
+        _ descriptor: Int32, _ view: Household, _ socket: Int32
     ) throws(LoopFailure) -> Address {
         if SocketAddress(boundTo: descriptor)?.port == NamesOptions.port {
-            return try names.adopt(descriptor, for: household)
+            return try names.adopt(descriptor, for: view)
         }
         guard let server, let number = visitors[socket]?.number else {
             throw LoopFailure(.notASocket, "listen on", "descriptor \(descriptor)")
@@ -115,7 +116,7 @@ final class TenantsDesk {
         server?.close(doors: visitor.number)
         visitor.household?.close()
         if let tenant = tenants.removeValue(forKey: visitor.number) {
-            log.info("'\(tenant.name)' is served no more")
+            log.info("detached container '\(tenant.name)'")
         }
         Handover.close(socket)
     }

@@ -4,21 +4,21 @@ import EventLoop
 import Offers
 import SystemdBus
 
-/// Hears from systemd which units are up, and reads what they offer. It never starts or stops one.
+/// Watches systemd's units and reads their `[X-Service]` sections. It never starts or stops a unit.
 final class UnitsDesk {
     private let loop: Loop
     private let log: Log
     private var bus: SystemdBus?
     private var again: Timer?
     private var isTroubled = false
-    /// Faults that were said already: a file is read each time its unit starts.
+    /// Errors that were already logged, since a unit file is read each time the unit starts.
     private var said: Set<String> = []
-    /// Units that were up when the line was lost, and are perhaps not any more.
+    /// Units last seen active or activating; compared with systemd's list after a reconnect.
     private var up: Set<String> = []
 
     private let onOffers: (_ unit: String, [Offer]) -> Void
     private let onState: (_ unit: String, UnitState) -> Void
-    /// All units were told of, or there is no systemd.
+    /// Called when all units have been reported, or if systemd is not running.
     private let onWhole: () -> Void
 
     private static let companion = "martlet-drain@"
@@ -35,7 +35,7 @@ final class UnitsDesk {
         self.onWhole = onWhole
         guard SystemdBus.isHere else {
             log.info(
-                "systemd does not run here: only services that are registered by hand are known")
+                "systemd is not running; only manually registered services are published")
             loop.nextTurn(onWhole)
             return
         }
@@ -61,14 +61,15 @@ final class UnitsDesk {
 
     private func lost(_ why: String) {
         if !isTroubled {
-            log.warning("systemd's units cannot be followed: \(why); what is known of them goes on")
+            log.warning(
+                "cannot watch systemd units: \(why); keeping their last known state, reconnecting")
         }
         isTroubled = true
         bus = nil
         again?.start(after: UnitsDesk.rest)
     }
 
-    /// Also after each reload of systemd: any unit may have another file now.
+    /// Lists all units. Also called after each reload of systemd, which may change any unit file.
     private func list() {
         bus?.list { [weak self] units in
             guard let self else { return }
@@ -76,7 +77,7 @@ final class UnitsDesk {
             for name in up.subtracting(units.map(\.name)).sorted() {
                 note(SystemdBus.Unit(name: name, active: "inactive", sub: "dead"))
             }
-            // Companions come last: they know better.
+            // Drain units are processed last, because their state overrides that of their unit.
             let isCompanion = { (unit: SystemdBus.Unit) in
                 unit.name.hasPrefix(UnitsDesk.companion)
             }
@@ -87,7 +88,7 @@ final class UnitsDesk {
                 if !isDraining || !up.contains(unit.name) { note(unit, isAnew: true) }
             }
             for unit in units where isCompanion(unit) { note(unit) }
-            // The bus answers in order: when this is heard, so were all files.
+            // The bus replies in order, so this reply follows those for all unit files.
             bus?.list { [weak self] _ in self?.onWhole() }
         }
     }
@@ -110,12 +111,12 @@ final class UnitsDesk {
         }
     }
 
-    /// A unit's companion is stopped before it: that is the sign that it will be told to end.
+    /// A unit's martlet-drain@ unit is stopped first, which shows that the unit is about to stop.
     private func note(companion: SystemdBus.Unit) {
         let unit = String(companion.name.dropFirst(UnitsDesk.companion.count).dropLast(8))
         guard companion.active != "active", up.contains(unit) else { return }
         if companion.active == "deactivating" { onState(unit, .leaving) }
-        // Should the companion alone be gone, the unit is soon found to be well.
+        // If only the drain unit was stopped, the next listing marks the unit as up again.
         again?.start(after: UnitsDesk.rest)
     }
 
@@ -126,7 +127,7 @@ final class UnitsDesk {
                 paths.map { ($0, (try? SmallFile.read($0, limit: UnitText.limit)) ?? []) },
                 unit: unit)
             for fault in text.faults where said.insert("\(fault)").inserted {
-                log.warning("'\(unit)' does not offer a service: \(fault)")
+                log.warning("cannot register a service of '\(unit)': \(fault)")
             }
             onOffers(unit, text.offers)
         }

@@ -1,21 +1,21 @@
-/// What is looked at to tell whether a service is well.
+/// A health check: the value of `Check=`.
 package enum Check: Equatable, Sendable {
-    /// Nothing: it is well while its unit is up.
+    /// No check: healthy while the unit is active.
     case none
-    /// It lets one connect.
+    /// A TCP connection succeeds.
     case tcp
-    /// It answers a request: with `https` its certificate is not looked at.
+    /// An HTTP request gets the expected response. With `https` the certificate is not verified.
     case http(HTTPLook)
-    /// As a name server it knows this name.
+    /// The service is a DNS server that resolves this name.
     case dns(String)
-    /// This program ends with 0.
+    /// This program exits with 0.
     case exec([String])
-    /// systemd's own watchdog: it ends a unit that does not report, and so there is nothing to look at.
+    /// No probe: systemd stops a unit that misses its watchdog.
     case watchdog
-    /// The program says itself that it is well, once within `CheckInterval` at least.
+    /// The program reports that it is healthy at least once per `CheckInterval`.
     case ttl
 
-    /// Somebody has to go and see.
+    /// Whether the check needs periodic probes.
     package var isLook: Bool {
         switch self {
         case .none, .watchdog: false
@@ -23,7 +23,7 @@ package enum Check: Equatable, Sendable {
         }
     }
 
-    /// From what follows `Check=`; nil when it is none of the forms.
+    /// Parses the value of `Check=`; nil if it is invalid.
     package init?(_ text: String) {
         let colon = text.firstIndex(of: ":") ?? text.endIndex
         let rest = String(text[colon...].dropFirst())
@@ -43,25 +43,28 @@ package enum Check: Equatable, Sendable {
         }
     }
 
-    /// The forms, for people.
+    /// The check types, for the man page.
     package static let manual: [(term: String, text: String)] = [
-        ("none", "Nothing is looked at: it is well while its unit is up."),
-        ("tcp", "One can connect."),
+        ("none", "No check. The instance is healthy while its unit is active."),
+        ("tcp", "Passes if a TCP connection succeeds."),
         (
             "http:/path [status] [body~text]",
-            "A page is answered with this status (else one from 200 to 399), and holds this text. The "
-                + "same with https:/path; the certificate is not looked at."
+            "Passes if a GET request returns this status (default: 200 to 399) and the "
+                + "body contains this text. Use https:/path for TLS; the certificate is not "
+                + "verified."
         ),
-        ("dns:NAME", "As a name server, asked by TCP, it knows an address of this name."),
+        ("dns:NAME", "Passes if the instance answers an A query for this name over TCP."),
         (
-            "exec:/program words",
-            "The program ends with 0. It runs as martlet-discovery does, without a shell. In unit files only."
+            "exec:/program [arguments]",
+            "Passes if the program exits with 0. It runs as martlet-discovery's user, "
+                + "without a shell. Allowed only in unit files."
         ),
-        ("watchdog", "Nothing is looked at: systemd ends a unit that misses its WatchdogSec=."),
+        ("watchdog", "No probe. systemd stops a unit that misses its WatchdogSec=."),
         (
             "ttl",
-            "The program says itself that it is well, at least once in each CheckInterval=. Its word counts "
-                + "at once, whatever Rise= and Fall= are."
+            "The program must report that it is healthy at least once per "
+                + "CheckInterval=, with PUT /units/UNIT/healthy. Each report takes effect at "
+                + "once, regardless of Rise= and Fall=."
         ),
     ]
 
@@ -70,16 +73,16 @@ package enum Check: Equatable, Sendable {
         + "watchdog or ttl"
 }
 
-/// One request and what must come back.
+/// An HTTP health check: the request and the expected response.
 package struct HTTPLook: Equatable, Sendable {
     package var isSecure: Bool
     package var path: String
-    /// Nil takes all from 200 to 399.
+    /// Nil accepts 200 to 399.
     package var status: Int?
-    /// What the body must hold.
+    /// Text that the body must contain.
     package var body: String?
 
-    /// `/path`, then perhaps a status, then perhaps `body~` and the rest of the line.
+    /// Parses `/path [status] [body~text]`, where the text is the rest of the line.
     init?(_ text: String, isSecure: Bool) {
         let words = text.split(separator: " ", maxSplits: 1).map(String.init)
         guard let path = words.first, path.hasPrefix("/") else { return nil }
@@ -95,12 +98,12 @@ package struct HTTPLook: Equatable, Sendable {
         body = rest.isEmpty ? nil : String(rest.dropFirst(5))
     }
 
-    /// What is wrong with an answer, if anything.
+    /// Why the response fails the check; nil if it passes.
     package func complaint(status found: Int, body text: [UInt8]) -> String? {
-        if let status, status != found { return "it answered \(found) instead of \(status)" }
-        if status == nil, !(200..<400).contains(found) { return "it answered \(found)" }
+        if let status, status != found { return "HTTP status \(found), expected \(status)" }
+        if status == nil, !(200..<400).contains(found) { return "HTTP status \(found)" }
         guard let body, !HTTPLook.holds(text, Array(body.utf8)) else { return nil }
-        return "its answer does not hold '\(body)'"
+        return "the response body does not contain '\(body)'"
     }
 
     private static func holds(_ text: [UInt8], _ part: [UInt8]) -> Bool {

@@ -1,27 +1,27 @@
 package import Base
 package import Wire
 
-/// How often a service is looked at, and how many looks it takes to change one's mind.
+/// The interval, timeout and thresholds of a health check.
 package struct Rhythm: Equatable, Sendable {
     package var interval = Limits.interval
     package var timeout = Limits.timeout
-    /// Good looks in a row until one that was failing is well again.
+    /// Consecutive successes after which a failing instance is healthy.
     package var rise = 2
-    /// Bad looks in a row until one that was well is failing.
+    /// Consecutive failures after which a healthy instance is failing.
     package var fall = 3
 
     package init() {}
 }
 
-/// The health of one service: what the looks at it come to.
+/// The health of one instance, derived from its probe results.
 package struct Checkup: Equatable, Sendable {
-    /// `.starting` → `.healthy` with the first good look, however late; then → `.failing` after `fall` bad
-    /// ones, and back after `rise` good ones.
+    /// `.starting` → `.healthy` on the first success, however late; then → `.failing` after `fall`
+    /// failures, and back after `rise` successes.
     package private(set) var condition: ServiceCondition
     package private(set) var reason = ""
-    /// When to look next; never while a look is under way.
+    /// When the next probe is due; `.never` while one is running.
     package private(set) var due: Instant
-    /// Looks in a row that speak against the condition.
+    /// Consecutive results that contradict `condition`.
     private var against = 0
     private var looks = 0
 
@@ -32,14 +32,14 @@ package struct Checkup: Equatable, Sendable {
 
     package mutating func begin() { due = .never }
 
-    /// It was well a moment ago, in a former life of ours.
+    /// Skips the starting phase for an instance that was healthy before the daemon restarted.
     mutating func believe() {
         if condition == .starting { condition = .healthy }
     }
 
     mutating func wait(until due: Instant) { self.due = due }
 
-    /// `complaint` is nil when all was well.
+    /// Records a probe result: nil for success, otherwise the reason for the failure.
     package mutating func hear(
         _ complaint: String?, _ rhythm: Rhythm, at now: Instant, _ chance: inout Chance
     ) {
@@ -59,8 +59,8 @@ package struct Checkup: Equatable, Sendable {
         reason = complaint ?? ""
     }
 
-    /// A tenth more or less, so that looks that began together do not stay together. What starts is
-    /// looked at sooner: it may be ready any moment.
+    /// The delay until the next probe, with 10% jitter. A starting instance is probed sooner, with
+    /// exponential backoff.
     private func pause(_ rhythm: Rhythm, _ chance: inout Chance) -> Instant.Span {
         var span = rhythm.interval.nanoseconds
         if condition == .starting {

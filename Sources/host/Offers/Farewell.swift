@@ -1,18 +1,18 @@
 package import Base
 
-/// A unit that is to be stopped, and those whom it still serves.
+/// The connection draining of a unit that is about to be stopped.
 package struct Farewell: Equatable, Sendable {
     let begun: Instant
     let drain: Instant.Span
-    /// Where its callers are connected. Over UDP nobody is.
+    /// The TCP ports whose connections are counted. UDP has none.
     package let ports: [UInt16]
-    /// Callers were sent to it until now.
+    /// Whether the unit was receiving traffic when draining began.
     let isWell: Bool
 
-    /// Whether it may be told to end.
+    /// Whether the unit may be stopped.
     /// - Parameters:
-    ///   - isKnown: whether the store has heard that it leaves.
-    ///   - callers: connections at its ports; nil when they cannot be counted.
+    ///   - isPublished: whether the draining state has reached the store.
+    ///   - connections: open connections on its ports; nil if they cannot be counted.
     package func isOver(at now: Instant, isKnown: Bool, callers: Int?) -> Bool {
         let time = now.since(begun)
         let isEmpty = callers == 0 || callers == nil && !isWell

@@ -1,19 +1,19 @@
-/// Just enough of DNS to see whether a name server knows a name (RFC 1035, by TCP).
+/// The minimal DNS encoding and decoding for `Check=dns` (RFC 1035, over TCP).
 package struct NameAnswer: Equatable, Sendable {
     private let code: UInt8
     private let count: Int
 
-    /// Nil while the answer is not whole.
+    /// Nil while the response is incomplete.
     package init?(_ bytes: [UInt8]) {
         guard bytes.count >= 2 else { return nil }
         let length = Int(bytes[0]) << 8 | Int(bytes[1])
         guard bytes.count >= 2 + length else { return nil }
-        // A shorter one has no head: it is no answer at all, "format error".
+        // A message shorter than a header counts as FORMERR.
         code = length >= 12 ? bytes[5] & 0x0F : 1
         count = length >= 12 ? Int(bytes[8]) << 8 | Int(bytes[9]) : 0
     }
 
-    /// Asks for the addresses of `name`.
+    /// An A query for `name`, with its length prefix.
     package static func question(_ name: String) -> [UInt8] {
         var message: [UInt8] = [0x4D, 0x4C, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]
         for label in name.split(separator: ".") {
@@ -25,7 +25,9 @@ package struct NameAnswer: Equatable, Sendable {
     }
 
     package func complaint(_ name: String) -> String? {
-        guard code == 0 else { return "asked for '\(name)' it answered with error \(code)" }
-        return count > 0 ? nil : "it does not know '\(name)'"
+        guard code == 0 else {
+            return "the DNS query for '\(name)' failed with response code \(code)"
+        }
+        return count > 0 ? nil : "the DNS response has no records for '\(name)'"
     }
 }

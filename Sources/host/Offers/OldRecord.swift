@@ -1,18 +1,17 @@
 internal import Base
 package import Wire
 
-/// The forms in which programs of the first days looked for services in the store's tree of directories:
-/// registrator's `PREFIX/service/id` with `ip:port`, and SkyDNS's `/skydns/local/domain/service/id` with JSON.
+/// The formats in which other tools keep services in the v2 tree: registrator's `PREFIX/service/id`
+/// with `ip:port`, and SkyDNS's `/skydns/local/domain/service/id` with JSON.
 ///
-/// What we write there for them has an id that begins with our mark, so that nobody reads it as another
-/// instance.
+/// Exported IDs start with `idPrefix`, so that they are not imported again as further instances.
 package enum OldRecord: Equatable, Sendable {
     case registrator(prefix: String)
     case skydns(domain: String)
 
     package static let mark = "martlet-"
 
-    /// The directory in which all of them are.
+    /// The directory that contains all records.
     package var root: String {
         switch self {
         case .registrator(let prefix):
@@ -51,7 +50,7 @@ package enum OldRecord: Equatable, Sendable {
 
     // MARK: Reading
 
-    /// What somebody else has written; nil for our own and for what is no service.
+    /// Parses another program's record; nil for an exported record or an invalid one.
     package func instance(at path: String, _ value: [UInt8]) -> Instance? {
         guard path.hasPrefix(root + "/") else { return nil }
         let names = path.dropFirst(root.count + 1).split(separator: "/").map(String.init)
@@ -86,7 +85,7 @@ package enum OldRecord: Equatable, Sendable {
         if case .integer(let weight)? = json["weight"], let weight = UInt16(exactly: weight) {
             instance.weight = UInt32(weight)
         }
-        // SkyDNS takes a missing priority for 10.
+        // SkyDNS's default priority is 10.
         if case .integer(let priority)? = json["priority"], let priority = UInt16(exactly: priority)
         {
             instance.priority = priority > 10 ? UInt32(priority) - 10 : 0

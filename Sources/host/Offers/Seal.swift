@@ -1,21 +1,21 @@
 internal import Base
 
-/// By which a machine's daemon knows its own records in the store, whatever the machine is called: leases
-/// that it asks for begin alike in every life of it.
+/// Identifies a daemon's own records in the store, independently of the machine name. All its lease
+/// IDs share a prefix that is stable across restarts.
 package struct Seal: Equatable, Sendable {
-    /// 39 bits say whose a lease is, the last 24 which one.
+    /// The upper 39 bits identify the owner, the lower 24 the lease.
     private static let rest: UInt64 = 0xFF_FFFF
     private let mark: UInt64
 
-    /// - Parameter holder: what tells this daemon from all others.
+    /// - Parameter holder: a string that is unique to this daemon.
     package init(_ holder: String) {
         mark = Hash64.of(Array(holder.utf8)) & UInt64(Int64.max) & ~Seal.rest
     }
 
-    /// The number of a new lease; `chance` is any.
+    /// A new lease ID, from any random number.
     package func lease(_ chance: UInt64) -> Int64 { Int64(mark | chance & Seal.rest | 1) }
 
-    /// Whether a record is ours, or nobody's: one without a lease has no owner who lives.
+    /// Whether a record with this lease belongs to this daemon or, without a lease, to no one.
     package func fits(_ lease: Int64) -> Bool {
         lease == 0 || UInt64(bitPattern: lease) & ~Seal.rest == mark
     }

@@ -1,19 +1,19 @@
 internal import UnitFiles
 internal import Wire
 
-/// The sections `[X-Service]` of a unit's files, in systemd's own syntax.
+/// Parses the `[X-Service]` sections of a unit's files, in systemd's syntax.
 ///
 ///     [X-Service]
 ///     Port=8080
 ///     Check=http:/health
 ///
-///     [X-Service admin]      # one more, of the same unit
+///     [X-Service admin]      # a second service of the same unit
 ///     Port=9090
 ///
-/// A drop-in changes single settings of the section with the same title. `%n %N %p %i %%` stand for what
-/// they do in systemd. A section without a name is called as its unit, without instance and suffix.
+/// A drop-in overrides individual options of the section with the same title. `%n %N %p %i %%`
+/// expand as in systemd. `Name=` defaults to the unit's name without instance and suffix.
 package struct UnitText {
-    /// A section that offers nothing because of this.
+    /// An error that disables a section.
     package struct Fault: Equatable, Sendable, CustomStringConvertible {
         package var file: String
         package var line: Int
@@ -24,7 +24,7 @@ package struct UnitText {
     package private(set) var offers: [Offer] = []
     package private(set) var faults: [Fault] = []
 
-    /// Bytes of one file; a longer one offers nothing.
+    /// The maximum size of a file in bytes; a larger one is ignored.
     package static let limit = Limits.text
 
     private struct Section {
@@ -37,7 +37,7 @@ package struct UnitText {
     private var sections: [Section] = []
     private let unit: String
 
-    /// The files of `unit` in systemd's order: the fragment, then its drop-ins.
+    /// Reads the files of `unit` in systemd's order: the fragment, then its drop-ins.
     package init(_ files: [(path: String, text: [UInt8])], unit: String) {
         self.unit = unit
         for file in files { read(file.path, file.text) }
@@ -52,11 +52,13 @@ package struct UnitText {
         if offer.port == 0 {
             why = "[\(section.title)] has no Port="
         } else if !Offer.isName(offer.name) {
-            why = "'\(offer.name)' cannot be the name of a service: set Name="
+            why = "'\(offer.name)' is not a valid service name; set Name="
         } else if offers.contains(where: { $0.name == offer.name && $0.port == offer.port }) {
-            why = "'\(offer.name)' is offered on port \(offer.port) already"
+            why = "service '\(offer.name)' is already declared on port \(offer.port)"
         } else {
-            why = offers.count < Limits.offers ? nil : "a unit offers at most \(Limits.offers)"
+            why =
+                offers.count < Limits.offers
+                ? nil : "a unit can declare at most \(Limits.offers) services"
         }
         guard let why else { return offers.append(offer) }
         faults.append(Fault(file: section.place.file, line: section.place.line, message: why))
@@ -88,7 +90,7 @@ package struct UnitText {
     private mutating func set(
         _ line: String, of index: Int, _ place: (file: String, line: Int)
     ) {
-        var complaint: String? = "write 'Setting=value'"
+        var complaint: String? = "expected 'Option=value'"
         if let (key, value) = UnitLines.assignment(line) {
             complaint = sections[index].offer.set(key, UnitName.expand(value, of: unit))
             if key == "Check" { sections[index].hasCheck = true }

@@ -1,6 +1,6 @@
 package import Wire
 
 extension SystemKeys {
-    /// What people ask of a machine's discovery; see proto/catalog.proto.
+    /// Manual registrations and drain requests, by machine; see proto/catalog.proto.
     package static let wishes = key("wishes/")
 }

@@ -1,14 +1,12 @@
-internal import Base
-/// Goes and looks at services. Every look ends, within its time, with nil or with what is wrong.
-///
-/// Picture the night watchman with his round of doors: he tries the handle, calls through the letter box, or
-/// reads what the lamp inside says, and notes it down. What is to be done about it others decide.
+/// Runs health probes: TCP, HTTP, DNS and exec. Each ends within its timeout, with nil for success
+/// or the reason for the failure. The entry point is `Prober.probe`.
 ///
 /// Invariants:
-/// - `then` is called once for each look, in a later turn.
-/// - Nothing of a look is left when it is over: no connection, no process.
+/// - `then` is called once per probe, in a later loop iteration.
+/// - A finished probe leaves no connection or process behind.
 ///
-/// Imports: `Offers`, `Fetch`, `EventLoop`, `Base`. Never: who is looked at, and how often.
+/// Imports: `Offers`, `Fetch`, `EventLoop`, `Base`, the C library. Never: what to probe, and when.
+internal import Base
 package import EventLoop
 internal import Fetch
 internal import Glibc
@@ -20,7 +18,7 @@ package final class Prober {
     private let loop: Loop
     private let fetcher: Fetcher
 
-    /// - Parameter agent: what web servers see in their logs.
+    /// - Parameter agent: the `User-Agent` of HTTP probes.
     package init(on loop: Loop, agent: String) {
         self.loop = loop
         fetcher = Fetcher(on: loop, agent: agent)
@@ -31,7 +29,7 @@ package final class Prober {
         switch probe.check {
         case .none, .watchdog: loop.nextTurn { then(nil) }
         case .ttl:
-            loop.nextTurn { then("it has not said in time that it is well") }
+            loop.nextTurn { then("the TTL expired without a health report") }
         case .tcp:
             connect(address, probe.timeout, then) { stream in
                 stream.close()
@@ -63,7 +61,7 @@ package final class Prober {
         }
     }
 
-    /// A name server, by TCP, which they all speak (RFC 7766).
+    /// Queries a DNS server over TCP, which all must support (RFC 7766).
     private func ask(
         _ address: Address, _ name: String, _ limit: Instant.Span, _ then: @escaping Then
     ) {
@@ -74,7 +72,7 @@ package final class Prober {
                 look.end(answer.complaint(name))
                 return bytes.count
             }
-            stream.onEnd = { _ in look.end("it closed the connection without an answer") }
+            stream.onEnd = { _ in look.end("the connection was closed without a response") }
             stream.resumeReading()
             stream.send { $0 += NameAnswer.question(name) }
         }
@@ -90,8 +88,8 @@ package final class Prober {
                 child = nil
                 switch exit {
                 case .status(0): look.end(nil)
-                case .status(let code): look.end("'\(words[0])' ended with \(code)")
-                case .signal(let number): look.end("'\(words[0])' was ended by signal \(number)")
+                case .status(let code): look.end("'\(words[0])' exited with code \(code)")
+                case .signal(let number): look.end("'\(words[0])' was killed by signal \(number)")
                 }
             }
         } catch {
@@ -100,7 +98,7 @@ package final class Prober {
     }
 }
 
-/// One look that may take too long. It ends once; then what is under way is undone.
+/// A running probe with a timeout. It completes once, and then releases its resources.
 private final class Look {
     private var then: Prober.Then?
     private var undo: (() -> Void)?
@@ -112,7 +110,7 @@ private final class Look {
     ) {
         self.then = then
         self.undo = undo
-        timer = Timer(on: loop) { _ in self.end("it did not answer in time") }
+        timer = Timer(on: loop) { _ in self.end("the health check timed out") }
         timer?.start(after: limit)
     }
 
