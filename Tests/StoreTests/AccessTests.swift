@@ -172,7 +172,10 @@ import Wire
         let call = guarded.office.ask(.range, get("a", to: "d").encoded, session: session)
         let error = try guarded.office.last(call, as: WireError.self)
         #expect(error.code == .notPermitted)
-        #expect(error.message == "user 'bob' may not read all keys from 'a' to before 'd'")
+        #expect(
+            error.message
+                == "permission denied: user 'bob' may not read all keys from 'a' up to but not including 'd'"
+        )
     }
 
     @Test func aPermissionOfTheSameRangeReplacesTheMode() throws {

@@ -23,7 +23,7 @@ import Wire
         }
         let waits = try parts(office, stream)
         #expect(office.types(stream).allSatisfy { $0 == .stream } && waits.count == 60)
-        #expect(waits.allSatisfy { $0.waiting.contains("'m1' writes") && $0.records.isEmpty })
+        #expect(waits.allSatisfy { $0.waiting.contains("'m1' is writing") && $0.records.isEmpty })
         for _ in 0..<10 { office.finishAll() }
         let all = try parts(office, stream)
         #expect(office.types(stream).last == .response)
@@ -51,6 +51,6 @@ import Wire
             while office.finishLogJob() {}
         }
         #expect(try office.code(stream) == .noSpace)
-        #expect(try office.words(stream).contains("ask another member"))
+        #expect(try office.words(stream).contains("back up another member"))
     }
 }

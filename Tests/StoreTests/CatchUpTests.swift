@@ -76,6 +76,6 @@ import Testing
         scene.leader.store.process.freeBytes = Int64(scene.leader.store.settings.spaceFloor) + 1
         scene.street.pass(50)
         #expect(!scene.leader.store.checkpointing.reaches(back: index))
-        #expect(scene.leader.notices.contains { $0.contains("the disk has room for") })
+        #expect(scene.leader.notices.contains { $0.contains("nearly full disk") })
     }
 }

@@ -287,7 +287,7 @@ import Wire
         catchUp(street, away, with: third)
         #expect(third.store.metrics.snapshotsResumed == 0)
         #expect(third.store.metrics.snapshotsRestarted == 1)
-        #expect(third.notices.count == 1 && third.notices[0].contains("begins anew"))
+        #expect(third.notices.count == 1 && third.notices[0].contains("restarting"))
     }
 
     @Test func aNewLeaderWithANewerStateBeginsAnewAndTheReceiverSaysSo() throws {
@@ -300,7 +300,7 @@ import Wire
         leader.ask(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
         catchUp(street, away, with: third)
         #expect(third.store.metrics.snapshotsResumed == 0)
-        #expect(away.notices.count == 1 && away.notices[0].contains("begins anew"))
+        #expect(away.notices.count == 1 && away.notices[0].contains("restarting"))
     }
 
     /// Each try for want of room comes later than the one before, and one comes when there is room.

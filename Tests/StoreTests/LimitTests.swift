@@ -231,10 +231,10 @@ import Wire
         }
         let user = UserAddRequest(name: "bob", password: "p")
         #expect(
-            try refusal(office, .userAdd, user) == "there are 10000 users, the most there may be")
+            try refusal(office, .userAdd, user) == "too many users: the limit is 10000")
         let role = RoleAddRequest(name: "bob")
         #expect(
-            try refusal(office, .roleAdd, role) == "there are 10000 roles, the most there may be")
+            try refusal(office, .roleAdd, role) == "too many roles: the limit is 10000")
         change(office) {
             $0.users -= 1
             $0.roles -= 1
@@ -252,10 +252,13 @@ import Wire
         office.store.mvcc.set(user: "bob", UserRecord(roles: roles))
         office.store.mvcc.set(role: "full", RoleRecord(permissions: permissions))
         let grant = UserGrantRoleRequest(name: "bob", role: "full")
-        #expect(try refusal(office, .userGrantRole, grant) == "user 'bob' has 256 roles, the most")
+        #expect(
+            try refusal(office, .userGrantRole, grant)
+                == "user 'bob' has too many roles: the limit is 256")
         let more = RoleGrantRequest(name: "full", permission: keys(.read, "z"))
         #expect(
-            try refusal(office, .roleGrant, more) == "role 'full' has 4096 permissions, the most")
+            try refusal(office, .roleGrant, more)
+                == "role 'full' has too many permissions: the limit is 4096")
         // In the place of one that it has.
         let same = RoleGrantRequest(name: "full", permission: keys(.write, "k0"))
         let _: RoleResponse = try office.answer(.roleGrant, same.encoded)
@@ -274,7 +277,7 @@ import Wire
         }
         #expect(
             try refusal(office, .quotaSet, set("q/"))
-                == "there are 1000 quotas, the most there may be")
+                == "too many quotas: the limit is 1000")
         let _: QuotaListResponse = try office.answer(.quotaSet, set("p0/").encoded)
     }
 

@@ -60,7 +60,8 @@ extension Office {
                 victim.store.receive(forged.encoded.span, at: victim.now)
                 victim.endTurn()
             }
-            #expect(victim.notices.count == 1 && victim.notices[0].contains("claims to lead"))
+            #expect(
+                victim.notices.count == 1 && victim.notices[0].contains("claims to be the leader"))
             #expect(victim.store.leader == MemberID(leader.id))
         }
         let stream = leader.put("a", "1")
@@ -206,7 +207,7 @@ extension Office {
         let stream = leader.ask(.memberRemove, MemberRemoveRequest(id: alive.id).encoded)
         #expect(try leader.code(stream) == .quorumAtRisk)
         let words = try leader.words(stream)
-        #expect(words.contains("of the 2 voters after it only 1"))
+        #expect(words.contains("only 1 of 2 voting members"))
         #expect(words.contains("'m\(away.id)'"))
     }
 

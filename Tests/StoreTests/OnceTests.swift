@@ -336,8 +336,8 @@ extension Office {
     @Test func whatNeedsNoSessionIsToldWhy() throws {
         let office = try office()
         for (method, words) in [
-            (Wire::Method.userAdd, "users and roles"), (.memberAdd, "look at the members"),
-            (.range, "changes nothing"), (.leaseKeepAlive, "twice is as good as once"),
+            (Wire::Method.userAdd, "user and role changes"), (.memberAdd, "check the member list"),
+            (.range, "read-only"), (.leaseKeepAlive, "idempotent"),
         ] {
             let stream = office.ask(
                 .once, OnceRequest(session: 77, sequence: 1, method: method.number).encoded)

@@ -280,7 +280,9 @@ import Wire
         _ = try guarded.outcome("bob", .userAdd, UserAddRequest(name: "eve", password: "s3cret"))
         let lines = Self.lines(guarded.office)
         #expect(lines.contains("root 100 user 'bob': none"))
-        #expect(lines.contains("root 111 role 'bob': read all keys from 'a' to before 'b': none"))
+        #expect(
+            lines.contains(
+                "root 111 role 'bob': read all keys from 'a' up to but not including 'b': none"))
         #expect(lines.contains("bob 96 user 'bob': none"))
         #expect(lines.contains("bob 100 user 'eve': notPermitted"))
         #expect(!lines.contains { $0.contains("s3cret") || $0.contains(" 1 ") })

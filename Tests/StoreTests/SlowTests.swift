@@ -65,7 +65,9 @@ import Wire
         let info = try #require(answer.operations.last)
         #expect(info.cause == .slowSync && info.totalUs == 150_000 && info.waitedUs == 150_000)
         #expect(info.key == [97] && info.method == 1 && info.operations == 1)
-        #expect(info.words == "put 'a' took 150 ms, 150 ms of it for this member's disk to sync")
+        #expect(
+            info.words == "put 'a' took 150 ms, 150 ms of it waiting for this member's disk to sync"
+        )
     }
 
     @Test func whatIsQuickIsNot() throws {
@@ -98,7 +100,7 @@ import Wire
         office.lead()
         let info = try #require(try told(office).operations.last)
         #expect(info.cause == .slowNoLeader)
-        #expect(info.words.hasSuffix("without a leader"))
+        #expect(info.words.hasSuffix("waiting for a leader"))
     }
 
     @Test func theLastOfTheMajorityIsNamed() throws {
@@ -114,7 +116,7 @@ import Wire
         for _ in 0..<15 { street.pass(20) }
         let info = try #require(try told(leader).operations.last)
         #expect(info.cause == .slowQuorum && info.memberID == others[1].id)
-        #expect(info.words.contains("member 'm\(others[1].id)' was the last needed"))
+        #expect(info.words.contains("member 'm\(others[1].id)' completed"))
     }
 
     @Test func aReaderThatGivesNoCredit() throws {

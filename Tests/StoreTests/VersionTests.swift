@@ -156,7 +156,7 @@ import Wire
         let office = Office(1, of: [1, 2])
         append([EntryMessage(term: 1, index: 1, kind: .unrecognized(9))], to: office)
         let words = try #require(office.halted)
-        #expect(words.contains("entry 1") && words.contains("kind of entry 9"))
+        #expect(words.contains("entry 1") && words.contains("entry type 9"))
         #expect(office.store.appliedIndex == .zero)
     }
 
@@ -213,7 +213,7 @@ import Wire
         batch.append(method, [UInt8]().span)
         let payload = batch.close(origin: 5, first: 1)
         append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: office)
-        #expect(try #require(office.halted).contains("a method \(method)"))
+        #expect(try #require(office.halted).contains("method \(method)"))
         #expect(office.store.appliedIndex == .zero)
     }
 

@@ -74,9 +74,10 @@ extension Store {
         precondition(raft.role == .leader, "only leaders change the members")
         guard !strangers.wasRemoved(id) else {
             throw Refusal(
-                .memberExists, "the id \(hex(id)) was a member's that was removed; take another")
+                .memberExists,
+                "member ID \(hex(id)) belongs to a removed member; use a different ID")
         }
-        if request.standing { try require(.second, for: "a standing learner") }
+        if request.standing { try require(.second, for: "a permanent learner") }
         let message = MemberMessage(
             id: id.rawValue, seat: .learner, name: request.name, peerAddress: request.peerAddress,
             clientAddresses: request.clientAddresses, standing: request.standing)
@@ -107,9 +108,9 @@ extension Store {
         }
         throw Refusal(
             .memberExists,
-            "member '\(other.name)' exists already at \(other.peerAddress), and what it promised "
-                + "cannot be promised anew. If its data is lost: 'martlet store member replace "
-                + "\(other.name) …', or remove it first")
+            "member '\(other.name)' already exists at \(other.peerAddress) and cannot rejoin "
+                + "under the same identity. If its data is lost, run 'martlet store member "
+                + "replace \(other.name) …' or remove it first")
     }
 
     private func admitted(by plan: Replacement) throws(Refusal) -> MemberID {
@@ -118,7 +119,8 @@ extension Store {
         guard raft.membership[id] != nil, strangers.birth(of: id) == nil else {
             throw Refusal(
                 .membershipBusy,
-                "member '\(plan.name)' is about to be let in, or has been started before")
+                "replacement member '\(plan.name)' has not been added yet, or has already been "
+                    + "started once")
         }
         precondition(id != .none, "every member has an id")
         return id
@@ -129,21 +131,22 @@ extension Store {
         guard request.version != 0, request.version < versions.cluster.rawValue else { return }
         throw Refusal(
             .versionTooLow,
-            "the cluster is at version \(versions.cluster.name), and the program that wants to "
-                + "join knows only up to 0.\(request.version); install the newer one")
+            "the cluster is at version \(versions.cluster.name), but the joining member only "
+                + "supports versions up to 0.\(request.version); upgrade it")
     }
 
     func checkSizes(
         _ name: String, _ address: String, _ clients: [String]
     ) throws(Refusal) {
         guard name.utf8.count <= Limits.memberName else {
-            throw .invalid("a member's name has at most \(Limits.memberName) bytes")
+            throw .invalid("member name is too long: the limit is \(Limits.memberName) bytes")
         }
         guard ([address] + clients).allSatisfy({ $0.utf8.count <= Limits.address }) else {
-            throw .invalid("an address has at most \(Limits.address) bytes")
+            throw .invalid("address is too long: the limit is \(Limits.address) bytes")
         }
         guard clients.count <= Limits.clientAddresses else {
-            throw .invalid("a member has at most \(Limits.clientAddresses) client addresses")
+            throw .invalid(
+                "too many client addresses: the limit is \(Limits.clientAddresses) per member")
         }
     }
 
@@ -154,7 +157,7 @@ extension Store {
         try requireLeadership()
         let id = MemberID(rawValue: request.id)
         guard let member = raft.membership[id] else {
-            throw Refusal(.memberNotFound, "no member has the id \(hex(id))")
+            throw Refusal(.memberNotFound, "member \(hex(id)) not found")
         }
         var message = MemberMessage(member: member)
         precondition(message.id == request.id, "a member keeps its id")
@@ -167,7 +170,8 @@ extension Store {
         if let other {
             throw Refusal(
                 .memberExists,
-                "member '\(other.name)' has that name or address (\(other.peerAddress)) already")
+                "member '\(other.name)' (\(other.peerAddress)) already uses that name or peer "
+                    + "address")
         }
         guard message.raft.context != member.context else { return answerMembers(call) }
         precondition(raft.role == .leader, "only leaders change the members")
@@ -182,7 +186,8 @@ extension Store {
         if let plan = replacement, plan.newID == request.id, raft.membership.isLearner(id) {
             throw Refusal(
                 .membershipBusy,
-                "member '\(plan.name)' is to replace '\(plan.oldName)'; give that up first")
+                "member '\(plan.name)' is replacing '\(plan.oldName)'; cancel the replacement "
+                    + "first")
         }
         if id == identity.member, raft.role == .leader { return try moveAway(call) }
         try change(call, .remove(id))
@@ -194,10 +199,12 @@ extension Store {
         precondition(raft.role == .leader, "only leaders hand over")
         guard raft.membership.voters != [identity.member] else {
             throw Refusal(
-                .quorumAtRisk, "it is the only member that votes; add another and let it catch up")
+                .quorumAtRisk,
+                "cannot remove the only voting member; add another member and wait for it to "
+                    + "catch up")
         }
         guard administration.pending == nil else {
-            throw Refusal(.membershipBusy, "another change of members is under way")
+            throw Refusal(.membershipBusy, "another membership change is in progress")
         }
         administration.pending = (call, .moveAway, now + Administration.patience)
         Rare.leaderRemovesItself.mark()
@@ -222,10 +229,10 @@ extension Store {
     private func requireLeadership() throws(Refusal) {
         guard raft.role != .leader else { return }
         guard let leader = members.first(where: { $0.id == raft.leader }) else {
-            throw Refusal(.noLeader, "no leader is known; try again shortly")
+            throw Refusal(.noLeader, "no leader; retry shortly")
         }
         precondition(leader.id != identity.member, "who does not lead follows another")
-        throw Refusal(.notLeader, "member '\(leader.name)' leads; ask it")
+        throw Refusal(.notLeader, "not the leader; send the request to member '\(leader.name)'")
     }
 
     private mutating func change(
@@ -233,7 +240,7 @@ extension Store {
     ) throws(Refusal) {
         try requireLeadership()
         guard administration.pending == nil else {
-            throw Refusal(.membershipBusy, "another change of members is under way")
+            throw Refusal(.membershipBusy, "another membership change is in progress")
         }
         administration.refusal = nil
         precondition(administration.pending == nil, "one change at a time")
@@ -269,9 +276,9 @@ extension Store {
         let names = away.map { "'\(plainName(of: $0))'" }.joined(separator: ", ")
         return Refusal(
             .quorumAtRisk,
-            "of the \(voters.count) voters after it only \(voters.count - away.count) would be in "
-                + "touch, and \(voters.count / 2 + 1) are needed"
-                + (away.isEmpty ? "" : "; away: \(names)"))
+            "after this change only \(voters.count - away.count) of \(voters.count) voting "
+                + "members would be reachable, but quorum is \(voters.count / 2 + 1)"
+                + (away.isEmpty ? "" : "; unreachable: \(names)"))
     }
 
     mutating func changeRefused(_ refusal: ChangeRefusal) { administration.refusal = refusal }
@@ -299,13 +306,14 @@ extension Store {
         let request = try MoveLeaderRequest(request: body)
         try requireLeadership()
         guard administration.pending == nil else {
-            throw Refusal(.membershipBusy, "another change is under way")
+            throw Refusal(
+                .membershipBusy, "another membership change or leadership transfer is in progress")
         }
         let target = request.targetID == 0 ? nil : MemberID(rawValue: request.targetID)
         precondition(raft.role == .leader, "only leaders hand over")
         if let target {
             guard let member = members.first(where: { $0.id == target }) else {
-                throw Refusal(.memberNotFound, "no member has the id \(hex(target))")
+                throw Refusal(.memberNotFound, "member \(hex(target)) not found")
             }
             guard !member.isLearner else {
                 throw .invalid("member '\(member.name)' is a learner; promote it first")
@@ -335,7 +343,9 @@ extension Store {
             leader != identity.member
         {
             administration.pending = nil
-            let words = "member '\(plainName(of: leader))' leads now; ask it"
+            let words =
+                "leadership was transferred; send the request to member "
+                + "'\(plainName(of: leader))'"
             return refuse(call.session, call.stream, call.method, .notLeader, words)
         }
         guard case (let call, .move(let target, let term), _)? = administration.pending,
@@ -354,7 +364,8 @@ extension Store {
         administration.pending = nil
         refuse(
             pending.call.session, pending.call.stream, pending.call.method, .deadlineExceeded,
-            "the change was not confirmed in time; look at the members to see whether it was made")
+            "the change timed out and may still be applied; check with 'martlet store member "
+                + "list'")
         precondition(administration.deadline == .never, "a change ends once")
         effects.checkInvariants()
     }
@@ -363,29 +374,30 @@ extension Store {
 extension Refusal {
     init(_ refusal: TransferRefusal) {
         switch refusal {
-        case .notLeader: self.init(.noLeader, "leadership was lost; try again")
-        case .alreadyLeader: self.init(.invalidArgument, "the member leads already")
+        case .notLeader: self.init(.noLeader, "leader changed; retry the request")
+        case .alreadyLeader: self.init(.invalidArgument, "the member is already the leader")
         case .noCandidate:
-            self.init(.quorumAtRisk, "no other voter is in touch that could take over")
+            self.init(
+                .quorumAtRisk, "cannot transfer leadership: no other voting member is reachable")
         case .timedOut:
             self.init(
-                .deadlineExceeded, "the member did not take over in time; the leader is unchanged")
+                .deadlineExceeded, "leadership transfer timed out; the leader is unchanged")
         }
     }
 
     init(_ refusal: ChangeRefusal) {
         switch refusal {
-        case .notLeader: self.init(.noLeader, "leadership was lost; try again")
-        case .busy: self.init(.membershipBusy, "another change of members is under way")
-        case .unknownMember: self.init(.memberNotFound, "no such member")
-        case .alreadyMember: self.init(.memberExists, "it is a member already")
+        case .notLeader: self.init(.noLeader, "leader changed; retry the request")
+        case .busy: self.init(.membershipBusy, "another membership change is in progress")
+        case .unknownMember: self.init(.memberNotFound, "member not found")
+        case .alreadyMember: self.init(.memberExists, "member already exists")
         case .quorumAtRisk:
-            self.init(.quorumAtRisk, "the change could leave the cluster without a majority")
+            self.init(.quorumAtRisk, "the change could cause the cluster to lose quorum")
         case .tooManyMembers:
-            self.init(.invalidArgument, "the cluster has as many members as it may have")
+            self.init(.invalidArgument, "too many members: the cluster is at its limit")
         case .notCaughtUp:
             self.init(
-                .quorumAtRisk, "the learner has not caught up with the log yet; try again shortly")
+                .quorumAtRisk, "the learner has not caught up with the leader yet; retry shortly")
         }
     }
 }

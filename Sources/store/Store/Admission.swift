@@ -139,19 +139,22 @@ extension Store {
             "everybody has a part of the line")
         guard pressure < urgency.ceiling else {
             Rare.full.mark()
-            throw overloaded("this member is full: \(waitingWords)")
+            throw overloaded("too many pending requests on this member (\(waitingWords))")
         }
         let ceiling = urgency.ceiling
         guard
             proposals.shares.admit(
                 session, size, of: settings.waitingCommands * ceiling / 100,
                 settings.waitingBytes * ceiling / 100)
-        else { throw overloaded("this connection has its share waiting, of \(waitingWords)") }
+        else {
+            throw overloaded(
+                "too many pending requests on this connection (member total: \(waitingWords))")
+        }
     }
 
     private var waitingWords: String {
-        "\(proposals.waiters.count) commands, \(proposals.bytes) bytes, "
-            + "\(backlog.bytes) bytes not carried out"
+        "proposals: \(proposals.waiters.count), proposal bytes: \(proposals.bytes), unapplied "
+            + "bytes: \(backlog.bytes)"
     }
 
     private func overloaded(_ words: String) -> Refusal {
@@ -159,7 +162,7 @@ extension Store {
         precondition(
             hint >= Limits.shortestRetry && hint <= Limits.longestRetry,
             "nobody is told to come back at once, or never")
-        var refusal = Refusal(.overloaded, "\(words); try again in \(hint) ms")
+        var refusal = Refusal(.overloaded, "\(words); retry in \(hint) ms")
         refusal.error.retryAfterMs = hint
         return refusal
     }
@@ -177,13 +180,16 @@ extension Store {
         if !reads.shares.isCounting { reads.countShares() }
         precondition(reads.shares.isCounting, "in a full line everybody is counted")
         guard pressure < 100 else {
-            throw overloaded("too many reads are waiting (\(reads.count), \(reads.bytes) bytes)")
+            throw overloaded(
+                "too many pending reads on this member (reads: \(reads.count), bytes: "
+                    + "\(reads.bytes))")
         }
         guard
             reads.shares.admit(
                 session, size, of: settings.waitingReads, Limits.waitingReadBytes)
         else {
-            throw overloaded("this connection has its share of the \(reads.count) reads waiting")
+            throw overloaded(
+                "too many pending reads on this connection (member total: \(reads.count))")
         }
     }
 }

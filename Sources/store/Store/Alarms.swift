@@ -142,10 +142,10 @@ extension Store {
         case .list: answerAlarms(call)
         case .clear:
             guard (1...255).contains(request.kind.rawValue) else {
-                throw .invalid("an alarm to clear is named by its kind and member")
+                throw .invalid("specify the type and member of the alarm to clear")
             }
             propose(call, body)
-        case .unrecognized(let number): throw .invalid("alarm action \(number) is not known")
+        case .unrecognized(let number): throw .invalid("unknown alarm action \(number)")
         }
         effects.checkInvariants()
     }
@@ -161,7 +161,9 @@ extension Store {
     mutating func clearAlarm(_ body: Bytes, _ answer: Bool) throws(Refusal) {
         checkStateInvariants()
         let request = try AlarmsRequest(request: body)
-        guard request.action == .clear else { throw .invalid("only clearing is a command") }
+        guard request.action == .clear else {
+            throw .invalid("invalid alarm command: only 'clear' can be proposed")
+        }
         let command = AlarmRecord.command(raise: false, request.kind, request.member, "")
         precondition(command.count == AlarmRecord.commandHead, "to clear takes no words")
         changeAlarm(command.span)

@@ -237,8 +237,9 @@ extension Store {
             Rare.answerTooLong.mark()
             return refuse(
                 session, stream, method, .frameTooLarge,
-                "the request was carried out at revision \(mvcc.meta.revision.rawValue), but its answer "
-                    + "of \(length) bytes is over the frame limit of \(Wire::Limits.maximumFrame)")
+                "the request was applied at revision \(mvcc.meta.revision.rawValue), but its "
+                    + "response of \(length) bytes exceeds the frame limit of "
+                    + "\(Wire::Limits.maximumFrame) bytes")
         }
         emit(.response, session, stream, method, from: start)
         effects.checkInvariants()

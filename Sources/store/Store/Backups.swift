@@ -74,7 +74,9 @@ extension Store {
         let request = try BackupRequest(request: body)
         guard backups.open.count < Limits.backups else {
             throw Refusal(
-                .overloaded, "\(backups.open.count) backups of this member are under way")
+                .overloaded,
+                "too many backups in progress on this member (\(backups.open.count)); retry "
+                    + "later")
         }
         let phase =
             request.sinceIndex == 0
@@ -101,16 +103,17 @@ extension Store {
         let since = LogIndex(rawValue: request.sinceIndex)
         guard since <= appliedIndex else {
             throw .invalid(
-                "the earlier backup ends with entry \(since.rawValue), but this log with "
-                    + "\(appliedIndex.rawValue): it is of another history. Take a full backup")
+                "the previous backup ends at index \(since.rawValue), but this member's log ends "
+                    + "at index \(appliedIndex.rawValue): their histories differ. Take a full "
+                    + "backup")
         }
         guard let term = raft.logTerm(at: since),
             let entries = raft.logEntries(after: since, through: appliedIndex)
         else { return try changes(request) }
         guard term.rawValue == request.sinceTerm else {
             throw .invalid(
-                "entry \(since.rawValue) is not the one with which the earlier backup ends: it is "
-                    + "of another history. Take a full backup")
+                "log entry \(since.rawValue) does not match the last entry of the previous "
+                    + "backup: their histories differ. Take a full backup")
         }
         precondition(
             UInt64(entries.count) == appliedIndex.rawValue - since.rawValue,
@@ -126,13 +129,14 @@ extension Store {
         guard request.changes, since > .zero else {
             throw Refusal(
                 .compacted,
-                "the log no longer reaches back to entry \(request.sinceIndex), where the earlier "
+                "the log has been compacted past index \(request.sinceIndex), where the previous "
                     + "backup ends. Take a full backup")
         }
         guard since <= mvcc.revision else {
             throw .invalid(
-                "the earlier backup ends with revision \(since.rawValue), but this state with "
-                    + "\(mvcc.revision.rawValue): it is of another history. Take a full backup")
+                "the previous backup ends at revision \(since.rawValue), but this member is at "
+                    + "revision \(mvcc.revision.rawValue): their histories differ. Take a full "
+                    + "backup")
         }
         if let refusal = compactedRefusal(since) { throw refusal }
         precondition(
@@ -146,9 +150,9 @@ extension Store {
         }
         return Refusal(
             .compacted,
-            "what was written after revision \(since.rawValue), with which the earlier backup ends, is "
-                + "compacted up to revision \(mvcc.compacted.rawValue), and the log no longer reaches "
-                + "back. Take a full backup")
+            "the previous backup ends at revision \(since.rawValue), but history has been "
+                + "compacted to revision \(mvcc.compacted.rawValue) and the log no longer has "
+                + "those entries. Take a full backup")
     }
 
     /// As things are now.
@@ -241,7 +245,7 @@ extension Store {
 
     mutating func backupFailed(_ id: UInt64) -> Bool {
         guard let position = backups.position(id) else { return false }
-        endBackup(position, Refusal(.internal, "the state could not be read; see the member's log"))
+        endBackup(position, Refusal(.internal, "cannot read the database; see the member's logs"))
         backups.checkInvariants()
         return true
     }
@@ -327,8 +331,8 @@ extension Store {
 
     private var tooNarrow: Refusal {
         .invalid(
-            "a part does not fit into this stream's credit; ask again with at least "
-                + "\(Limits.widestWindow) bytes")
+            "a backup chunk exceeds the stream's flow-control window; retry with a window of at "
+                + "least \(Limits.widestWindow) bytes")
     }
 
     private mutating func finishBackup(_ position: Int) {
@@ -386,7 +390,8 @@ extension Store {
         }
         for backup in stalled {
             dropBackup(
-                backup.id, Refusal(.deadlineExceeded, "the reader took nothing for too long"))
+                backup.id,
+                Refusal(.deadlineExceeded, "backup timed out: the client stopped reading"))
         }
         precondition(backups.deadline > now, "whoever was due was woken")
         backups.checkInvariants()
@@ -403,8 +408,8 @@ extension Store {
                 position,
                 Refusal(
                     .noSpace,
-                    "\(name(of: identity.member)) must write down its state first, and its disk has no "
-                        + "space for that. Free some there, or ask another member"))
+                    "\(name(of: identity.member)) has no disk space for the checkpoint that a "
+                        + "backup needs. Free some space, or back up another member"))
         }
         if now.since(backup.lastProgress) >= Limits.backupReminder {
             backups.open[position].lastProgress = now
@@ -429,11 +434,11 @@ extension Store {
     /// What a backup waits for, in words.
     private func wait(of backup: Backups.Backup) -> String {
         let name = name(of: identity.member)
-        guard case .waiting = backup.phase else { return "\(name) reads its state" }
-        if transfers.isInstalling { return "\(name) is getting a fresh state from the leader" }
-        guard checkpointing.inFlight != nil else { return "\(name) waits for its log's disk" }
+        guard case .waiting = backup.phase else { return "\(name) is reading its database" }
+        if transfers.isInstalling { return "\(name) is installing a snapshot from the leader" }
+        guard checkpointing.inFlight != nil else { return "\(name) is waiting for its WAL to sync" }
         let size = max(1, mvcc.frozenBytes >> 20)
-        return "\(name) writes \(size) MiB of its state down first"
+        return "\(name) is writing a checkpoint of \(size) MiB first"
     }
 }
 

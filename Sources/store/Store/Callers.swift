@@ -36,9 +36,9 @@ extension Store {
         guard !isOurs, !callers.isTaken(member, besides: incarnation) else {
             return Dismissal(
                 member: member, code: .identityTaken,
-                words: "another process that is alive says that it is member "
-                    + "'\(plainName(of: member))': stop one of the two; a copy of a data directory must "
-                    + "never be started")
+                words:
+                    "another running process claims to be member '\(plainName(of: member))'; stop "
+                    + "one of them, and never start a member from a copy of a data directory")
         }
         callers.add(member, incarnation, connection)
         return nil

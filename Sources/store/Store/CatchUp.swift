@@ -40,9 +40,10 @@ extension Store {
         for need in before where need.index < beyond ?? 0 {
             Rare.catchUpOutrun.mark()
             effects.notices.append(
-                "\(name(of: need.member)) needs another snapshot: more was written since its last "
-                    + "than the \(room >> 10) KiB of log that \(isShort ? "the disk has" : "there is") "
-                    + "room for. It catches up when less is written, or with a faster disk or network"
+                "\(name(of: need.member)) needs another snapshot: writes since the last one "
+                    + "exceed the \(room >> 10) KiB of log that can be "
+                    + "retained\(isShort ? " on this nearly full disk" : ""). It will catch up "
+                    + "with a lower write rate, or a faster disk or network"
             )
         }
         let needed = needs.reduce(end) { min($0, $1.index) }

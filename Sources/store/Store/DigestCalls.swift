@@ -30,9 +30,11 @@ extension Store {
         let request = try DigestRequest(request: body)
         guard request.keys else { return answerDigest(call) }
         guard digestWalks.count < Limits.digestWalks else {
-            throw Refusal(.overloaded, "\(digestWalks.count) digests are being made already")
+            throw Refusal(
+                .overloaded,
+                "too many digest requests in progress (\(digestWalks.count)); retry later")
         }
-        guard request.revision >= 0 else { throw .invalid("revisions begin at 1") }
+        guard request.revision >= 0 else { throw .invalid("revision must not be negative") }
         let revision = Revision(rawValue: request.revision)
         digestWalks.append(
             DigestWalk(call: call, revision: revision == .zero ? mvcc.revision : revision))

@@ -94,8 +94,9 @@ extension Store {
     private static func tooLong(_ request: TreeRequest, _ limit: Int) -> Refusal {
         Refusal(
             .frameTooLarge,
-            "the listing is over \(limit) bytes; "
-                + (request.chunked ? "list the directories in it one by one" : "ask for chunks"))
+            "the listing exceeds \(limit) bytes; "
+                + (request.chunked
+                    ? "list its subdirectories one at a time" : "request a chunked response"))
     }
 
     private mutating func open(
@@ -104,7 +105,8 @@ extension Store {
         let bytes = parts.reduce(0) { $0 + $1.count }
         precondition(bytes >= parts.count, "no part is empty")
         guard directory.listingBytes + bytes <= Limits.treeListings else {
-            throw Refusal(.overloaded, "too many listings wait for their readers")
+            throw Refusal(
+                .overloaded, "too many directory listings in progress on this member; retry later")
         }
         let listing = TreeListing(
             method: call.method, path: path, parts: parts, last: response.encoded, bytes: bytes)
@@ -155,8 +157,8 @@ extension Store {
             return refuse(
                 session, stream, listing.method,
                 .invalid(
-                    "a node does not fit into this stream's credit; "
-                        + "list again with at least \(Wire::Limits.maximumFrame) bytes"))
+                    "a node exceeds the stream's flow-control window; retry with a window of at "
+                        + "least \(Wire::Limits.maximumFrame) bytes"))
         }
         sessions[session]?.streams[stream]?.kind = .treeListing(listing)
     }

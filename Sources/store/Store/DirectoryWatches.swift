@@ -107,7 +107,8 @@ extension Store {
         let request = try TreeWatchRequest(request: body)
         let path = try Tree.Path(request: request.path)
         guard directory.watches.count < Limits.watches else {
-            throw Refusal(.overloaded, "this member has \(Limits.watches) watches, its limit")
+            throw Refusal(
+                .overloaded, "too many watches on this member: the limit is \(Limits.watches)")
         }
         let id = directory.watches.add(path, recursive: request.recursive)
         guard sessions.add(call.stream, to: call.session, .treeWatch(id)) else {
@@ -307,8 +308,9 @@ extension Store {
             endTreeWatch(
                 id,
                 .invalid(
-                    "the event at index \(event.index) does not fit into this stream's credit; "
-                        + "watch again with at least \(Wire::Limits.maximumFrame) bytes"))
+                    "the event at index \(event.index) exceeds the stream's flow-control window; "
+                        + "watch again with a window of at least \(Wire::Limits.maximumFrame) "
+                        + "bytes"))
         }
         return false
     }

@@ -15,12 +15,12 @@ package struct Founding: Equatable, Sendable {
         package var description: String {
             switch self {
             case .badEntry(let entry):
-                "cannot read '\(entry)' in --initial-cluster: write name=host:port, or "
+                "invalid entry '\(entry)' in --initial-cluster: expected name=host:port or "
                     + "name=host:port/client-host:port"
             case .notListed(let name):
                 "member '\(name)' is not in --initial-cluster; add it, or correct --name"
             case .twice(let name):
-                "'\(name)' stands twice in --initial-cluster; names and addresses are used once"
+                "'\(name)' appears twice in --initial-cluster; names and addresses must be unique"
             }
         }
     }

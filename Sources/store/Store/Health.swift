@@ -26,11 +26,11 @@ extension Store {
     /// The state can be read here, however old it is.
     package var localReadCheck: HealthCheck {
         HealthCheck(
-            "serializable_read", transfers.isInstalling ? "a snapshot is put in place" : nil)
+            "serializable_read", transfers.isInstalling ? "installing a snapshot" : nil)
     }
 
     package var leaderCheck: HealthCheck {
-        HealthCheck("leader", raft.leader == nil ? "no leader is known" : nil)
+        HealthCheck("leader", raft.leader == nil ? "no leader" : nil)
     }
 
     package var seatCheck: HealthCheck {
@@ -78,7 +78,9 @@ extension Store {
     }
 
     func tellAlarms(_ page: inout Exposition) {
-        page.family("martlet_store_alarms", .gauge, "Alarms that stand, always 1.")
+        page.family(
+            "martlet_store_alarms", .gauge,
+            "Active alarms by type and member. The value is always 1.")
         for alarm in alarms {
             let member = members.first { $0.id.rawValue == alarm.member }
             page.sample(

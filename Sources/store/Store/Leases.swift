@@ -278,7 +278,8 @@ extension Store {
         keepAlives.checkInvariants()
         let request = try LeaseKeepAliveRequest(request: body)
         guard keepAlives.count < Limits.waitingKeepAlives else {
-            throw Refusal(.overloaded, "too many keep-alives are waiting (\(keepAlives.count))")
+            throw Refusal(
+                .overloaded, "too many pending keep-alives (\(keepAlives.count)); retry shortly")
         }
         let latest = now + settings.proposalTimeout
         let deadline = max(now, min(call.deadline ?? latest, latest))
@@ -399,8 +400,8 @@ extension Store {
         let (late, forsaken) = keepAlives.expire(at: now)
         refuse(
             late, .deadlineExceeded,
-            "no majority confirmed the keep-alive in time; it may still be made. "
-                + (raft.leader == nil ? "No leader is known." : "Try again."))
+            "keep-alive timed out waiting for quorum; it may still be applied. "
+                + (raft.leader == nil ? "The cluster has no leader." : "Try again."))
         if !late.isEmpty { Rare.keepAliveLate.mark() }
         for number in forsaken { proposals.leave(number) }
         keepAlives.checkInvariants()
@@ -411,7 +412,8 @@ extension Store {
         let request = try LeaseKeepAliveManyRequest(request: body)
         guard (1...Limits.keptAliveTogether).contains(request.ids.count) else {
             throw .invalid(
-                "\(request.ids.count) leases at once; name 1 to \(Limits.keptAliveTogether)")
+                "a keep-alive request must name 1 to \(Limits.keptAliveTogether) leases, not "
+                    + "\(request.ids.count)")
         }
     }
 
@@ -473,7 +475,7 @@ extension Store {
     mutating func listLeases(_ call: Call, _ body: Bytes) throws(Refusal) {
         let request = try LeaseListRequest(request: body)
         guard request.after >= 0, request.limit >= 0 else {
-            throw .invalid("a page of leases begins after 0 or more, and has 0 or more of them")
+            throw .invalid("'after' and 'limit' must not be negative")
         }
         try read(call, body, serializable: false)
     }

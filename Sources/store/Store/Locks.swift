@@ -242,7 +242,8 @@ extension Request {
         guard name.count <= Limits.lockName else {
             throw Refusal(
                 .keyTooLong,
-                "the name has \(name.count) bytes; the limit is \(Limits.lockName)")
+                "lock or election name is too long: \(name.count) bytes, the limit is "
+                    + "\(Limits.lockName)")
         }
         guard lease > 0 else { throw .invalid("a lock needs a lease; grant one first") }
     }

@@ -35,7 +35,9 @@ extension Store {
         _ = try MemberWatchRequest(request: body)
         guard memberWatches.open.count < Limits.memberWatches else {
             throw Refusal(
-                .overloaded, "\(memberWatches.open.count) callers follow the members here")
+                .overloaded,
+                "too many membership watches on this member: the limit is "
+                    + "\(memberWatches.open.count)")
         }
         guard sessions.add(call.stream, to: call.session, .members) else { return }
         memberWatches.open.append(
@@ -72,7 +74,10 @@ extension Store {
             effects.bytes.removeLast(size)
             guard sessions.isWindowOpen(call.session, call.stream) else { return }
             return endMemberWatch(
-                call, .invalid("the list does not fit into this stream's credit; give more"))
+                call,
+                .invalid(
+                    "the member list exceeds the stream's flow-control window; use a larger "
+                        + "window"))
         }
         sessions.spend(size, call.session, call.stream)
         memberWatches.open[place].told = news
@@ -107,7 +112,8 @@ extension Store {
         where max(watch.began, ledSince) + Limits.leaderlessWatch <= now {
             endMemberWatch(
                 watch.call,
-                Refusal(.noLeader, "\(name(of: identity.member)) knows no leader; ask another"))
+                Refusal(.noLeader, "\(name(of: identity.member)) has no leader; try another member")
+            )
         }
     }
 }

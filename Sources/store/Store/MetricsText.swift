@@ -57,41 +57,51 @@ extension Store {
     private func tellServer(_ page: inout Exposition) {
         precondition(appliedIndex <= raft.commitIndex, "only what is committed is applied")
         page.gauge(
-            "etcd_server_has_leader", .init(raft.leader != nil), "Whether a leader is known.")
-        page.gauge("etcd_server_is_leader", .init(raft.role == .leader), "Whether this one leads.")
-        page.gauge("etcd_server_is_learner", .init(isLearner), "Whether it has no vote.")
+            "etcd_server_has_leader", .init(raft.leader != nil),
+            "Whether a leader exists: 1 if so, 0 otherwise.")
+        page.gauge(
+            "etcd_server_is_leader", .init(raft.role == .leader),
+            "Whether this member is the leader: 1 if so, 0 otherwise.")
+        page.gauge(
+            "etcd_server_is_learner", .init(isLearner),
+            "Whether this member is a learner: 1 if so, 0 otherwise.")
         page.counter(
             "etcd_server_leader_changes_seen_total", .init(metrics.leaderChanges),
-            "Leaders that came after another, as seen here.")
+            "Number of leader changes seen by this member.")
         page.gauge(
             "etcd_server_proposals_committed_total", .init(raft.commitIndex.rawValue),
-            "The index up to which the log is committed.")
+            "Index of the last committed log entry.")
         page.gauge(
             "etcd_server_proposals_applied_total", .init(appliedIndex.rawValue),
-            "The index up to which the log is carried out here.")
+            "Index of the last log entry applied by this member.")
         page.gauge(
             "etcd_server_proposals_pending", .init(proposals.waiters.count),
-            "Writes that were taken here and are not answered yet.")
+            "Number of pending proposals on this member.")
         page.counter(
             "etcd_server_proposals_failed_total", .init(metrics.failedProposals),
-            "Writes that were taken here and ended without a word of success.")
+            "Number of proposals that timed out or whose outcome is unknown.")
         page.counter(
             "etcd_server_slow_apply_total", .init(metrics.slowTurns),
-            "Turns that took as long as a slow operation.")
+            "Number of event loop iterations that reached the slow-operation threshold.")
         page.counter(
             "etcd_server_slow_read_indexes_total", .init(metrics.slowReads),
-            "Rounds of linearizable reads that no majority confirmed in time.")
+            "Number of read index requests that timed out waiting for quorum.")
         page.counter(
             "etcd_server_heartbeat_send_failures_total", .init(metrics.unansweredHeartbeats),
-            "Heartbeats that were not answered before the next.")
+            "Number of heartbeats not answered before the next one was sent.")
         page.counter(
-            "etcd_server_health_success", .init(metrics.goodHealth), "Questions for health: well.")
+            "etcd_server_health_success", .init(metrics.goodHealth),
+            "Number of successful health checks.")
         page.counter(
             "etcd_server_health_failures", .init(metrics.badHealth),
-            "Questions for health: not well.")
-        page.family("etcd_server_version", .gauge, "The program's version, always 1.")
+            "Number of failed health checks.")
+        page.family(
+            "etcd_server_version", .gauge,
+            "Server version, in the server_version label. The value is always 1.")
         page.sample(.init(true), ("server_version", identity.version))
-        page.family("etcd_server_id", .gauge, "This member's id, always 1.")
+        page.family(
+            "etcd_server_id", .gauge,
+            "Member ID in hexadecimal, in the server_id label. The value is always 1.")
         page.sample(.init(true), ("server_id", own))
     }
 
@@ -102,16 +112,16 @@ extension Store {
     private func tellDisk(_ page: inout Exposition) {
         page.histogram(
             "etcd_disk_wal_fsync_duration_seconds", metrics.logSync,
-            "Writing one group of the log and syncing it.")
+            "Latency of writing and syncing one batch of WAL entries.")
         page.histogram(
             "etcd_disk_backend_commit_duration_seconds", metrics.commit,
-            "Writing one checkpoint of the state and syncing it.")
+            "Latency of writing and syncing one database checkpoint.")
         page.gauge(
             "etcd_mvcc_db_total_size_in_bytes", .init(machine.stateBytes),
-            "The state's file. The log is not in it.")
+            "Size of the database file in bytes, excluding the WAL.")
         page.gauge(
             "etcd_mvcc_db_total_size_in_use_in_bytes", .init(machine.stateBytesInUse),
-            "What of the state's file is in use; the rest is used again.")
+            "Bytes of the database file in use. The rest is free for reuse.")
     }
 
     private func tellKeys(_ page: inout Exposition) {
@@ -126,55 +136,59 @@ extension Store {
         ] {
             page.counter(
                 "etcd_mvcc_\(name)_total", .init(metrics.applied(method)),
-                "Requests of this kind that were carried out here.")
+                "Number of \(name) requests applied by this member.")
         }
         page.counter(
             "etcd_mvcc_range_total", .init(metrics.answered(.range)),
-            "Ranges that were answered here.")
-        page.gauge("etcd_debugging_mvcc_keys_total", .init(mvcc.keyCount), "Keys.")
+            "Number of range requests served by this member.")
+        page.gauge("etcd_debugging_mvcc_keys_total", .init(mvcc.keyCount), "Number of keys.")
         page.gauge(
             "etcd_debugging_mvcc_current_revision", .init(mvcc.revision.rawValue),
-            "The newest revision here.")
+            "Current revision on this member.")
         page.gauge(
             "etcd_debugging_mvcc_compact_revision", .init(mvcc.compacted.rawValue),
-            "The revision that was compacted to.")
+            "Revision of the last compaction.")
         page.gauge(
-            "etcd_debugging_mvcc_watcher_total", .init(watches.count), "Watches on this member.")
+            "etcd_debugging_mvcc_watcher_total", .init(watches.count),
+            "Number of watches on this member.")
         page.gauge(
             "etcd_debugging_mvcc_slow_watcher_total", .init(watches.cursorCount),
-            "Watches that are behind, and go on from their place in history.")
+            "Number of unsynced watches, which are catching up from history.")
         page.gauge(
             "martlet_store_watch_cursors", .init(watches.cursorCount),
-            "The same: each costs a place, and no events are kept for it.")
+            "Number of unsynced watches. Each holds only a position in history, with no buffered "
+                + "events.")
         page.counter(
             "etcd_debugging_mvcc_events_total", .init(metrics.eventsMatched),
-            "Events that were matched against watches here.")
+            "Number of events matched against the watches on this member.")
     }
 
     private func tellClients(_ page: inout Exposition) {
         page.counter(
             "etcd_network_client_grpc_received_bytes_total", .init(metrics.received),
-            "Bytes of requests of clients.")
+            "Bytes received from clients.")
         page.counter(
             "etcd_network_client_grpc_sent_bytes_total", .init(metrics.sent),
-            "Bytes of answers to clients.")
+            "Bytes sent to clients.")
         page.gauge(
             "martlet_store_client_connections", .init(machine.connections),
-            "Connections of clients.")
+            "Number of open client connections.")
     }
 
     private func tellPeers(_ page: inout Exposition) {
         page.family(
-            "etcd_network_peer_sent_bytes_total", .counter, "Bytes of messages to a member.")
+            "etcd_network_peer_sent_bytes_total", .counter, "Bytes sent to each peer.")
         for peer in metrics.peers { page.sample(.init(peer.sent), ("To", hex(peer.id))) }
         page.family(
-            "etcd_network_peer_received_bytes_total", .counter, "Bytes of messages of a member.")
+            "etcd_network_peer_received_bytes_total", .counter, "Bytes received from each peer.")
         for peer in metrics.peers { page.sample(.init(peer.received), ("From", hex(peer.id))) }
         page.family(
             "etcd_network_peer_round_trip_time_seconds", .histogram,
-            "From a heartbeat to its answer, as the leader sees it.")
+            "Round-trip time of heartbeats, measured by the leader.")
         for peer in metrics.peers { page.samples(peer.roundTrip, ("To", hex(peer.id))) }
-        page.family("etcd_network_active_peers", .gauge, "1 while the connection to it is up.")
+        page.family(
+            "etcd_network_active_peers", .gauge,
+            "Whether the connection to a peer is up: 1 if so, 0 otherwise.")
         for id in machine.reachable {
             page.sample(.init(true), ("Local", own), ("Remote", hex(id)))
         }
@@ -187,20 +201,21 @@ extension Store {
         precondition(mvcc.leaseCount >= 0, "leases end once")
         page.counter(
             "etcd_debugging_lease_granted_total", .init(metrics.applied(.leaseGrant)),
-            "Leases granted.")
+            "Number of leases granted.")
         page.counter(
             "etcd_debugging_lease_revoked_total",
             .init(metrics.applied(.leaseRevoke) + metrics.leasesExpired),
-            "Leases that ended, by request or by time.")
+            "Number of leases revoked or expired.")
         page.counter(
-            "etcd_debugging_lease_renewed_total", .init(metrics.renewals), "Leases kept alive.")
+            "etcd_debugging_lease_renewed_total", .init(metrics.renewals),
+            "Number of keep-alive requests served by this member.")
         page.family(
-            "etcd_debugging_lease_ttl_total", .histogram, "Seconds that leases were granted for.")
+            "etcd_debugging_lease_ttl_total", .histogram, "TTLs of granted leases, in seconds.")
         page.samples(ticks: metrics.leaseTimes)
-        page.gauge("martlet_store_leases", .init(mvcc.leaseCount), "Leases that live.")
+        page.gauge("martlet_store_leases", .init(mvcc.leaseCount), "Number of active leases.")
         page.counter(
             "martlet_store_leases_expired_total", .init(metrics.leasesExpired),
-            "Leases that ended by time.")
+            "Number of leases expired.")
     }
 
     private func tellSnapshots(_ page: inout Exposition) {
@@ -208,51 +223,56 @@ extension Store {
             transfers.outgoing.isEmpty || raft.role == .leader, "only leaders send snapshots")
         page.histogram(
             "etcd_snap_db_save_total_duration_seconds", metrics.restores,
-            "Snapshots that came in: from the first piece until the state is in place.")
+            "Time to receive and install a snapshot, measured from its first chunk.")
         page.family(
-            "martlet_store_snapshots_total", .counter, "Transfers of snapshots, by how they ended.")
+            "martlet_store_snapshots_total", .counter, "Number of snapshot transfers by result.")
         page.sample(.init(metrics.snapshotsSent), ("way", "sent"))
         page.sample(.init(metrics.snapshotsFailed), ("way", "failed"))
         page.sample(.init(metrics.snapshotsReceived), ("way", "received"))
         page.family(
             "martlet_store_snapshot_resumptions_total", .counter,
-            "Receivers that had part of a snapshot: transfers that went on from there, or began anew."
+            "Number of transfers to a member with a partial snapshot, by whether they resumed or "
+                + "restarted."
         )
         page.sample(.init(metrics.snapshotsResumed), ("way", "resumed"))
         page.sample(.init(metrics.snapshotsRestarted), ("way", "restarted"))
         page.gauge(
             "martlet_store_snapshots_without_room", .init(transfers.withoutRoom(at: now).count),
-            "Members that have no room for the snapshot that they need; it is tried again.")
+            "Number of members without disk space for the snapshot they need. The transfer is "
+                + "retried.")
         page.gauge(
             "martlet_store_snapshots_sending", .init(transfers.outgoing.count),
-            "Snapshots on their way to other members.")
+            "Number of snapshots being sent to other members.")
         page.histogram(
             "martlet_store_checkpoint_seconds", metrics.checkpoints,
-            "Checkpoints, from when they were due.")
+            "Duration of checkpoints, including time queued for the database thread.")
         page.counter(
             "martlet_store_checkpoint_bytes_total", .init(metrics.checkpointBytes),
-            "Bytes of state that went into checkpoints.")
+            "Bytes of changes written by checkpoints.")
         page.gauge(
             "martlet_store_overlay_bytes", .init(mvcc.overlayBytes),
-            "Bytes of state that the next checkpoint will write.")
+            "Bytes of in-memory changes that the next checkpoint will write.")
     }
 
     private func tellProcess(_ page: inout Exposition) {
         page.counter(
             "process_cpu_seconds_total", .init(seconds: machine.processorTime),
-            "Processor time, in user and in kernel.")
+            "Total user and system CPU time in seconds.")
         page.gauge(
             "process_resident_memory_bytes", .init(machine.residentBytes),
-            "Memory that is really there.")
+            "Resident memory size in bytes.")
         page.gauge(
             "process_virtual_memory_bytes", .init(machine.virtualBytes),
-            "Address space; most of it is set aside for the state and costs nothing.")
-        page.gauge("process_open_fds", .init(machine.openDescriptors), "Open descriptors.")
-        page.gauge("process_max_fds", .init(machine.maximumDescriptors), "The most there may be.")
+            "Virtual memory size in bytes. Most of it is address space reserved for the database.")
+        page.gauge(
+            "process_open_fds", .init(machine.openDescriptors), "Number of open file descriptors.")
+        page.gauge(
+            "process_max_fds", .init(machine.maximumDescriptors),
+            "Maximum number of open file descriptors.")
         page.gauge(
             "process_start_time_seconds",
             .init(seconds: Instant.Span(nanoseconds: machine.started.nanoseconds)),
-            "When the process started, since 1970.")
+            "Start time of the process in seconds since the Unix epoch.")
     }
 
     // MARK: Names of our own
@@ -261,7 +281,8 @@ extension Store {
         precondition(
             proposals.bytes >= 0 && reads.count >= 0, "nobody gives back more than they hold")
         page.family(
-            "martlet_store_requests_total", .counter, "Calls that ended, by method and outcome.")
+            "martlet_store_requests_total", .counter,
+            "Number of completed requests by method and outcome.")
         for (number, count) in metrics.answered.enumerated() where count > 0 {
             page.sample(
                 .init(count), ("method", Metrics.name(of: UInt32(number))), ("outcome", "ok"))
@@ -273,41 +294,43 @@ extension Store {
         }
         page.family(
             "martlet_store_slow_operations_total", .counter,
-            "Operations over the limit, by what they waited for most.")
+            "Number of operations that reached the slow-operation threshold, by main cause.")
         for (cause, count) in zip(SlowOperation.Cause.names, slow.counts) {
             page.sample(.init(count), ("cause", cause))
         }
         page.gauge(
             "martlet_store_recorded_events", .init(recorder.count),
-            "Events in the flight recorder.")
+            "Number of events in the flight recorder.")
         page.gauge(
-            "martlet_store_recorded_bytes", .init(recorder.byteCount), "Bytes of them.")
+            "martlet_store_recorded_bytes", .init(recorder.byteCount),
+            "Size of the events in the flight recorder in bytes.")
         page.counter(
             "martlet_store_proposals_refused_total", .init(metrics.refusals.count(of: .overloaded)),
-            "Calls that were refused because too much was waiting.")
+            "Number of requests rejected because this member was overloaded.")
         page.gauge(
             "martlet_store_waiting_bytes", .init(proposals.bytes),
-            "Bytes of writes that were taken and are not answered yet.")
+            "Size of pending proposals in bytes.")
         page.gauge(
-            "martlet_store_waiting_reads", .init(reads.count), "Linearizable reads that wait.")
+            "martlet_store_waiting_reads", .init(reads.count),
+            "Number of pending linearizable reads.")
     }
 
     private func tellStages(_ page: inout Exposition) {
         page.histogram(
             "martlet_store_write_seconds", metrics.writes,
-            "Writes of this member's clients, from arrival until carried out.")
+            "Latency of client writes on this member, from arrival until applied.")
         page.histogram(
             "martlet_store_read_seconds", metrics.reads,
-            "Linearizable reads of this member's clients, from arrival until answered.")
+            "Latency of linearizable reads on this member, from arrival until served.")
         page.histogram(
             "martlet_store_turn_seconds", metrics.turns,
-            "Turns of the loop: how long nobody else was served, whatever was done.")
+            "Processing time per event loop iteration, during which no other request is served.")
         page.family(
             "martlet_store_stage_seconds", .histogram,
-            "The stages of a write. queue: from arrival until its entry goes to the disk, or to the "
-                + "leader. sync: until it is durable here. replicate: from the disk's start until "
-                + "a majority has it. apply: carrying out what a turn committed. reply: handing a "
-                + "turn's answers to the kernel.")
+            "Write latency by stage. queue: from arrival until the entry is sent to the WAL or "
+                + "the leader. sync: WAL write until durable on this member. replicate: WAL write "
+                + "until committed by a quorum. apply: applying the entries committed in one loop "
+                + "iteration. reply: writing one iteration's responses to the sockets.")
         for (stage, values) in [
             ("queue", metrics.queue), ("sync", metrics.sync), ("replicate", metrics.replicate),
             ("apply", metrics.apply), ("reply", metrics.reply),
@@ -318,14 +341,16 @@ extension Store {
 
     private func tellMembers(_ page: inout Exposition) {
         precondition(!members.isEmpty || raft.role != .leader, "a leader leads somebody")
-        page.family("martlet_store_members", .gauge, "Members of the cluster, by seat.")
+        page.family(
+            "martlet_store_members", .gauge, "Number of cluster members by role (voter or learner)."
+        )
         let learners = members.count { $0.isLearner }
         precondition(learners <= members.count, "learners are members")
         page.sample(.init(members.count - learners), ("seat", "voter"))
         page.sample(.init(learners), ("seat", "learner"))
         page.family(
             "martlet_store_member_lag_entries", .gauge,
-            "Entries that a member does not hold durably yet, as the leader knows.")
+            "Number of log entries by which each member lags, as seen by the leader.")
         for member in raft.progress {
             let behind = raft.lastIndex.rawValue - min(member.match, raft.lastIndex).rawValue
             page.sample(.init(behind), ("member", hex(member.id)))

@@ -137,10 +137,10 @@ extension Store {
         var request = try SessionOpenRequest(request: body)
         guard Limits.sessionTimeToLive.contains(request.ttl) else {
             throw .invalid(
-                "a session lives 1 to \(Limits.sessionTimeToLive.upperBound) seconds unused, not "
+                "session TTL must be 1 to \(Limits.sessionTimeToLive.upperBound) seconds, not "
                     + "\(request.ttl)")
         }
-        guard request.id >= 0 else { throw .invalid("session id \(request.id) is negative") }
+        guard request.id >= 0 else { throw .invalid("session ID \(request.id) is negative") }
         guard request.id == 0 else { return propose(call, body) }
         request.id = Int64(chance.next() >> 1) | 1
         precondition(request.id > 0, "every session has an id")
@@ -157,13 +157,14 @@ extension Store {
         let isIdle = request.method == 0
         guard isIdle == (request.sequence == 0), !isIdle || request.body.isEmpty else {
             throw .invalid(
-                "a request without a method has the sequence 0 and no body, and others not")
+                "sequence must be 0 and the body empty if no method is set; otherwise sequence "
+                    + "must not be 0")
         }
         guard request.sequence >= 0, request.acknowledgedBelow >= 0,
             isIdle || request.acknowledgedBelow <= request.sequence
         else {
             throw .invalid(
-                "acknowledged_below is \(request.acknowledgedBelow) with the sequence "
+                "invalid acknowledged_below \(request.acknowledgedBelow) for sequence "
                     + "\(request.sequence)")
         }
         guard !isIdle else { return propose(call, body) }
@@ -213,21 +214,20 @@ extension Refusal {
             switch Method(rawValue: Int32(truncatingIfNeeded: method)) {
             case .range, .watch, .leaseTimeToLive, .leaseList, .treeWatch, .status, .memberList,
                 .memberWatch:
-                "it changes nothing; ask again as often as you like"
+                "it is read-only and safe to retry"
             case .leaseKeepAlive, .leaseKeepAliveMany, .alarms, .quotaSet, .sessionOpen,
                 .sessionClose:
-                "asking for it twice is as good as once"
+                "it is idempotent and safe to retry"
             case .authEnable, .authDisable, .userAdd, .userDelete, .userPassword, .userGrantRole,
                 .userRevokeRole, .roleAdd, .roleDelete, .roleGrant, .roleRevoke:
-                "changes of users and roles say how things shall be, so that asking for one twice "
-                    + "changes nothing more; and a session would keep what is secret of them"
+                "user and role changes are idempotent, and a session would store their secrets"
             case .memberAdd, .memberRemove, .memberPromote, .memberUpdate, .memberReplace,
                 .moveLeader:
-                "changes of members say how things shall be; look at the members and ask again"
+                "membership changes are idempotent; check the member list and retry"
             default: nil
             }
         return .invalid(
-            "method \(method) cannot be carried out by a session" + (why.map { ": \($0)" } ?? ""))
+            "method \(method) cannot be used in a session" + (why.map { ": \($0)" } ?? ""))
     }
 }
 
@@ -241,7 +241,7 @@ extension Store {
             let count = sessionCount
             guard count < Limits.clientSessions else {
                 throw Refusal(
-                    .overloaded, "there are \(count) sessions, the most there may be; close some")
+                    .overloaded, "too many sessions: the limit is \(count); close unused sessions")
             }
             setSessionCount(count + 1)
             own(session: request.id)
@@ -287,7 +287,7 @@ extension Store {
             throw Refusal(
                 .sequencePassed,
                 "write \(request.sequence) of session \(LeaseID(rawValue: session.id)) was "
-                    + "acknowledged before; its answer is forgotten")
+                    + "already acknowledged; its response has been discarded")
         }
         let key = Shelf.answer(session.id, request.sequence)
         if let record = mvcc.record(.sessions, key.span) {
@@ -308,8 +308,8 @@ extension Store {
         guard session.answers < Limits.sessionAnswers, session.bytes < Limits.sessionBytes else {
             throw Refusal(
                 .overloaded,
-                "session \(LeaseID(rawValue: session.id)) has \(session.answers) answers of "
-                    + "\(session.bytes) bytes that were not acknowledged")
+                "session \(LeaseID(rawValue: session.id)) has too many unacknowledged responses "
+                    + "(responses: \(session.answers), bytes: \(session.bytes))")
         }
     }
 
@@ -414,7 +414,7 @@ extension Store {
             Rare.sessionEnded.mark()
             throw Refusal(
                 .sessionNotFound,
-                "session \(LeaseID(rawValue: id)) does not exist or has ended; open a new one")
+                "session \(LeaseID(rawValue: id)) not found or expired; open a new one")
         }
         precondition(session.id == id, "a session is found under its id")
         precondition(session.acknowledged > 0, "writes are counted from one")

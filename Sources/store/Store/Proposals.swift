@@ -466,8 +466,8 @@ extension Store {
             for number in batch.first..<(batch.first + UInt64(batch.count)) {
                 giveUp(
                     number, .outcomeUnknown,
-                    "this member's state was replaced while the write was on its way; read the key "
-                        + "to see whether it was made")
+                    "outcome unknown: this member installed a snapshot while the write was in "
+                        + "flight; read the key to check whether it was applied")
             }
             _ = proposals.remove(at: position)
             precondition(
@@ -506,8 +506,8 @@ extension Store {
             } else if waiter.stream != 0 {
                 giveUp(
                     number, .deadlineExceeded,
-                    "no majority confirmed the write in time; it may still be made. "
-                        + (raft.leader == nil ? "No leader is known." : "Try again."))
+                    "write timed out waiting for quorum; it may still be applied. "
+                        + (raft.leader == nil ? "The cluster has no leader." : "Try again."))
             }
         }
         proposals.deadline = next

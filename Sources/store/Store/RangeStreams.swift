@@ -85,7 +85,9 @@ extension Store {
         guard sessions[call.session] != nil else { return }
         guard sessions.rangeCount < Limits.rangeStreams else {
             throw Refusal(
-                .overloaded, "\(sessions.rangeCount) ranges are under way on this member, its limit"
+                .overloaded,
+                "too many range requests in progress on this member: the limit is "
+                    + "\(sessions.rangeCount)"
             )
         }
         var query = query
@@ -212,7 +214,9 @@ extension Store {
         }
         guard others + sorting.bytes <= settings.sortedBytes else {
             throw Refusal(
-                .overloaded, "ranges that are being sorted hold \(others) bytes on this member")
+                .overloaded,
+                "not enough memory to sort the range: other sorted ranges are using \(others) "
+                    + "bytes on this member")
         }
         cursor.sorting = sorting
         cursor.checkInvariants()
@@ -283,8 +287,8 @@ extension Store {
     private func checkWindow(_ session: SessionID, _ stream: UInt32) throws(Refusal) {
         guard sessions.isWindowOpen(session, stream) else { return }
         throw .invalid(
-            "a pair does not fit into this stream's credit; ask again with at least "
-                + "\(Limits.widestWindow) bytes")
+            "a key-value pair exceeds the stream's flow-control window; retry with a window of at "
+                + "least \(Limits.widestWindow) bytes")
     }
 
     private mutating func keep(

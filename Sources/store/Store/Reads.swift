@@ -207,8 +207,8 @@ extension Store {
             refuse(
                 read.call.session, read.call.stream, read.call.method,
                 raft.leader == nil ? .noLeader : .deadlineExceeded,
-                "no majority confirmed the read in time"
-                    + (raft.leader == nil ? ": no leader is known" : ""))
+                "read timed out waiting for quorum"
+                    + (raft.leader == nil ? ": the cluster has no leader" : ""))
         }
         startReads()
         reads.checkInvariants()

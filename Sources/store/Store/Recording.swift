@@ -54,11 +54,11 @@ package struct Recording: Sendable {
 
         package var description: String {
             switch self {
-            case .notOne: "this is no recording: it does not begin with MARTREC1"
-            case .cutShort(let place): "the recording is cut short at byte \(place)"
-            case .damaged(let place): "the recording is damaged at byte \(place)"
+            case .notOne: "not a recording: the file does not start with MARTREC1"
+            case .cutShort(let place): "the recording is truncated at byte \(place)"
+            case .damaged(let place): "the recording is corrupt at byte \(place)"
             case .unreadable(let why): why
-            case .tooLong(let limit): "the recording is longer than \(limit) bytes"
+            case .tooLong(let limit): "the recording exceeds the limit of \(limit) bytes"
             }
         }
     }

@@ -53,10 +53,13 @@ extension Store {
         precondition(!performing, "requests come between steps")
         _ = try RecordingRequest(request: body)
         guard recorder.isOn else {
-            throw .invalid("this member records nothing; start it with --recording 16MiB")
+            throw .invalid(
+                "the flight recorder is disabled on this member; start it with --recording 16MiB")
         }
         guard recordings.count < Limits.recordings else {
-            throw Refusal(.overloaded, "\(recordings.count) recordings are being sent already")
+            throw Refusal(
+                .overloaded,
+                "too many recording downloads in progress (\(recordings.count)); retry later")
         }
         guard sessions.add(call.stream, to: call.session, .recording) else { return }
         recordings.append(

@@ -17,7 +17,7 @@ struct Refusal: Swift.Error {
     static func invalid(_ message: String) -> Refusal { Refusal(.invalidArgument, message) }
 
     static func unknownMethod(_ method: UInt32) -> Refusal {
-        Refusal(.unknownMethod, "method \(method) is not known to this member")
+        Refusal(.unknownMethod, "method \(method) is not supported by this member")
     }
 
     init(_ fault: MessageFault) {

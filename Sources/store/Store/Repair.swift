@@ -115,8 +115,8 @@ extension Store {
         default:
             throw Refusal(
                 .noLeader,
-                "\(name(of: identity.member)) does not trust its own data and is getting a fresh "
-                    + "copy; ask another member")
+                "\(name(of: identity.member)) has corrupt data and is being repaired from the "
+                    + "leader; try another member")
         }
     }
 }

@@ -53,7 +53,7 @@ extension Store {
         let membership = MembershipMessage.raft(decoding: mvcc.membership)
         if request.giveUp {
             guard var plan = replacement else {
-                throw Refusal(.memberNotFound, "no member is being replaced")
+                throw Refusal(.memberNotFound, "no member replacement is in progress")
             }
             plan.givenUp = true
             keep(plan)
@@ -75,11 +75,12 @@ extension Store {
         if let plan = replacement {
             throw Refusal(
                 .membershipBusy,
-                "member '\(plan.oldName)' is being replaced by '\(plan.name)'; wait, or give it up")
+                "member '\(plan.oldName)' is being replaced by '\(plan.name)'; wait for the "
+                    + "replacement to finish, or cancel it")
         }
         let old = MemberID(rawValue: request.oldID)
         guard let leaving = membership[old].map(MemberMessage.init(member:)) else {
-            throw Refusal(.memberNotFound, "no member has the id \(hex(old))")
+            throw Refusal(.memberNotFound, "member \(hex(old)) not found")
         }
         let new = MemberID(rawValue: request.newID)
         let others = membership.members.filter { $0.id != old }.map(MemberMessage.init(member:))
@@ -89,8 +90,8 @@ extension Store {
         guard !isTaken, new != .none, membership[new] == nil, !strangers.wasRemoved(new) else {
             throw Refusal(
                 .memberExists,
-                "another member has the name '\(request.name)', the address "
-                    + "\(request.peerAddress) or that id")
+                "another member already uses the name '\(request.name)', the peer address "
+                    + "\(request.peerAddress) or the requested ID")
         }
         precondition(
             old != new && membership[old] != nil, "one who is there makes way for one who is not")

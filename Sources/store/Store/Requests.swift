@@ -194,7 +194,7 @@ enum Request {
                 if error.error.code == .valueTooLarge { throw error }
             }
         }
-        throw .invalid("request of \(body.count) bytes is over the limit of \(Limits.request)")
+        throw .invalid("request is too large: \(body.count) bytes, the limit is \(Limits.request)")
     }
 
     static func check(put body: Bytes) throws(Refusal) {
@@ -225,7 +225,7 @@ enum Request {
     static func check(compact body: Bytes, _ state: MVCC) throws(Refusal) {
         let request = try CompactRequest(request: body)
         guard request.revision > 0 else {
-            throw .invalid("compaction to revision \(request.revision): revisions begin at 1")
+            throw .invalid("cannot compact to revision \(request.revision): revisions start at 1")
         }
     }
 
@@ -233,7 +233,7 @@ enum Request {
         guard MVCC::Limits.timeToLive.contains(request.ttl) else {
             throw Refusal(MVCC::Failure.invalidTTL(MVCC::Limits.timeToLive))
         }
-        guard request.id >= 0 else { throw .invalid("lease id \(request.id) is negative") }
+        guard request.id >= 0 else { throw .invalid("lease ID \(request.id) is negative") }
         precondition(request.ttl > 0, "a lease lives for a while")
     }
 }

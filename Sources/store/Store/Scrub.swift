@@ -230,7 +230,7 @@ extension Store {
             last <= mark.index.rawValue, journal.newestSegment != bad
         else { return }
         scrub.bad = nil
-        scrub.note("log segment \(bad) was dropped: a checkpoint holds what was in it")
+        scrub.note("removed WAL segment \(bad): a checkpoint covers all of its entries")
         if let released = checkpointing.trim(through: last, keeping: 0) {
             raftStep(.compacted(upTo: LogIndex(rawValue: released), mark: mark))
         }
@@ -243,7 +243,7 @@ extension Store {
         guard repair.isSound else { return }
         precondition(!performing, "damage is told between steps")
         guard !hasPeers else {
-            scrub.note("the state is replaced by another member's")
+            scrub.note("replacing the database with a snapshot from the leader")
             return doubt(since: mvcc.mark.index + 1)
         }
         guard raft.role == .leader else { return }

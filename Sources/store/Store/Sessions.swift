@@ -281,7 +281,7 @@ extension Store {
         guard sessions.stream(session, stream) != nil else {
             return cancelAsking(CallKey(session: session, stream: stream))
         }
-        end(session, stream, Refusal(.cancelled, "cancelled by the caller"))
+        end(session, stream, Refusal(.cancelled, "cancelled by the client"))
     }
 
     /// Ends a stream with an error.

@@ -275,16 +275,18 @@ extension Store {
 
     private func words(_ cause: SlowOperation.Cause) -> String {
         switch cause {
-        case .noLeader: "without a leader"
-        case .queue: "behind writes that came before"
-        case .sync: "for this member's disk to sync"
+        case .noLeader: "waiting for a leader"
+        case .queue: "queued behind earlier writes"
+        case .sync: "waiting for this member's disk to sync"
         case .quorum(let member?):
-            "for a majority; member '\(nameOfMember(member))' was the last needed"
+            "waiting for quorum, which member '\(nameOfMember(member))' completed"
         case .quorum(nil):
-            "until the leader\(raft.leader.map { " '\(nameOfMember($0))'" } ?? "") told of a majority"
+            "waiting for the leader\(raft.leader.map { " '\(nameOfMember($0))'" } ?? "") to "
+                + "confirm quorum"
         case .work(let commands, let reads):
-            "to carry out \(commands) commands and \(reads) reads"
-        case .credit: "until the caller took what was sent"
+            "processing \(commands) command\(commands == 1 ? "" : "s") and \(reads) "
+                + "read\(reads == 1 ? "" : "s")"
+        case .credit: "waiting for the client to read the response"
         }
     }
 

@@ -142,8 +142,9 @@ extension Store {
     }
 
     private func words(of alarm: Alarm) -> String {
-        "no space on member '\(plainName(of: MemberID(rawValue: alarm.member)))': \(alarm.words). Delete "
-            + "keys and compact, or free space there; writes go on by themselves below 90 %"
+        "no space on member '\(plainName(of: MemberID(rawValue: alarm.member)))': \(alarm.words). "
+            + "Delete keys and compact, or free disk space; writes resume automatically when "
+            + "usage drops below 90%"
     }
 }
 

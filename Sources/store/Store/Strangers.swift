@@ -60,24 +60,25 @@ extension Store {
             Rare.removedMemberSpeaks.mark()
             return Dismissal(
                 member: id, code: .memberRemoved,
-                words: "this member was removed from the cluster; to take part again, empty its "
-                    + "data directory and join anew")
+                words: "this member was removed from the cluster; to rejoin, empty its data "
+                    + "directory and start it with --join")
         }
         if let known = strangers.birth(of: id), birth != 0, birth != known {
             Rare.rebornMemberSpeaks.mark()
             return Dismissal(
                 member: id, code: .identityLost,
-                words: "this member's data is not what it had: with what is lost it may have "
-                    + "promised votes, so it must not come back under its old id. Replace it: "
-                    + "'martlet store member replace \(plainName(of: id)) …', then start it with an "
-                    + "empty data directory and --join")
+                words:
+                    "this member's data directory was lost or replaced, so it may have forgotten "
+                    + "votes and cannot rejoin under its old ID. Run 'martlet store member "
+                    + "replace \(plainName(of: id)) …', then start it with an empty data "
+                    + "directory and --join")
         }
         guard ClusterVersion(rawValue: max(1, version)) >= versions.cluster else {
             Rare.oldProgramSpeaks.mark()
             return Dismissal(
                 member: id, code: .versionTooLow,
-                words: "the cluster is at version \(versions.cluster.name), and this program "
-                    + "knows only up to 0.\(max(1, version)); install the newer one")
+                words: "the cluster is at version \(versions.cluster.name), but this member only "
+                    + "supports versions up to 0.\(max(1, version)); upgrade it")
         }
         return nil
     }
@@ -89,9 +90,10 @@ extension Store {
         if strangers.contested != raft.term {
             strangers.contested = raft.term
             effects.notices.append(
-                "member '\(plainName(of: sender))' claims to lead term \(raft.term.rawValue), which "
-                    + "'\(plainName(of: raft.leader ?? .none))' leads; nothing is taken from it. One of "
-                    + "them lost what it had promised, or is not who it says: look at both")
+                "member '\(plainName(of: sender))' claims to be the leader of term "
+                    + "\(raft.term.rawValue), but '\(plainName(of: raft.leader ?? .none))' is; "
+                    + "ignoring its messages. One of them has lost its Raft state or is using the "
+                    + "wrong identity; check both")
         }
         precondition(strangers.contested == raft.term, "one word about each term")
         return true
@@ -169,7 +171,7 @@ extension Store {
     mutating func haltsAt(_ append: Wire::AppendRequest) -> Bool {
         for entry in append.entries {
             guard case .unrecognized(let kind) = entry.kind else { continue }
-            halt(at: LogIndex(rawValue: entry.index), "a kind of entry \(kind)")
+            halt(at: LogIndex(rawValue: entry.index), "entry type \(kind)")
             return true
         }
         return false

@@ -39,7 +39,7 @@ extension Transaction.Compare {
             case .greater: .greater
             case .less: .less
             case .notEqual: .notEqual
-            default: throw .invalid("compare result \(compare.result) is not known")
+            default: throw .invalid("unknown compare result \(compare.result)")
             }
         let target: Target =
             switch compare.target {
@@ -48,7 +48,7 @@ extension Transaction.Compare {
             case .mod: .mod(Revision(rawValue: compare.number))
             case .lease: .lease(LeaseID(rawValue: compare.number))
             case .value: .value(compare.value)
-            default: throw .invalid("compare target \(compare.target) is not known")
+            default: throw .invalid("unknown compare target \(compare.target)")
             }
         self.init(
             range: try KeyRange(compare.key, compare.rangeEnd), relation: relation, target: target)
@@ -72,7 +72,7 @@ extension Transaction.Operation {
             self = .delete(
                 try KeyRange(request.key, request.rangeEnd), previous: request.previous)
         case .txn(let request): self = .transaction(try Transaction(request))
-        case nil: throw .invalid("an operation of the transaction is empty")
+        case nil: throw .invalid("transaction contains an empty operation")
         }
     }
 }
@@ -84,7 +84,7 @@ extension RangeQuery {
             throw .invalid("revision \(request.revision) is negative")
         }
         guard request.limitBytes >= 0 else {
-            throw .invalid("limit of \(request.limitBytes) bytes is negative")
+            throw .invalid("byte limit \(request.limitBytes) is negative")
         }
         self.init(
             try KeyRange(request.key, request.rangeEnd),
@@ -102,7 +102,7 @@ extension RangeQuery {
         switch order {
         case .unsorted, .ascending: false
         case .descending: true
-        case .unrecognized(let number): throw .invalid("sort order \(number) is not known")
+        case .unrecognized(let number): throw .invalid("unknown sort order \(number)")
         }
     }
 }
@@ -115,7 +115,7 @@ extension RangeQuery.Target {
         case .byCreate: self = .create
         case .byMod: self = .mod
         case .byValue: self = .value
-        case .unrecognized(let number): throw .invalid("sort target \(number) is not known")
+        case .unrecognized(let number): throw .invalid("unknown sort target \(number)")
         }
     }
 }
@@ -127,7 +127,7 @@ extension RangeQuery.Filter {
             request.maxCreateRevision,
         ]
         guard bounds.allSatisfy({ $0 >= 0 }) else {
-            throw .invalid("a bound of revisions is negative")
+            throw .invalid("revision filters must not be negative")
         }
         self.init(
             minMod: Revision(rawValue: bounds[0]), maxMod: Revision(rawValue: bounds[1]),

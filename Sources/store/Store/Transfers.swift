@@ -327,8 +327,8 @@ extension Store {
         metrics.snapshotsRestarted += 1
         Rare.snapshotLaidOutOtherwise.mark()
         effects.notices.append(
-            "the snapshot for \(name(of: old.to)) begins anew: the part of it that is there came from "
-                + "another member, whose records are laid out otherwise")
+            "restarting the snapshot transfer to \(name(of: old.to)): its partial snapshot came "
+                + "from another member with a different record layout")
         let id = transfers.number()
         transfers.outgoing[position] = .init(
             id: id, to: old.to, lastProgress: now, lastSent: now, isResumable: false)
@@ -535,8 +535,9 @@ extension Store {
         precondition(chunk.lastIndex > mvcc.mark.index, "the state that comes in is newer")
         if let before = transfers.incoming?.identity, before != identity {
             effects.notices.append(
-                "the snapshot that comes in begins anew: \(name(of: member)) sends the state of entry "
-                    + "\(chunk.lastIndex), and a part of that of entry \(before.mark.index) is here"
+                "restarting the incoming snapshot: \(name(of: member)) is sending index "
+                    + "\(chunk.lastIndex), but the partial snapshot on disk is for index "
+                    + "\(before.mark.index)"
             )
         }
         transfers.incoming = .init(

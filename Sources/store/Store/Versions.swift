@@ -131,9 +131,9 @@ extension Store {
         precondition(
             known >= .first && known <= .newest, "what is known is known since some version")
         guard versions.cluster < .newest else { return }
-        if known > .first { try require(known, for: "this call") }
+        if known > .first { try require(known, for: "this request") }
         if let since = try ClusterVersion.since(method, body) {
-            try require(since, for: "something in this call")
+            try require(since, for: "a feature used by this request")
         }
     }
 
@@ -145,11 +145,12 @@ extension Store {
         let names = late.map { "'\($0.name)'" }.joined(separator: ", ")
         throw Refusal(
             .versionTooLow,
-            "\(what) needs cluster version \(version.name), and this one has "
+            "\(what) requires cluster version \(version.name), but the cluster is at "
                 + "\(versions.cluster.name)"
                 + (late.isEmpty || raft.role != .leader
-                    ? "; it is raised when all members run \(version.name) or later"
-                    : ": not yet heard that \(names) can do it; upgrade there, or start it"))
+                    ? "; the version is raised when all members run \(version.name) or later"
+                    : ": waiting for \(names) to report support for it; upgrade or start "
+                        + "\(late.count == 1 ? "that member" : "those members")"))
     }
 
     func supported(by id: MemberID) -> ClusterVersion? {
@@ -210,9 +211,9 @@ extension Store {
                 precondition(
                     command.body.upperBound <= payload.count, "a command lies in its batch")
                 guard wanted > settings.supportedVersion else { continue }
-                return "the cluster goes to version \(wanted.name)"
+                return "an upgrade to cluster version \(wanted.name)"
             }
-            if ClusterVersion.since(command.method) == nil { return "a method \(command.method)" }
+            if ClusterVersion.since(command.method) == nil { return "method \(command.method)" }
         }
         return nil
     }
@@ -224,9 +225,9 @@ extension Store {
         precondition(!what.isEmpty, "who halts says why")
         Rare.halted.mark()
         effects.halted =
-            "entry \(index.rawValue) of the log holds what this program (version "
-            + "\(settings.supportedVersion.name)) does not know: \(what). Install the newer "
-            + "program again, or remove this member"
+            "log entry \(index.rawValue) contains \(what), which this member (version "
+            + "\(settings.supportedVersion.name)) does not support. Reinstall the newer "
+            + "version, or remove this member"
     }
 
     mutating func answerVersion(_ call: Call, _ body: Bytes) throws(Refusal) {
@@ -250,10 +251,10 @@ extension Store {
         let version = ClusterVersion(rawValue: wanted)
         guard version < versions.cluster else {
             return version > ClusterVersion.newest
-                ? "version \(version.name) is not known to this member" : ""
+                ? "version \(version.name) is not supported by this member" : ""
         }
-        return "the cluster is at version \(versions.cluster.name), and data of it cannot be read "
-            + "by \(version.name): export the keys, found a cluster of \(version.name) programs "
+        return "the cluster is at version \(versions.cluster.name), and version \(version.name) "
+            + "cannot read its data: export the keys, create a new \(version.name) cluster "
             + "and import them there"
     }
 }

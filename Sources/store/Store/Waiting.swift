@@ -62,7 +62,7 @@ extension Store {
         if arrival.asking.isCancelled {
             Rare.lockCancelledOnItsWay.mark()
             giveUpPlace(place.key, place.create)
-            return refuse(arrival, Refusal(.cancelled, "cancelled by the caller"))
+            return refuse(arrival, Refusal(.cancelled, "cancelled by the client"))
         }
         guard facts?.create.rawValue == place.create else {
             Rare.placeLostAtOnce.mark()
@@ -72,7 +72,9 @@ extension Store {
             return grant(arrival.call, arrival.method, place.key, place.create, arrival.kept)
         }
         guard place.mayWait else {
-            return refuse(arrival, Refusal(.notHeld, "another is before '\(place.key.text)'"))
+            return refuse(
+                arrival,
+                Refusal(.notHeld, "another client is ahead of '\(place.key.text)' in the queue"))
         }
         stand(arrival)
     }
@@ -84,7 +86,9 @@ extension Store {
             return refuse(
                 arrival,
                 Refusal(
-                    .overloaded, "\(lines.standing.count) callers wait for locks here, the limit"))
+                    .overloaded,
+                    "too many clients waiting for locks on this member: the limit is "
+                        + "\(lines.standing.count)"))
         }
         let call = arrival.call
         guard sessions.add(call.stream, to: call.session, .standing) else { return }
@@ -124,7 +128,7 @@ extension Store {
         } catch {
             return Refusal(error)
         }
-        return Refusal(.notHeld, "the key '\(key.text)' was deleted while it stood in line")
+        return Refusal(.notHeld, "key '\(key.text)' was deleted while it was waiting in the queue")
     }
 
     private mutating func tend(_ line: Int) {
@@ -250,7 +254,8 @@ extension Store {
                 call, standing,
                 Refusal(
                     .deadlineExceeded,
-                    "it was not the turn of '\(standing.key.text)' in time; its place was given up")
+                    "timed out waiting for the lock or election; removing '\(standing.key.text)' "
+                        + "from the queue")
             )
             giveUpPlace(of: standing)
         }
@@ -300,7 +305,9 @@ extension Store {
         let request = try ElectionObserveRequest(request: body)
         guard lines.observers.count < Limits.observers else {
             throw Refusal(
-                .overloaded, "this member has \(lines.observers.count) observers, its limit")
+                .overloaded,
+                "too many election observers on this member: the limit is "
+                    + "\(lines.observers.count)")
         }
         guard sessions.add(call.stream, to: call.session, .observer) else { return }
         let line = openLine(Store.prefix(of: request.name))
@@ -332,7 +339,9 @@ extension Store {
             guard sessions.isWindowOpen(call.session, call.stream) else { return }
             return endObserver(
                 call,
-                .invalid("the leader's value does not fit into this stream's credit; give more"))
+                .invalid(
+                    "the leader's value exceeds the stream's flow-control window; use a larger "
+                        + "window"))
         }
         precondition(lines.isOpen(observer.line), "somebody observes it")
         sessions.spend(size, call.session, call.stream)

@@ -301,7 +301,8 @@ extension Store {
             throw .invalid("start revision \(request.startRevision) is negative")
         }
         guard watches.count < Limits.watches else {
-            throw Refusal(.overloaded, "this member has \(watches.count) watches, its limit")
+            throw Refusal(
+                .overloaded, "too many watches on this member: the limit is \(watches.count)")
         }
         let start = request.startRevision
         if start > mvcc.revision.rawValue + 1 { Rare.watchOfFuture.mark() }
@@ -352,8 +353,8 @@ extension Store {
         let interval = Instant.Span.milliseconds(UInt64(request.progressIntervalMs))
         guard interval >= Limits.progressInterval else {
             throw .invalid(
-                "a progress interval of \(request.progressIntervalMs) ms is too short; ask for "
-                    + "100 ms or more")
+                "progress interval of \(request.progressIntervalMs) ms is too short: the minimum "
+                    + "is 100 ms")
         }
         return interval
     }
@@ -670,8 +671,9 @@ extension Store {
             return endWatch(
                 id,
                 .invalid(
-                    "an event at revision \(page.revision) does not fit into this stream's credit; "
-                        + "watch again with at least \(Wire::Limits.maximumFrame) bytes"))
+                    "an event at revision \(page.revision) exceeds the stream's flow-control "
+                        + "window; watch again with a window of at least "
+                        + "\(Wire::Limits.maximumFrame) bytes"))
         } else {
             return
         }
@@ -751,7 +753,7 @@ extension Store {
         for stream in request.stream == 0 ? streams : [request.stream] {
             guard case .watch(let id)? = sessions.stream(call.session, stream)?.kind else {
                 guard request.stream == 0 else {
-                    throw .invalid("stream \(stream) is no watch of this connection")
+                    throw .invalid("stream \(stream) is not a watch on this connection")
                 }
                 continue
             }

@@ -12,248 +12,262 @@ import Wire
 /// What an operator may say, on the command line or, with the same names, in the config file. The
 /// command line wins.
 struct Flags: ParsableArguments {
-    @Option(help: "This member's name, unique in the cluster. Default: 'default'.")
+    @Option(help: "Member name, unique in the cluster. Default: 'default'.")
     var name: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where data is kept. Default: /var/lib/martlet/store/NAME.", valueName: "directory"))
+            "Data directory. Default: /var/lib/martlet/store/NAME.", valueName: "directory"))
     var data: String?
 
     @Option(
         help: ArgumentHelp(
-            "Config file: lines 'key = value' with the names of these flags. Default: "
-                + "/etc/martlet/store/NAME.conf, if it is there.", valueName: "file"))
+            "Configuration file of 'key = value' lines, with flag names as keys. Default: "
+                + "/etc/martlet/store/NAME.conf, if it exists.", valueName: "file"))
     var config: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where clients of this machine connect. May be repeated. Default: "
-                + "/run/martlet/store.sock, if nothing else is listened on.", valueName: "path"))
+            "Unix socket to listen on for local clients. May be repeated. Default: "
+                + "/run/martlet/store.sock, if there is no other client listener.",
+            valueName: "path"))
     var listenUnix: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Group that may use the unix socket (mode 0660). Default: 'martlet', if you may give it that.",
+            "Group that owns the Unix socket (mode 0660). Default: 'martlet', if that group "
+                + "exists and the daemon runs as root or belongs to it.",
             valueName: "group"))
     var socketGroup: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where clients connect by TCP. May be repeated.", valueName: "host:port"))
+            "TCP address to listen on for client traffic. May be repeated.", valueName: "host:port")
+    )
     var listen: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Where other members connect. Default: 127.0.0.1:2380.", valueName: "host:port"))
+            "TCP address to listen on for peer traffic. Default: 127.0.0.1:2380.",
+            valueName: "host:port"))
     var peerListen: String?
 
     @Option(
         help: ArgumentHelp(
-            "Certificate (PEM) that clients see by TCP; with it they speak TLS 1.3. A member's "
-                + "certificate serves among members too.", valueName: "file"))
+            "Server certificate (PEM) for TCP clients; enables TLS 1.3. A member certificate is "
+                + "also used for peer traffic.", valueName: "file"))
     var certFile: String?
 
-    @Option(help: ArgumentHelp("Its key, mode 0600.", valueName: "file"))
+    @Option(help: ArgumentHelp("Private key for --cert-file (mode 0600).", valueName: "file"))
     var keyFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Authorities (PEM) that vouch for clients.", valueName: "file"))
+            "CA certificates (PEM) used to verify client certificates.", valueName: "file"))
     var caFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Certificates that those authorities take back (PEM, 'martlet cert revoke').",
+            "Certificate revocation list (PEM) for client certificates; see 'martlet cert "
+                + "revoke'.",
             valueName: "file"))
     var crlFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Whether clients by TLS must show a certificate: on or off. Default: on.",
+            "Require TLS clients to present a certificate. Default: on.",
             valueName: "on|off"))
     var clientCertAuth: String?
 
     @Option(
         help: ArgumentHelp(
-            "Certificate for other members, if it is not that of --cert-file. It names this member "
-                + "('martlet cert member NAME').", valueName: "file"))
+            "Certificate (PEM) for peer traffic, if different from --cert-file. It must be issued "
+                + "for this member ('martlet cert member NAME').", valueName: "file"))
     var peerCertFile: String?
 
-    @Option(help: ArgumentHelp("Its key, mode 0600.", valueName: "file"))
+    @Option(help: ArgumentHelp("Private key for --peer-cert-file (mode 0600).", valueName: "file"))
     var peerKeyFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Authorities (PEM) that vouch for members. New certificates are used without a restart.",
+            "CA certificates (PEM) used to verify peer certificates. Certificate files are "
+                + "reloaded without a restart.",
             valueName: "file"))
     var peerCaFile: String?
 
     @Option(
-        help: ArgumentHelp("Certificates that those authorities take back.", valueName: "file"))
+        help: ArgumentHelp(
+            "Certificate revocation list (PEM) for peer certificates.", valueName: "file"))
     var peerCrlFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "All first members: name=host:port, with commas between; a client address may follow "
-                + "each after a slash. Only for the first start. Default: this member alone.",
+            "Initial members, as a comma-separated list of name=host:port. Append /host:port to "
+                + "an entry to set its client address. Only needed on the first start. Default: "
+                + "this member alone.",
             valueName: "members"))
     var initialCluster: String?
 
     @Option(
         help: ArgumentHelp(
-            "Tells clusters apart that were founded with the same list.", valueName: "word"))
+            "Token that distinguishes clusters bootstrapped with the same --initial-cluster.",
+            valueName: "token"))
     var clusterToken: String?
 
     @Option(
         help: ArgumentHelp(
-            "Join the cluster that answers at this client address, as a learner. Only for the "
-                + "first start.", valueName: "address"))
+            "Join an existing cluster as a learner, through the client address of any member. "
+                + "Only used on the first start.", valueName: "address"))
     var join: String?
 
-    @Flag(help: "With --join: stay a learner until 'martlet store member promote'.")
+    @Flag(help: "With --join, stay a learner until 'martlet store member promote'.")
     var learner = false
 
     @Option(
         help: ArgumentHelp(
-            "With --join: join this cluster and no other; its id as 'martlet status' shows it.",
+            "With --join, only join the cluster with this ID, as shown by 'martlet status'.",
             valueName: "id"))
     var cluster: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where other members reach this one. A member that restarts with another address tells "
-                + "the cluster by itself. Default: --peer-listen, unless --initial-cluster names "
-                + "an address.", valueName: "host:port"))
+            "Peer address to advertise to the cluster. A member that restarts with a different "
+                + "address updates its membership entry automatically. Default: --peer-listen, "
+                + "unless --initial-cluster gives an address.", valueName: "host:port"))
     var advertisePeer: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where clients reach this one. May be repeated. Default: --listen, unless "
-                + "--initial-cluster names an address.", valueName: "host:port"))
+            "Client address to advertise. May be repeated. Default: --listen, unless "
+                + "--initial-cluster gives an address.", valueName: "host:port"))
     var advertise: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "The newest cluster version that this member admits to, to keep the way back open "
-                + "during an upgrade: 1 for 0.1, 2 for 0.2. Default: the newest it knows.",
+            "Highest cluster version to advertise, so that an upgrade can still be rolled back: 1 "
+                + "for 0.1, 2 for 0.2. Default: the highest supported.",
             valueName: "n"))
     var highestVersion: UInt32?
 
     @Option(
         help: ArgumentHelp(
-            "Bytes of state (with KiB, MiB or GiB) above which only what frees space is taken. "
-                + "Default: as much as the disk takes.", valueName: "bytes"))
+            "Storage quota, in bytes or with KiB, MiB or GiB. Above it, writes that add data are "
+                + "rejected. Default: limited only by disk space.", valueName: "bytes"))
     var quota: String?
 
     @Option(
         help: ArgumentHelp(
-            "Compact what was overwritten longer ago than this: 30m, 12h. Default: never.",
+            "Compact history older than this, such as 30m or 12h. Default: disabled.",
             valueName: "duration"))
     var autoCompactionAge: String?
 
     @Option(
         help: ArgumentHelp(
-            "Compact all but this many of the newest revisions. Default: never.",
+            "Compact history, keeping this many recent revisions. Default: disabled.",
             valueName: "n"))
     var autoCompactionRevisions: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "With --join, where access control is on: a user with the right 'members'.",
+            "With --join, the user to authenticate as if authentication is enabled. It needs the "
+                + "cluster permission 'members'.",
             valueName: "user"))
     var joinUser: String?
 
     @Option(
         help: ArgumentHelp(
-            "That user's password is the first line of this file.", valueName: "file"))
+            "File whose first line is the password for --join-user.", valueName: "file"))
     var joinPasswordFile: String?
 
     @Option(
         help: ArgumentHelp(
-            "Least milliseconds without a leader before an election; drawn up to twice of it. "
-                + "Default: 250.", valueName: "ms"))
+            "Election timeout in milliseconds; the actual timeout is randomized up to twice this "
+                + "value. Default: 250.", valueName: "ms"))
     var electionMs: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "Milliseconds between a leader's heartbeats. Default: 50.", valueName: "ms"))
+            "Heartbeat interval in milliseconds. Default: 50.", valueName: "ms"))
     var heartbeatMs: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "Bytes a second that this member, when it leads, spends on sending its state to "
-                + "members that lag, as in 10MiB; 0: no limit. What is written meanwhile is kept for "
-                + "them, in up to an eighth of the memory. Default: 256MiB.",
+            "Maximum bytes per second for sending snapshots to lagging members, such as 10MiB; 0 "
+                + "means unlimited. Entries written during a transfer are retained for them, "
+                + "using up to 1/8 of memory. Default: 256MiB.",
             valueName: "size"))
     var snapshotRate: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where metrics and health are told by HTTP (GET /metrics, /health, /livez, /readyz), or "
-                + "'none'. Keep it on this machine. Default: 127.0.0.1:4403, if that is free.",
+            "HTTP address for /metrics, /health, /livez and /readyz, or 'none' to disable them. "
+                + "They are unauthenticated, so use a loopback address. Default: 127.0.0.1:4403, "
+                + "if available.",
             valueName: "host:port"))
     var metricsAddress: String?
 
     @Option(
         help: ArgumentHelp(
-            "How long an operation takes that is logged as slow, with what it waited for; 'none' for "
-                + "nothing. Default: 100ms.", valueName: "time"))
+            "Log operations that take at least this long, with the cause; 'none' disables this. "
+                + "Default: 100ms.", valueName: "duration"))
     var slowOperation: String?
 
     @Option(
         help: ArgumentHelp(
-            "What the flight recorder may take of memory; 'none' turns it off. Default: 16MiB.",
+            "Memory limit for the flight recorder, from 1MiB to 128MiB; 'none' disables it. "
+                + "Default: 16MiB.",
             valueName: "bytes"))
     var recording: String?
 
     @Option(
         help: ArgumentHelp(
-            "Writes that are scattered over very many keys cost less when more of them are gathered "
-                + "for a checkpoint: up to so many bytes, for up to 30 s. They are durable in the log "
-                + "meanwhile. That takes up to four times as much memory, and a start carries them "
-                + "out again; 0 turns it off. Default: a 24th of the memory that the machine has, or "
-                + "the unit may have.", valueName: "bytes"))
+            "Maximum size of scattered writes to buffer, for up to 30 seconds, before a "
+                + "checkpoint; 0 disables buffering. Buffering makes writes spread over many keys "
+                + "cheaper. Buffered writes are durable in the WAL, use up to four times this "
+                + "much memory and are replayed on restart. Default: 1/24 of the machine's memory "
+                + "or the unit's memory limit.", valueName: "bytes"))
     var writeBuffer: String?
 
     @Option(
         help: ArgumentHelp(
-            "What is logged: error, warning, notice, info or debug. Default: info.",
+            "Log level: error, warning, notice, info or debug. Default: info.",
             valueName: "level"))
     var logLevel: String?
 
     @Option(
         help: ArgumentHelp(
-            "Which deeds of clients are logged, a line each: none, admin (cluster, units, users, "
-                + "roles, quotas, who signs in) or all (also every write). Default: admin.",
+            "Client actions to write to the audit log, one line each: none, admin (changes to the "
+                + "cluster, units, users, roles and quotas, and logins) or all (also every "
+                + "write). Default: admin.",
             valueName: "level"))
     var audit: String?
 
     @Option(
         help: ArgumentHelp(
-            "Processes of this machine with this uid are this user, on the unix socket. May be "
-                + "repeated.", valueName: "uid=user"))
+            "Authenticate Unix socket clients with this UID as this user. May be repeated.",
+            valueName: "uid=user"))
     var unixUser: [String] = []
 
     @Flag(
         help: ArgumentHelp(
-            "On the unix socket, root and this daemon's own uid are not the user 'root' by "
-                + "themselves."))
+            "Do not automatically authenticate Unix socket clients running as root or as this "
+                + "daemon's UID as the user 'root'."))
     var noUnixRoot = false
 
     @Option(
         help: ArgumentHelp(
-            "What to do about a damaged log: 'auto' gets what is missing from the other members, "
-                + "'never' refuses to start. Default: auto.", valueName: "auto|never"))
+            "How to handle a corrupt WAL or database at startup: 'auto' recovers the missing data "
+                + "from other members, 'never' refuses to start. Default: auto.",
+            valueName: "auto|never"))
     var repair: String?
 
     @Option(
         help: ArgumentHelp(
-            "How fast the disk is read again in search of damage: 'daily' for all of it once a day, "
-                + "'off', or bytes a second. Default: daily.", valueName: "rate"))
+            "Rate at which to scan the disk for corruption: 'daily' for one full pass per day, "
+                + "'off', or bytes per second. Default: daily.", valueName: "rate"))
     var scrubRate: String?
 
-    @Flag(help: "Start although the clock is behind what this member last wrote.")
+    @Flag(help: "Start even if the system clock is earlier than this member's last write.")
     var acceptClock = false
 }
 
@@ -325,7 +339,8 @@ struct Options {
         name = said(flags.name, "name") ?? "default"
         guard !name.isEmpty, name.utf8.count <= 64, !name.utf8.contains(where: { $0 <= 0x20 })
         else {
-            throw ValidationError("a name has 1 to 64 bytes and no blanks")
+            throw ValidationError(
+                "invalid --name: it must be 1 to 64 bytes long, without whitespace")
         }
         data = said(flags.data, "data") ?? "/var/lib/martlet/store/\(name)"
         listenUnix = said(flags.listenUnix, "listen-unix")
@@ -371,13 +386,14 @@ struct Options {
         repair = try Options.repair(said(flags.repair, "repair") ?? "auto")
         guard initialCluster == nil || join == nil else {
             throw ValidationError(
-                "--initial-cluster founds a cluster and --join enters one: give one of them")
+                "cannot use both --initial-cluster and --join: the first creates a cluster, the "
+                    + "second joins an existing one")
         }
         // Without it a cluster would be founded where one was to be entered. A config file may stay.
         guard join != nil || (flags.cluster == nil && !flags.learner) else {
             throw ValidationError(
-                "\(flags.learner ? "--learner" : "--cluster") goes with --join: name a member of "
-                    + "the cluster to enter")
+                "\(flags.learner ? "--learner" : "--cluster") requires --join with the address of "
+                    + "an existing member")
         }
         try advertise(flags, said)
         try chooseUpkeep(flags, said)
@@ -406,14 +422,14 @@ struct Options {
         {
             guard (1...UInt64(ClusterVersion.newest.rawValue)).contains(highest) else {
                 throw ValidationError(
-                    "--highest-version \(highest): this program knows 1 to "
+                    "invalid --highest-version \(highest): expected 1 to "
                         + "\(ClusterVersion.newest.rawValue)")
             }
             settings.supportedVersion = ClusterVersion(rawValue: UInt32(highest))
         }
         if let text = said(flags.quota, "quota") {
             guard let bytes = Quantity.bytes(text) else {
-                throw ValidationError("--quota '\(text)': write bytes, as 4GiB")
+                throw ValidationError("invalid --quota '\(text)': expected a size such as 4GiB")
             }
             settings.quotaBytes = UInt64(bytes)
         }
@@ -424,21 +440,25 @@ struct Options {
             ?? min(memory / Store::Limits.writeBufferShare, Options.largestWriteBuffer)
         if let text = said(flags.autoCompactionAge, "auto-compaction-age") {
             guard let age = Quantity.span(text), age >= .seconds(1) else {
-                throw ValidationError("--auto-compaction-age '\(text)': write 1s or more, as 12h")
+                throw ValidationError(
+                    "invalid --auto-compaction-age '\(text)': expected a duration of at least 1s, "
+                        + "such as 12h")
             }
             settings.compactionAge = age
         }
         settings.compactionRevisions = try said(
             flags.autoCompactionRevisions, "auto-compaction-revisions")
         guard settings.compactionRevisions != 0 else {
-            throw ValidationError("--auto-compaction-revisions 0: at least 1 revision is kept")
+            throw ValidationError(
+                "invalid --auto-compaction-revisions 0: at least 1 revision must be kept")
         }
     }
 
     private static func cluster(_ text: String?) throws -> UInt64 {
         guard let text else { return 0 }
         guard let id = UInt64(text, radix: 16), id != 0 else {
-            throw ValidationError("--cluster '\(text)': a cluster's id has 16 hexadecimal digits")
+            throw ValidationError(
+                "invalid --cluster '\(text)': expected a cluster ID of 16 hexadecimal digits")
         }
         return id
     }
@@ -481,7 +501,7 @@ struct Options {
 
     private static func isOn(_ word: String) throws -> Bool {
         guard word == "on" || word == "off" else {
-            throw ValidationError("--client-cert-auth is 'on' or 'off', not '\(word)'")
+            throw ValidationError("invalid --client-cert-auth '\(word)': expected 'on' or 'off'")
         }
         return word == "on"
     }
@@ -490,7 +510,7 @@ struct Options {
         do throws(Address.Fault) {
             return try Address(text)
         } catch {
-            throw ValidationError("'\(text)' is no address: \(error)")
+            throw ValidationError("invalid address '\(text)': \(error)")
         }
     }
 
@@ -499,8 +519,9 @@ struct Options {
     ) throws -> Store::Settings {
         guard (10...60_000).contains(election), heartbeat >= 1, heartbeat <= election / 2 else {
             throw ValidationError(
-                "election of \(election) ms with heartbeats of \(heartbeat) ms: an election takes "
-                    + "10 to 60,000 ms and at least two heartbeats")
+                "invalid --election-ms \(election) with --heartbeat-ms \(heartbeat): the election "
+                    + "timeout must be 10 to 60000 ms and at least twice the heartbeat interval, "
+                    + "which must be at least 1 ms")
         }
         return Store::Settings(
             election: .milliseconds(election), heartbeat: .milliseconds(heartbeat))
@@ -508,7 +529,8 @@ struct Options {
 
     private static func rate(_ text: String) throws -> UInt64 {
         guard let bytes = Quantity.bytes(text) else {
-            throw ValidationError("'\(text)' is no size; write it as in 4096, 64KiB or 10MiB")
+            throw ValidationError(
+                "invalid --snapshot-rate '\(text)': expected a size such as 4096, 64KiB or 10MiB")
         }
         return UInt64(bytes)
     }
@@ -517,7 +539,8 @@ struct Options {
         if text == "none" { return .never }
         guard let span = Quantity.span(text), span >= .milliseconds(1) else {
             throw ValidationError(
-                "--slow-operation '\(text)' is no time from 1ms on; write 100ms, 2s or none")
+                "invalid --slow-operation '\(text)': expected a duration of at least 1ms, such as "
+                    + "100ms or 2s, or 'none'")
         }
         return span
     }
@@ -526,7 +549,7 @@ struct Options {
         if text == "none" { return 0 }
         guard let bytes = Quantity.bytes(text), (1 << 20...128 << 20).contains(bytes) else {
             throw ValidationError(
-                "--recording '\(text)' is not from 1MiB to 128MiB; write 16MiB or none")
+                "invalid --recording '\(text)': expected a size from 1MiB to 128MiB, or 'none'")
         }
         return bytes
     }
@@ -536,7 +559,8 @@ struct Options {
 
     private static func writeBuffer(_ text: String) throws -> Int {
         guard let bytes = Quantity.bytes(text), bytes <= largestWriteBuffer else {
-            throw ValidationError("--write-buffer '\(text)' is not from 0 to 8GiB; write 256MiB")
+            throw ValidationError(
+                "invalid --write-buffer '\(text)': expected a size from 0 to 8GiB, such as 256MiB")
         }
         return bytes
     }
@@ -544,7 +568,7 @@ struct Options {
     private static func introduction(_ user: String?, _ path: String?) throws -> Introduction? {
         guard let user else { return nil }
         guard let path else {
-            throw ValidationError("--join-user needs --join-password-file")
+            throw ValidationError("--join-user requires --join-password-file")
         }
         guard let bytes = try? SmallFile.read(path, limit: 4096) else {
             throw ValidationError("cannot read '\(path)' for --join-password-file")
@@ -559,7 +583,7 @@ struct Options {
     private static func audit(_ word: String?) throws -> AuditLevel {
         guard let word else { return .admin }
         guard let level = AuditLevel(rawValue: word) else {
-            throw ValidationError("'\(word)' is nothing to audit; use none, admin or all")
+            throw ValidationError("invalid --audit '\(word)': expected none, admin or all")
         }
         return level
     }
@@ -567,7 +591,7 @@ struct Options {
     private static func unixUser(_ text: String) throws -> Store::Settings.UnixUser {
         let parts = text.split(separator: "=", maxSplits: 1)
         guard parts.count == 2, let uid = UInt32(parts[0]) else {
-            throw ValidationError("cannot read '\(text)' in --unix-user: write uid=user")
+            throw ValidationError("invalid --unix-user '\(text)': expected uid=user")
         }
         return Store::Settings.UnixUser(uid: uid, user: String(parts[1]))
     }
@@ -580,14 +604,15 @@ struct Options {
         }
         guard let rate = UInt64(word), rate > 0 else {
             throw ValidationError(
-                "'\(word)' is no rate to scrub at; use daily, off or bytes a second")
+                "invalid --scrub-rate '\(word)': expected daily, off or a number of bytes per "
+                    + "second")
         }
         return .bytesPerSecond(rate)
     }
 
     private static func repair(_ word: String) throws -> RepairPolicy {
         guard let policy = RepairPolicy(rawValue: word) else {
-            throw ValidationError("'\(word)' is no way to repair; use auto or never")
+            throw ValidationError("invalid --repair '\(word)': expected auto or never")
         }
         return policy
     }

@@ -15,8 +15,9 @@ enum Handbook {
     private static let configuration = Chapter(
         "Configuration file",
         [
-            "Lines 'name = value' with the names of the options, without dashes in front; '#' begins a "
-                + "comment. What may be repeated may have several lines. The command line wins."
+            "Each line has the form 'name = value', where name is an option without its leading "
+                + "dashes. '#' starts a comment. Repeatable options may appear on several lines. "
+                + "Command-line options take precedence."
         ],
         example: """
             name = m1
@@ -30,17 +31,20 @@ enum Handbook {
     private static let ports = Chapter(
         "Ports",
         terms: [
-            ("2380 (TCP)", "Other members; see --peer-listen."),
-            ("4403 (TCP, loopback)", "Metrics and health by HTTP; see --metrics-address."),
-            ("others", "Clients; see --listen. By custom it is 2390."),
+            ("2380 (TCP)", "Peer traffic; see --peer-listen."),
+            ("4403 (TCP, loopback)", "Metrics and health checks over HTTP; see --metrics-address."),
+            ("2390 (TCP, by convention)", "Client traffic. Only opened if set with --listen."),
         ])
 
     private static let files = Chapter(
         "Files",
         terms: [
-            ("/etc/martlet/store/NAME.conf", "The configuration of the member NAME."),
-            ("/var/lib/martlet/store/NAME", "Its data, for its own user alone."),
-            ("/run/martlet/store.sock", "Where clients of this machine connect."),
+            ("/etc/martlet/store/NAME.conf", "Configuration file of the member NAME."),
+            (
+                "/var/lib/martlet/store/NAME",
+                "Data directory, accessible only to the daemon's user."
+            ),
+            ("/run/martlet/store.sock", "Unix socket for local clients."),
         ])
 
     private static let signals = Chapter(
@@ -48,8 +52,13 @@ enum Handbook {
         terms: [
             (
                 "SIGTERM, SIGINT",
-                "Stop in order: the lead is handed on first. With the second one, at once."
+                "Shut down gracefully, transferring leadership first. A second signal stops the "
+                    + "daemon immediately."
             ),
-            ("SIGHUP", "Read the certificates anew; a change of the files is noticed, too."),
+            (
+                "SIGHUP",
+                "Reload the TLS certificates. They are also reloaded automatically when the files "
+                    + "change."
+            ),
         ])
 }

@@ -35,7 +35,7 @@ enum Joining {
                 address = next
             }
         }
-        throw .other("cannot join at \(first): its members send us from one to another")
+        throw .other("cannot join the cluster at \(first): too many redirects")
     }
 
     /// How often a cluster that is busy or between two leaders is asked again, and after what pause.
@@ -52,7 +52,7 @@ enum Joining {
     }
 
     private static func words(_ failure: CallFailure, _ address: Address) -> String {
-        "cannot join at \(address): \(failure.message)"
+        "cannot join the cluster at \(address): \(failure.message)"
     }
 
     private static func ask(
@@ -80,7 +80,8 @@ enum Joining {
         return result
             ?? .failure(
                 CallFailure(
-                    .deadline, .deadlineExceeded, "no answer came in 30 s", mayHaveRun: true))
+                    .deadline, .deadlineExceeded, "no response within 30 seconds", mayHaveRun: true)
+            )
     }
 
     private static func answer(
@@ -110,7 +111,11 @@ enum Joining {
                 added == .none ? $0.name == options.name : $0.id == added
             }),
             let cluster = response.header?.clusterID
-        else { throw .other("the cluster took us in, but its list of members lacks us") }
+        else {
+            throw .other(
+                "cannot join the cluster: it accepted this member, but the member list in its "
+                    + "response does not include it")
+        }
         // It is a member when the log says so: by then it has read of all that were before.
         return Founding(
             cluster: cluster, member: own.id, members: members.filter { $0.id != own.id })

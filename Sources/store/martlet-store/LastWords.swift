@@ -94,20 +94,21 @@ extension Ending {
     func words(in data: String) -> String? {
         switch self {
         case .unknown, .orderly: nil
-        case .cut: "the last life of this member did not end in order"
+        case .cut: "the previous run of this member did not shut down cleanly"
         case .signal(let number):
-            "the last life of this member ended by signal \(number) (\(Ending.name(of: number))). "
-                + "What led to it is in '\(data)/\(DataDirectory.lastRecording)': try "
-                + "'martlet-simulate --recording FILE', and keep it for a report"
+            "the previous run of this member crashed with signal \(number) "
+                + "(\(Ending.name(of: number))). The flight recording is in "
+                + "'\(data)/\(DataDirectory.lastRecording)'; inspect it with 'martlet-simulate "
+                + "--recording FILE' and keep it for a bug report"
         }
     }
 
     private static func name(of number: Int32) -> String {
         switch number {
-        case SIGSEGV: "invalid memory"
-        case SIGBUS: "memory that cannot be read"
-        case SIGABRT: "an assertion"
-        default: "a broken precondition"
+        case SIGSEGV: "segmentation fault"
+        case SIGBUS: "bus error"
+        case SIGABRT: "assertion failure"
+        default: "precondition failure"
         }
     }
 }

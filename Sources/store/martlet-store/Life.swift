@@ -75,14 +75,16 @@ final class Life {
         }
         if let cut = opened.cut {
             log.notice(
-                "a write that a crash cut short was dropped from segment \(cut.segment) at "
-                    + "\(cut.offset); it was never acknowledged")
+                "discarded a torn write from WAL segment \(cut.segment) at offset \(cut.offset); "
+                    + "it was never acknowledged")
         }
         if let damage = opened.damage {
             log.warning(
                 opened.recovered.journal.abandoned.isEmpty
-                    ? "\(damage); a checkpoint holds all of that, so it was dropped"
-                    : "\(damage); this member does not lead until the others have sent them again")
+                    ? "\(damage); discarded the corrupt entries, which a checkpoint already "
+                        + "covers"
+                    : "\(damage); this member cannot become leader until it has recovered the "
+                        + "entries from its peers")
         }
         let links = PeerLinks(
             on: loop, identity: opened.identity, software: Options.software,
@@ -201,42 +203,47 @@ final class Life {
 
     private func heard(_ report: Shell.Report) {
         switch report {
-        case .leads(let term): log.info("leads in term \(term.rawValue)")
-        case .follows(let name, let term): log.info("follows '\(name)' in term \(term.rawValue)")
+        case .leads(let term): log.info("became leader in term \(term.rawValue)")
+        case .follows(let name, let term):
+            log.info("following leader '\(name)' in term \(term.rawValue)")
         case .leaderless(let term): log.info("no leader in term \(term.rawValue)")
         case .peerUp(let name): log.info("connected to member '\(name)'")
-        case .peerDown(let name, let words): log.warning("member '\(name)' is away: \(words)")
+        case .peerDown(let name, let words):
+            log.warning("member '\(name)' is unreachable: \(words)")
         case .noSpace(let words):
-            log.error("no space left: \(words), it goes on by itself")
-        case .slow(let words): log.warning("slow: \(words)")
+            log.error("out of disk space: \(words); retrying automatically")
+        case .slow(let words): log.warning("slow operation: \(words)")
         case .notice(let words): log.notice("\(words)")
-        case .snapshotFailed(let words): log.warning("a snapshot was not transferred: \(words)")
+        case .snapshotFailed(let words): log.warning("snapshot transfer failed: \(words)")
         case .deed(let line, let peer): tell(line, from: peer)
         case .moreDeeds(let count):
-            log.warning("audit: \(count) more deeds in the same moment are not told one by one")
-        case .damage(let words): log.error("damage on the disk: \(words)")
-        case .alarm(let words, true): log.error("alarm: \(words)")
-        case .alarm(let words, false): log.notice("alarm is over: \(words)")
-        case .health(.sound): log.notice("this member is sound again, serves and votes")
+            log.warning("audit: too many events at once; \(count) not logged")
+        case .damage(let words): log.error("disk corruption detected: \(words)")
+        case .alarm(let words, true): log.error("alarm raised: \(words)")
+        case .alarm(let words, false): log.notice("alarm cleared: \(words)")
+        case .health(.sound):
+            log.notice("this member is healthy again; it is serving requests and voting")
         case .health(.suspect):
             log.error(
-                "this member's data is damaged: it serves nobody and does not lead until it has "
-                    + "a fresh copy from the leader")
-        case .health: log.warning("this member does not lead until its log is whole again")
+                "this member's data is corrupt: it will not serve requests or become leader until "
+                    + "it has installed a snapshot from the leader")
+        case .health:
+            log.warning(
+                "this member cannot become leader until it has recovered its missing log entries")
         case .fatal(let words):
-            log.error("stopping, as what is written can no longer be trusted: \(words)")
+            log.error("stopping after a storage failure: \(words)")
             end(.failed)
         case .doubled(let words):
             log.error("stopping: \(words)")
             end(.failed)
         case .mustStop(let words): leave(words)
-        case .raised(let version): log.notice("the cluster is at version \(version.name) now")
+        case .raised(let version): log.notice("cluster version is now \(version.name)")
         case .dismissed(let name, let words):
-            log.warning("member '\(name)' is not let in: \(words)")
+            log.warning("rejected member '\(name)': \(words)")
         case .removed:
             leave(
-                "this member was removed from the cluster. To take part again, it must begin anew: "
-                    + "empty '\(options.data)' and start it with --join and any member's address")
+                "this member was removed from the cluster. To rejoin, empty '\(options.data)' and "
+                    + "start it with --join and the address of any member")
         }
         if let shell, departure < .final { notify.status(shell.status) }
         goIfHandedOver()
@@ -245,7 +252,7 @@ final class Life {
     private func tell(_ line: AuditLine, from peer: String) {
         let method = "\(Method(rawValue: Int32(bitPattern: line.method)))"
         let outcome = line.outcome == .none ? "done" : "refused, \(line.outcome)"
-        let who = line.user.isEmpty ? "nobody" : "'\(line.user)'"
+        let who = line.user.isEmpty ? "anonymous" : "'\(line.user)'"
         log.info(
             "audit: \(who) from \(peer): \(method)"
                 + (line.subject.isEmpty ? "" : " \(line.subject)") + ": \(outcome)",
@@ -288,7 +295,7 @@ final class Life {
     private func leave(_ words: String) {
         guard departure < .final else { return }
         notify.stopping(words)
-        log.error("stopping for good: \(words)")
+        log.error("stopping permanently: \(words)")
         end(.final)
     }
 

@@ -6,27 +6,27 @@ import Glibc
 struct MartletStore: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-store",
-        abstract: "A member of Martlet's consensus key-value store.",
+        abstract: "Run a member of Martlet's replicated key-value store.",
         discussion: """
-            One member alone:
+            Run a single-member cluster:
               martlet-store --data ./m1 --listen-unix ./m1.sock
 
-            One of three on one host:
+            Run one of three members on the same host:
               martlet-store --name m1 --data ./m1 --listen 127.0.0.1:2390 \\
                 --peer-listen 127.0.0.1:2380 --initial-cluster \\
                 m1=127.0.0.1:2380/127.0.0.1:2390,m2=127.0.0.1:2381/127.0.0.1:2391,m3=…
 
-            One more, by the address of any member:
+            Join an existing cluster through any member:
               martlet-store --name m4 --data ./m4 --peer-listen 127.0.0.1:2383 \\
                 --listen 127.0.0.1:2393 --join 127.0.0.1:2390
 
-            With TLS, for clients and among members (SIGHUP reads the files anew, as a change does):
+            Use TLS for clients and peers (certificates are reloaded on change or SIGHUP):
               martlet cert ca ./pki && martlet cert member m1 --dir ./pki --address 10.0.0.1
               martlet-store --name m1 --cert-file ./pki/member-m1.crt --ca-file ./pki/ca.crt \\
                 --key-file ./pki/member-m1.key --listen 10.0.0.1:2390 --peer-listen 10.0.0.1:2380
 
-            Exit codes: 0 stopped in order, 1 could not start or go on, 2 misused, 4 must not be started \
-            again as it is: the member was removed, has lost its data, or its program is too old.
+            Exit codes: 0 clean shutdown, 1 startup or runtime failure, 2 usage error, 4 do not \
+            restart (the member was removed, lost its data, or runs a version that is too old).
             """,
         version: Options.version)
 
@@ -34,7 +34,7 @@ struct MartletStore: ParsableCommand {
 
     @Option(
         name: .customLong("generate-man-pages"),
-        help: ArgumentHelp("Write the manual into this folder.", visibility: .hidden))
+        help: ArgumentHelp("Write the man page to this directory.", visibility: .hidden))
     var manPages: String?
 
     static func main() {

@@ -57,15 +57,15 @@ enum StartRefusal: Error, CustomStringConvertible {
     /// What can be done about a damaged state.
     enum Remedy: String {
         case restore = """
-            No other member has another: restore a backup into an empty directory with 'martlet store \
-            restore'.
+            There is no other voting member to recover from: restore a backup into an empty \
+            directory with 'martlet store restore'.
             """
         case replace = """
-            It does not even say who the members are: give this member's seat to a new one with \
-            'martlet store member replace'; if it is alone, restore a backup into an empty directory \
-            with 'martlet store restore'.
+            It cannot be repaired from the other members: replace this member with 'martlet \
+            store member replace' or, if it is the only member, restore a backup into an empty \
+            directory with 'martlet store restore'.
             """
-        case repair = "Start with --repair=auto to get it from the other members."
+        case repair = "Start with --repair=auto to recover it from the other members."
     }
 
     var description: String {
@@ -73,26 +73,26 @@ enum StartRefusal: Error, CustomStringConvertible {
         case .directory(let refusal): refusal.description
         case .founding(let fault): fault.description
         case .damaged(let path, let damage):
-            "the log in '\(path)' is damaged: \(damage). Nothing was changed. Start with "
-                + "--repair=auto to get what is missing from the other members."
+            "the WAL in '\(path)' is corrupt: \(damage). Nothing was changed. Start with "
+                + "--repair=auto to recover the missing entries from the other members."
         case .damagedAlone(let path, let damage):
-            "the log in '\(path)' is damaged: \(damage). Nothing was changed. No other member could "
-                + "tell what is missing: restore a backup into an empty directory with 'martlet "
-                + "store restore'."
+            "the WAL in '\(path)' is corrupt: \(damage). Nothing was changed. There is no other "
+                + "voting member to recover from: restore a backup into an empty directory with "
+                + "'martlet store restore'."
         case .damagedState(let path, let words, let remedy):
-            "the state in '\(path)' is damaged: \(words). It was left as it is; 'martlet store verify' "
-                + "tells more. " + remedy.rawValue
+            "the database in '\(path)' is corrupt: \(words). It was not modified; run 'martlet "
+                + "store verify' for details. " + remedy.rawValue
         case .foreignLog(let path):
-            "the log in '\(path)' belongs to another member; restore the right directory"
+            "the WAL in '\(path)' belongs to another member; restore the correct directory"
         case .newerLog(let path, let format):
-            "the log in '\(path)' has format \(format), newer than this program knows; start the "
-                + "newer version again"
+            "the WAL in '\(path)' has format \(format), which this version does not support; run "
+                + "the newer version again"
         case .newerData(let path, let version):
-            "the data in '\(path)' is of cluster version \(version.name), newer than this program "
-                + "(or --highest-version) knows; start the newer version again"
+            "the data in '\(path)' has cluster version \(version.name), which is newer than this "
+                + "version (or --highest-version) supports; run the newer version again"
         case .clockBehind(let seconds):
-            "the clock is \(seconds) s behind the last time this member wrote, so leases cannot "
-                + "be trusted; set the clock, or start once with --accept-clock"
+            "the system clock is \(seconds) s behind this member's last write, so lease expiry "
+                + "would be unreliable; correct the clock, or start once with --accept-clock"
         case .otherName(let path, let found, let given):
             "data directory '\(path)' belongs to member '\(found)', not to '\(given)'; correct "
                 + "--name or --data"

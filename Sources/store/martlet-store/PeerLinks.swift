@@ -93,7 +93,7 @@ final class PeerLinks {
 
     private func add(_ member: Member) {
         guard let address = try? Address(member.peerAddress) else {
-            onState?(.peerDown(member.name, "its address '\(member.peerAddress)' is no address"))
+            onState?(.peerDown(member.name, "invalid peer address '\(member.peerAddress)'"))
             return
         }
         let link = Link(
@@ -194,7 +194,7 @@ final class PeerLinks {
                     header.stream, header.method,
                     WireError(
                         code: .unknownMethod,
-                        message: "this address is for members; clients use the client address"))
+                        message: "this is a peer address; clients must use the client address"))
                 return
             }
             self?.took(body, by: connection)
@@ -206,12 +206,13 @@ final class PeerLinks {
     private func took(_ body: Bytes, by connection: Connection) {
         guard let caller = callers.first(where: { $0.connection === connection }) else {
             return connection.refuse(
-                .memberMismatch, "members say in HELLO who they are, and this one did not")
+                .memberMismatch, "peer did not send a member ID in HELLO")
         }
         guard onMessage?(body, caller.member) == false else { return }
         connection.refuse(
             .memberMismatch,
-            "this connection is of member '\(name(of: caller.member))', and a message on it is not")
+            "the connection belongs to member '\(name(of: caller.member))', but a message on it "
+                + "names a different sender")
     }
 
     private func greeted(_ connection: Connection, _ hello: Hello) {
@@ -244,8 +245,8 @@ final class PeerLinks {
         guard let shown = connection.certificate?.memberName else {
             connection.refuse(
                 .unauthenticated,
-                "a certificate for \(connection.certificate?.holder ?? "nobody") speaks for no "
-                    + "member; make one with 'martlet cert member NAME'")
+                "the certificate for \(connection.certificate?.holder ?? "an unknown subject") is "
+                    + "not a member certificate; create one with 'martlet cert member NAME'")
             return false
         }
         guard let known = links.first(where: { $0.member.id == member })?.member,
@@ -253,7 +254,7 @@ final class PeerLinks {
         else { return true }
         connection.refuse(
             .memberMismatch,
-            "the certificate is for member '\(shown)', but HELLO says that this is "
+            "the certificate is for member '\(shown)', but the peer identified itself as "
                 + "'\(known.name)'")
         return false
     }

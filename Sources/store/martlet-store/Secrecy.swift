@@ -30,9 +30,10 @@ final class Secrecy {
         if clients?.context.papers?.certificate.memberName != nil { return files }
         guard !options.peerListen.isLoopback else { return nil }
         throw .other(
-            "the certificate '\(files.certificate)' is for clients alone, and members would talk "
-                + "in the open at \(options.peerListen); give --peer-cert-file, --peer-key-file and "
-                + "--peer-ca-file, or one set made by 'martlet cert member \(options.name)'")
+            "certificate '\(files.certificate)' is not a member certificate, so peer traffic on "
+                + "\(options.peerListen) would be unencrypted; set --peer-cert-file, "
+                + "--peer-key-file and --peer-ca-file, or use a certificate from 'martlet cert "
+                + "member \(options.name)'")
     }
 
     private func add(
@@ -52,8 +53,9 @@ final class Secrecy {
         guard !open.isEmpty else { return }
         let addresses = open.map(\.description).joined(separator: ", ")
         log.warning(
-            "\(addresses): everybody on the network can read and write here; give certificates "
-                + "('martlet cert', --cert-file, --peer-cert-file)")
+            "listening on \(addresses) without TLS: anyone on the network can read and write; "
+                + "create certificates with 'martlet cert' and set --cert-file and "
+                + "--peer-cert-file")
     }
 
     /// For asking a cluster to take us in.
@@ -66,7 +68,7 @@ final class Secrecy {
                     papers: own?.certificate.callsServers == true ? own : nil,
                     authorities: clients.context.authorities))
         } catch {
-            throw .other("cannot join: \(error)")
+            throw .other("cannot join the cluster: \(error)")
         }
     }
 }

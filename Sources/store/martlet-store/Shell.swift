@@ -135,7 +135,7 @@ final class Shell {
 
     /// The state is a stand-in: the member serves nobody until it has one from the others.
     func doubt(_ words: String) {
-        report(.damage("the state's file: \(words)"))
+        report(.damage("database file: \(words)"))
         store.step(.stateDamaged(words), at: loop.now)
     }
 
@@ -153,10 +153,10 @@ final class Shell {
     var status: String {
         let leader = store.members.first { $0.id == store.leader }
         return switch store.role {
-        case .leader: "leads in term \(store.term.rawValue), revision \(store.revision.rawValue)"
+        case .leader: "leader in term \(store.term.rawValue), revision \(store.revision.rawValue)"
         default:
-            leader.map { "follows \($0.name) in term \(store.term.rawValue)" }
-                ?? "looks for a leader in term \(store.term.rawValue)"
+            leader.map { "following \($0.name) in term \(store.term.rawValue)" }
+                ?? "waiting for a leader in term \(store.term.rawValue)"
         }
     }
 
@@ -281,7 +281,7 @@ final class Shell {
         for frame in store.effects.frames { clients[frame.session]?.close() }
         store.effects.frames.removeAll()
         let words = "a record that was read fails its checksum"
-        report(.damage("the state's file: \(words)"))
+        report(.damage("database file: \(words)"))
         store.step(.stateDamaged(words), at: loop.now)
     }
 
@@ -341,7 +341,8 @@ final class Shell {
     }
 
     private func tell(_ slow: LoggedSlowness) {
-        let rest = slow.suppressed > 0 ? "; \(slow.suppressed) more since the last such line" : ""
+        let rest =
+            slow.suppressed > 0 ? "; \(slow.suppressed) more suppressed since the last message" : ""
         report(.slow(store.words(slow.operation) + rest))
     }
 
@@ -349,14 +350,15 @@ final class Shell {
     private func stop(_ failure: DiskFailure) {
         var words = failure.description
         if directory.keep(DataDirectory.lastRecording, store.recording) {
-            words += ". What led to it is in '\(directory.path)/\(DataDirectory.lastRecording)'"
+            words +=
+                ". The flight recording is in '\(directory.path)/\(DataDirectory.lastRecording)'"
         }
         report(.fatal(words))
     }
 
     private func tell(_ deeds: [AuditLine], _ skipped: Int) {
         for line in deeds {
-            report(.deed(line, clients[line.session]?.peerName ?? "a connection that is gone"))
+            report(.deed(line, clients[line.session]?.peerName ?? "a closed connection"))
         }
         if skipped > 0 { report(.moreDeeds(skipped)) }
     }

@@ -142,7 +142,7 @@ final class StateThread {
         _ transfer: UInt64, _ records: [UInt8], _ reached: SnapshotProgress?
     ) -> Outcome {
         guard let restore, restore.transfer == transfer else {
-            return .failed(transfer: transfer, "the transfer was not begun")
+            return .failed(transfer: transfer, "the transfer was not started")
         }
         do throws(StateRestore.Failure) {
             try restore.state.add(records.span, reached: reached)
@@ -169,18 +169,18 @@ final class StateThread {
     private func words(_ failure: StateRestore.Failure) -> String {
         switch failure {
         case .disk(let failure): failure.description
-        case .chunk(let fault): "a record that came makes no sense (\(fault))"
+        case .chunk(let fault): "received an invalid record (\(fault))"
         }
     }
 
     private func end(_ transfer: UInt64, _ mark: Mark, _ digest: UInt64) -> Outcome {
         guard let restore, restore.transfer == transfer else {
-            return .failed(transfer: transfer, "the transfer was not begun")
+            return .failed(transfer: transfer, "the transfer was not started")
         }
         guard !isBehind else {
             _ = abandon(transfer)
             return .failed(
-                transfer: transfer, "a checkpoint waits for space on the disk; free some")
+                transfer: transfer, "a checkpoint is waiting for disk space; free some space")
         }
         self.restore = nil
         do throws(StateRestore.Failure) {
@@ -188,7 +188,8 @@ final class StateThread {
             guard state.mark == mark, state.digest == digest else {
                 try? restore.state.discard()
                 return .failed(
-                    transfer: transfer, "the state that came in is not the one that was sent")
+                    transfer: transfer,
+                    "the received snapshot does not match the sender's index, term or digest")
             }
             engine = try restore.state.finish()
             return .restored(transfer: transfer, engine)

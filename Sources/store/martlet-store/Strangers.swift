@@ -20,10 +20,10 @@ final class Strangers {
             quiet += 1
             return
         }
-        let more = quiet == 0 ? "" : "; \(quiet) more were turned away before"
+        let more = quiet == 0 ? "" : "; \(quiet) more rejected since the last message"
         quiet = 0
         last = now
-        log.warning("turned away \(connection.peerName): \(words)\(more)")
+        log.warning("rejected connection from \(connection.peerName): \(words)\(more)")
     }
 
     /// Nil for what is no concern of an operator: knocks of load balancers, and those who went.

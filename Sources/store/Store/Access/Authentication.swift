@@ -33,7 +33,7 @@ struct Passwords {
             own < Limits.waitingPasswordsOfConnection
         else {
             throw Refusal(
-                .overloaded, "\(sessions.count) passwords wait to be checked; try again shortly")
+                .overloaded, "too many pending password checks (\(sessions.count)); retry shortly")
         }
         defer { next += 1 }
         waiting[next] = (call, errand)
@@ -60,7 +60,7 @@ extension Store {
     mutating func authenticate(_ call: Call, _ body: Bytes) throws(Refusal) {
         let request = try AuthenticateRequest(request: body)
         guard request.password.utf8.count <= Limits.password else {
-            throw .invalid("a password has at most \(Limits.password) bytes")
+            throw .invalid("password is too long: the limit is \(Limits.password) bytes")
         }
         precondition(call.session != .probe, "a member signs in nowhere")
         precondition(call.method == Method.authenticate.number, "this is how somebody signs in")
@@ -91,7 +91,7 @@ extension Store {
             audit(call.session, call.method, request.span, .unauthenticated)
             return refuse(
                 call.session, call.stream, call.method, .unauthenticated,
-                "the name or the password is wrong")
+                "authentication failed: invalid user name or password")
         }
         precondition(credentials <= access.revision, "credentials are as old as the book at most")
         sessions[call.session]?.login = Sessions.Login(user: user, credentials: credentials)
@@ -139,7 +139,7 @@ extension Store {
         guard !verifier.isEmpty else {
             return refuse(
                 call.session, call.stream, call.method, .internal,
-                "the password could not be worked on: no memory for it")
+                "cannot hash the password: out of memory")
         }
         switch errand {
         case .add(var request):
@@ -159,15 +159,17 @@ extension Access {
     static func check(
         _ password: String, _ isWithout: Bool, _ verifier: [UInt8]
     ) throws(Refusal) {
-        guard verifier.isEmpty else { throw .invalid("a verifier is not for clients to give") }
+        guard verifier.isEmpty else {
+            throw .invalid("clients cannot set a password hash; send the password instead")
+        }
         guard isWithout == password.isEmpty else {
             throw .invalid(
                 isWithout
-                    ? "a password was given for a user without one; leave one out"
-                    : "the password is missing; a user without one has to be asked for")
+                    ? "cannot set both a password and the no-password option"
+                    : "password is empty; set one, or use the no-password option")
         }
         guard password.utf8.count <= Limits.password else {
-            throw .invalid("a password has at most \(Limits.password) bytes")
+            throw .invalid("password is too long: the limit is \(Limits.password) bytes")
         }
     }
 }
@@ -193,7 +195,8 @@ extension Store {
         guard access.isEnabled || grants(of: call.session)?.isRoot == true else {
             throw Refusal(
                 .notPermitted,
-                "sign in as a user with the role 'root' first, so that nobody is locked out")
+                "cannot enable authentication: authenticate as a user with the role 'root' first, "
+                    + "to avoid being locked out")
         }
         precondition(
             call.method < InternalMethod.first, "a client has none of the leader's commands")

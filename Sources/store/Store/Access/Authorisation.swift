@@ -13,7 +13,7 @@ extension Store {
         precondition(!needs.isEmpty, "what needs nothing says so")
         if needs == [.nothing] { return }
         guard let user = user(of: call.session), let grants = access.grants(of: user, mvcc) else {
-            throw .nobody("this connection belongs to no user")
+            throw .nobody("authentication required")
         }
         precondition(grants.user == user, "rights are those of who asks")
         try check(needs, for: grants)
@@ -25,7 +25,8 @@ extension Store {
         for need in needs
         where !grants.permit(need, hanging: { mvcc.keys(of: $0) }, listed: { isDirectory($0) }) {
             Rare.notPermitted.mark()
-            throw Refusal(.notPermitted, "user '\(grants.user)' may not \(need.words)")
+            throw Refusal(
+                .notPermitted, "permission denied: user '\(grants.user)' may not \(need.words)")
         }
     }
 
@@ -76,7 +77,7 @@ extension Store {
         guard let kind = sessions.stream(id, stream)?.kind else { return }
         do throws(Refusal) {
             guard let user = user(of: id), let grants = access.grants(of: user, mvcc) else {
-                throw .nobody("this connection belongs to no user any more")
+                throw .nobody("this connection's credentials are no longer valid")
             }
             let call = CallKey(session: id, stream: stream)
             precondition(grants.user == user, "rights are those of who asks")
@@ -119,7 +120,7 @@ extension Settings {
 
 extension Refusal {
     static func nobody(_ words: String) -> Refusal {
-        Refusal(.unauthenticated, "\(words); sign in with a user's name and password")
+        Refusal(.unauthenticated, "\(words); authenticate with a user name and password")
     }
 }
 
@@ -129,13 +130,13 @@ extension Need {
         switch self {
         case .nothing, .user: "do this"
         case .own(let name): "do this for user '\(name)'"
-        case .bearer(let role): "look at role '\(role)', which it does not have"
+        case .bearer(let role): "view role '\(role)', which it does not have"
         case .keys(let range, let mode): "\(mode) \(range.words(of: "key"))"
         case .paths(let range, let mode): "\(mode) \(range.words(of: "path"))"
-        case .listing(let path): "read the path \(Quoted.text(path.bytes)) and what is in it"
+        case .listing(let path): "read the path \(Quoted.text(path.bytes)) and its children"
         case .lease(let id, let mode):
-            "\(mode) every key that hangs on lease \(String(id.rawValue, radix: 16))"
-        case .right(let right): "do this without the right '\(right)'"
+            "\(mode) every key attached to lease \(String(id.rawValue, radix: 16))"
+        case .right(let right): "do this without the cluster permission '\(right)'"
         case .root: "do this without the role 'root'"
         }
     }
@@ -146,8 +147,9 @@ extension KeyRange {
         let first = Quoted.text(lower)
         return switch extent {
         case .single: "the \(noun) \(first)"
-        case .below(let end): "all \(noun)s from \(first) to before \(Quoted.text(end))"
-        case .toEnd: "all \(noun)s from \(first) on"
+        case .below(let end):
+            "all \(noun)s from \(first) up to but not including \(Quoted.text(end))"
+        case .toEnd: "all \(noun)s from \(first) onward"
         }
     }
 }

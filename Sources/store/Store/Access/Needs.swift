@@ -186,7 +186,7 @@ enum Needs {
             put(request.key, lease: request.lease, reads: request.previous || request.ignoreValue)
         case .deleteRange(let request): try delete(request)
         case .txn(let request): try transaction(request)
-        case nil: throw .invalid("an operation of the transaction is empty")
+        case nil: throw .invalid("transaction contains an empty operation")
         }
     }
 }

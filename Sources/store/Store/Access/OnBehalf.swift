@@ -60,7 +60,7 @@ extension Store {
         precondition(applying.start <= effects.bytes.count, "what others are answered stays")
         precondition(carrying == nil, "one command at a time")
         guard let command = OnBehalf(bytes), command.method < InternalMethod.first else {
-            throw .invalid("the command of a user does not parse")
+            throw .invalid("cannot parse the authenticated command")
         }
         let body = bytes.extracting(command.body)
         if access.isEnabled, command.user != OnBehalf.member {
@@ -82,7 +82,9 @@ extension Store {
         guard !user.isEmpty else { throw .unnamed }
         guard let grants = access.grants(of: user, mvcc), grants.credentials <= revision else {
             Rare.userChangedMeanwhile.mark()
-            throw .nobody("user '\(user)' was changed meanwhile")
+            throw .nobody(
+                "user '\(user)' was deleted or its password changed while the request was in "
+                    + "flight")
         }
         precondition(grants.user == user, "rights are those of who asks")
         try check(needs, for: grants)
@@ -100,6 +102,6 @@ extension Store {
 extension Refusal {
     /// Of a request that came before rights were asked for, and is carried out after.
     fileprivate static var unnamed: Refusal {
-        .nobody("access control was enabled while the request was on its way")
+        .nobody("authentication was enabled while the request was in flight")
     }
 }

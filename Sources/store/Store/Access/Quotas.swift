@@ -253,7 +253,7 @@ extension Store {
     mutating func setQuota(_ body: Bytes, _ answer: Bool) throws(Refusal) {
         checkApplyingInvariants()
         guard let wanted = try QuotaSetRequest(request: body).quota else {
-            throw .invalid("which quota? It is missing")
+            throw .invalid("the request does not specify a quota")
         }
         try Quotas.check(wanted)
         writeQuotas()
@@ -271,7 +271,7 @@ extension Store {
         precondition(quotas.dirty.isEmpty, "readings are written down before the scales are moved")
         if !wanted.user.isEmpty { _ = try existing(user: wanted.user) }
         guard quotas[of: wanted] != nil || quotas.list.count < Limits.quotas else {
-            throw .invalid("there are \(Limits.quotas) quotas, the most there may be")
+            throw .invalid("too many quotas: the limit is \(Limits.quotas)")
         }
         var quota = quotas[of: wanted] ?? counted(wanted)
         precondition(
@@ -324,12 +324,14 @@ extension Store {
 
 extension Quotas {
     static func check(_ quota: Quota) throws(Refusal) {
-        guard quota.bytes >= 0, quota.keys >= 0 else { throw .invalid("a limit is negative") }
+        guard quota.bytes >= 0, quota.keys >= 0 else {
+            throw .invalid("quota limits must not be negative")
+        }
         guard quota.user.isEmpty || quota.prefix.isEmpty else {
-            throw .invalid("a quota is of a user or of a prefix, not of both")
+            throw .invalid("a quota applies to either a user or a prefix, not both")
         }
         guard quota.user.utf8.count <= Limits.name, quota.prefix.count <= MVCC::Limits.key else {
-            throw .invalid("the user's name or the prefix of a quota is too long")
+            throw .invalid("the quota's user name or prefix is too long")
         }
     }
 }

@@ -9,10 +9,10 @@ extension Store {
         checkApplyingInvariants()
         let request = try RoleAddRequest(request: body)
         guard request.name != Access.root, mvcc.role(request.name) == nil else {
-            throw Refusal(.roleExists, "role '\(request.name)' exists already")
+            throw Refusal(.roleExists, "role '\(request.name)' already exists")
         }
         guard access.record.roles < Limits.roles else {
-            throw .invalid("there are \(Limits.roles) roles, the most there may be")
+            throw .invalid("too many roles: the limit is \(Limits.roles)")
         }
         mvcc.set(role: request.name, RoleRecord())
         access.change(&mvcc) { $0.roles += 1 }
@@ -47,7 +47,8 @@ extension Store {
         record.permissions.removeAll { $0.isOfSame(as: permission) }
         guard record.permissions.count < Limits.permissionsOfRole else {
             throw .invalid(
-                "role '\(request.name)' has \(Limits.permissionsOfRole) permissions, the most")
+                "role '\(request.name)' has too many permissions: the limit is "
+                    + "\(Limits.permissionsOfRole)")
         }
         let place =
             record.permissions.firstIndex { permission.precedes($0) } ?? record.permissions.count
@@ -66,8 +67,8 @@ extension Store {
         let permission = try Access.checked(request.permission)
         guard record.permissions.contains(where: { $0.isOfSame(as: permission) }) else {
             throw .invalid(
-                "role '\(request.name)' has no permission of just this range; look at it with "
-                    + "'martlet store role get \(request.name)'")
+                "role '\(request.name)' has no permission that matches exactly; list its "
+                    + "permissions with 'martlet store role get \(request.name)'")
         }
         record.permissions.removeAll { $0.isOfSame(as: permission) }
         precondition(
@@ -90,14 +91,14 @@ extension Store {
 
     private func changeable(role name: String) throws(Refusal) -> RoleRecord {
         guard name != Access.root else {
-            throw .invalid("the role 'root' permits everything and is not changed")
+            throw .invalid("the role 'root' grants all permissions and cannot be changed")
         }
         return try existing(role: name)
     }
 
     func existing(role name: String) throws(Refusal) -> RoleRecord {
         guard let record = mvcc.role(name) else {
-            throw Refusal(.roleNotFound, "there is no role '\(name)'")
+            throw Refusal(.roleNotFound, "role '\(name)' not found")
         }
         precondition(
             record.permissions.count <= Limits.permissionsOfRole, "permissions have their bound")
@@ -124,11 +125,11 @@ extension Store {
 extension Access {
     /// A permission that can be, with nothing in it that does not count.
     static func checked(_ permission: Permission?) throws(Refusal) -> Permission {
-        guard let permission else { throw .invalid("which permission? It is missing") }
+        guard let permission else { throw .invalid("the request does not specify a permission") }
         switch permission.space {
         case .keys, .treePaths:
             if case .unrecognized(let mode) = permission.mode {
-                throw .invalid("\(mode) is no mode of a permission")
+                throw .invalid("unknown permission mode \(mode)")
             }
             _ = try KeyRange(permission.key, permission.rangeEnd)
             return Permission(
@@ -139,9 +140,9 @@ extension Access {
             case .inspect, .members, .upkeep, .backups:
                 return Permission(space: .cluster, right: permission.right)
             case .noRight, .unrecognized:
-                throw .invalid("\(permission.right.rawValue) is no right over the cluster")
+                throw .invalid("unknown cluster permission \(permission.right.rawValue)")
             }
-        case .unrecognized(let space): throw .invalid("\(space) is no space of permissions")
+        case .unrecognized(let space): throw .invalid("unknown permission scope \(space)")
         }
     }
 }

@@ -19,7 +19,7 @@ extension Store {
         guard let user = carrying?.user, owner != Array(user.utf8) else { return }
         throw Refusal(
             .sessionNotFound,
-            "session \(LeaseID(rawValue: id)) does not exist or has ended; open a new one")
+            "session \(LeaseID(rawValue: id)) not found or expired; open a new one")
     }
 
     mutating func own(session id: Int64) {

@@ -9,10 +9,10 @@ extension Store {
         checkApplyingInvariants()
         let request = try UserAddRequest(request: body)
         guard mvcc.user(request.name) == nil else {
-            throw Refusal(.userExists, "user '\(request.name)' exists already")
+            throw Refusal(.userExists, "user '\(request.name)' already exists")
         }
         guard access.record.users < Limits.users else {
-            throw .invalid("there are \(Limits.users) users, the most there may be")
+            throw .invalid("too many users: the limit is \(Limits.users)")
         }
         let record = UserRecord(verifier: request.verifier, credentials: access.revision + 1)
         mvcc.set(user: request.name, record)
@@ -55,7 +55,9 @@ extension Store {
         if request.role != Access.root { _ = try existing(role: request.role) }
         if !record.roles.contains(request.role) {
             guard record.roles.count < Limits.rolesOfUser else {
-                throw .invalid("user '\(request.name)' has \(Limits.rolesOfUser) roles, the most")
+                throw .invalid(
+                    "user '\(request.name)' has too many roles: the limit is "
+                        + "\(Limits.rolesOfUser)")
             }
             record.roles = (record.roles + [request.role]).sorted(by: Access.precedes)
         }
@@ -97,12 +99,12 @@ extension Store {
     /// While rights are asked for, somebody must be left who can give them.
     private func keepRoot(_ user: String, because words: String) throws(Refusal) {
         guard access.isEnabled, user == Access.root else { return }
-        throw .invalid("\(words) while access control is on; disable it first")
+        throw .invalid("\(words) while authentication is enabled; disable it first")
     }
 
     func existing(user name: String) throws(Refusal) -> UserRecord {
         guard let record = mvcc.user(name) else {
-            throw Refusal(.userNotFound, "there is no user '\(name)'")
+            throw Refusal(.userNotFound, "user '\(name)' not found")
         }
         precondition(
             record.credentials <= access.revision, "credentials are as old as the book at most")
@@ -134,8 +136,8 @@ extension Store {
         _ = try AuthEnableRequest(request: body)
         guard let user = mvcc.user(Access.root), user.roles.contains(Access.root) else {
             throw .invalid(
-                "there is no user 'root' with the role 'root'; add it first, or nobody could ever "
-                    + "change anything")
+                "cannot enable authentication: create the user 'root' and grant it the role "
+                    + "'root' first")
         }
         if !access.isEnabled { access.change(&mvcc) { $0.enabled = true } }
         precondition(
@@ -176,7 +178,8 @@ extension Access {
             !name.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F })
         else {
             throw .invalid(
-                "the name of a \(what) has 1 to \(Limits.name) bytes and no control characters")
+                "invalid \(what) name: it must be 1 to \(Limits.name) bytes long, without control "
+                    + "characters")
         }
     }
 }
