@@ -32,7 +32,8 @@ import Testing
             }
         }
 
-        /// Until some of the snapshot has come, and the leader has made checkpoints since; its last entry.
+        /// Runs until part of the snapshot has arrived and the leader has made newer checkpoints;
+        /// returns the snapshot's index.
         func begin() throws -> UInt64 {
             write(turns: 15)
             let index = try #require(away.store.transfers.incoming).mark.index.rawValue

@@ -5,7 +5,7 @@ import Wire
 
 @testable import Store
 
-/// An office where rights are asked for: session 1 is root's, each user gets a session of its own.
+/// A member with authentication enabled. Connection 1 is root's, and each user gets its own.
 struct Guarded {
     let office: Office
     private var sessions: [String: UInt64] = [:]
@@ -19,7 +19,7 @@ struct Guarded {
 
     init(_ office: Office) throws { self.office = office }
 
-    /// Root is there, with a password.
+    /// Creates the user root and logs in.
     func prepare() throws {
         let _: UserResponse = try office.answer(
             .userAdd, UserAddRequest(name: "root", password: "r").encoded)
@@ -34,7 +34,7 @@ struct Guarded {
         #expect(status.enabled)
     }
 
-    /// A user with a role of its own that permits this.
+    /// Creates a user and a role of the same name with these permissions.
     func add(_ user: String, _ permissions: [Permission]) throws {
         let _: UserResponse = try office.answer(
             .userAdd, UserAddRequest(name: user, password: user).encoded)
@@ -54,7 +54,7 @@ struct Guarded {
             .roleRevoke, RoleRevokeRequest(name: role, permission: permission).encoded)
     }
 
-    /// A connection of the user, signed in.
+    /// A connection authenticated as the user.
     mutating func session(_ user: String) throws -> UInt64 {
         if let known = sessions[user] { return known }
         let session = UInt64(100 + sessions.count)
@@ -68,7 +68,7 @@ struct Guarded {
         return session
     }
 
-    /// What comes of a request: `.none` when it is done.
+    /// The request's error code, or `.none` on success.
     mutating func outcome(
         _ user: String, _ method: Wire::Method, _ body: some WireMessage
     ) throws -> ErrorCode {
@@ -78,7 +78,7 @@ struct Guarded {
         return last.type == .error ? try office.code(call) : .none
     }
 
-    /// The same of a connection that says nothing of itself.
+    /// The same for an unauthenticated connection.
     func outcome(anonymous method: Wire::Method, _ body: some WireMessage) throws -> ErrorCode {
         office.open(99)
         let call = office.ask(method, body.encoded, session: 99)

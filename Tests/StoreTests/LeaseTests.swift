@@ -7,7 +7,7 @@ import Wire
 @testable import Store
 
 extension Office {
-    /// Asks without ending the turn.
+    /// Sends a request without ending the turn.
     @discardableResult
     func post(
         _ stream: UInt32, _ method: Wire::Method, _ body: [UInt8], session: UInt64 = 1,

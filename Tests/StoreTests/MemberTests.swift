@@ -14,7 +14,7 @@ extension Street {
         return elect()
     }
 
-    /// Passes time until something is so; at most ten seconds.
+    /// Advances time until the condition holds, for at most ten seconds.
     func wait(_ what: () -> Bool) -> Bool {
         for _ in 0..<200 {
             if what() { return true }

@@ -7,7 +7,7 @@ import Wire
 
 @testable import Store
 
-/// One member on a table: what it asks of its disk is done when the test says so.
+/// A member under test. Its disk jobs complete only when the test says so.
 final class Office {
     struct Frame {
         var session: UInt64
@@ -26,36 +26,36 @@ final class Office {
     private(set) var passwordJobs: [PasswordJob] = []
     private(set) var audited: [AuditLine] = []
     private(set) var auditSkipped = 0
-    /// Parts of the disk that are to be read again.
+    /// Pending scrub jobs.
     var scrubs: [ScrubJob] = []
     private var tables = MemoryTables()
-    /// What is still to be sent of each, next part last.
+    /// The unsent chunks of each snapshot, next chunk last.
     private var snapshots: [UInt64: [[UInt8]]] = [:]
     private var rewound: [UInt64: [[UInt8]]] = [:]
-    /// Records in one part of a snapshot.
+    /// The number of records per snapshot chunk.
     var recordsPerPart = Int.max
-    /// The disk takes no more of an incoming state.
+    /// Storing a snapshot chunk fails for lack of space.
     var isFull = false
     private(set) var abandoned = 0
     private var building = MemoryTables()
-    /// What of it is durable, and how much that is.
+    /// The durable part of the incoming snapshot, and its progress.
     private var kept: (tables: MemoryTables, progress: SnapshotProgress)?
     private(set) var notices: [String] = []
-    /// Parts that came in.
+    /// The number of snapshot chunks received.
     private(set) var restoredParts = 0
-    /// Of the snapshot that was opened last.
+    /// The number of chunks in the snapshot opened last.
     private(set) var partsOfLast = 0
     private var lastStream: UInt32 = 0
     private(set) var applied: [Entry] = []
     private(set) var dismissals: [Dismissal] = []
     private(set) var halted: String?
     private(set) var isRemoved = false
-    /// The state's disk takes nothing of what comes in.
+    /// Storing a snapshot chunk fails with a generic error.
     var isDiskFull = false
     private(set) var refusedRestores = 0
     private(set) var checkpoints = 0
 
-    /// - Parameter life: another start of the same member.
+    /// - Parameter life: distinguishes restarts of the same member.
     init(
         _ id: UInt64 = 1, of members: [UInt64] = [1], settings: Store::Settings = .init(),
         birth: UInt64 = 0, life: UInt64 = 0
@@ -83,7 +83,7 @@ final class Office {
         open(1)
     }
 
-    /// The same member after a stop: its disk holds all that was applied, and its vote.
+    /// The same member after a restart, with all applied entries and its vote on disk.
     func restarted(_ settings: Store::Settings) -> Office {
         let saved = tables.copy()
         store.mvcc.freeze().write(into: saved)
@@ -111,7 +111,7 @@ final class Office {
         repeat { endTurn() } while store.wantsTurn && !isHurried
     }
 
-    /// There is something new before the store has done all it could.
+    /// Ends only one turn per input, as if new input arrived before the store was done.
     var isHurried = false
 
     /// One turn, even if the store wants another.
@@ -148,11 +148,11 @@ final class Office {
 
     func pass(_ milliseconds: UInt64) {
         now = now + .milliseconds(milliseconds)
-        // The shell wakes it at no other time.
+        // Like the shell, tick only when the deadline has passed.
         if now >= store.deadline { step(.tick) }
     }
 
-    /// Does the oldest thing that the log's thread was asked for; false when there is none.
+    /// Completes the oldest WAL job; returns false if there is none.
     @discardableResult
     func finishLogJob() -> Bool {
         guard !logJobs.isEmpty else { return false }
@@ -164,7 +164,7 @@ final class Office {
         return true
     }
 
-    /// The disk is done with the log, and not with the state.
+    /// WAL jobs complete, but database jobs do not.
     var isStateSlow = false
 
     @discardableResult
@@ -178,7 +178,7 @@ final class Office {
         while finishLogJob() || finishStateJob() || finishPasswordJob() {}
     }
 
-    /// Passwords are kept as they are, with a mark in front.
+    /// The fake hash is the password with a one-byte prefix.
     @discardableResult
     func finishPasswordJob() -> Bool {
         guard !passwordJobs.isEmpty else { return false }
@@ -255,7 +255,7 @@ final class Office {
         }
     }
 
-    /// Between records only: 1 byte table, 4 key length, 4 value length, key, value.
+    /// Splits at record boundaries: 1 byte table, 4 key length, 4 value length, key, value.
     private func parts(of records: [UInt8]) -> [[UInt8]] {
         var parts: [[UInt8]] = [[]]
         var (start, count) = (0, 0)
@@ -283,7 +283,7 @@ final class Office {
                 connectionCredit: connectionCredit), at: now)
     }
 
-    /// Asks and ends the turn; the call's number.
+    /// Sends a request, ends the turn and returns the stream ID.
     @discardableResult
     func ask(
         _ method: Wire::Method, _ body: [UInt8], session: UInt64 = 1,
@@ -308,7 +308,7 @@ final class Office {
         step(.credit(SessionID(rawValue: session), stream: stream, bytes: bytes))
     }
 
-    /// What came on a call, oldest first.
+    /// The frames sent on a stream, oldest first.
     func frames(_ stream: UInt32) -> [Frame] { frames.filter { $0.stream == stream } }
 
     func types(_ stream: UInt32) -> [FrameType] { frames(stream).map(\.type) }
@@ -319,7 +319,7 @@ final class Office {
         return try WireError(decoding: frame.body.span).code
     }
 
-    /// What the last frame of a call says.
+    /// Decodes the last frame of a stream.
     func last<Answer: WireMessage>(
         _ stream: UInt32, as type: Answer.Type = Answer.self
     ) throws -> Answer {
@@ -327,7 +327,7 @@ final class Office {
         return try Answer(decoding: frame.body.span)
     }
 
-    /// Leads, with everything durable.
+    /// Makes this member the leader and completes all disk jobs.
     func lead() {
         for _ in 0..<20 where store.role != .leader {
             pass(100)
@@ -337,7 +337,7 @@ final class Office {
         #expect(store.role == .leader)
     }
 
-    /// A call that is answered at once when the disk is done with it.
+    /// Sends a request, completes all disk jobs and returns the response.
     func answer<Answer: WireMessage>(
         _ method: Wire::Method, _ body: [UInt8], as type: Answer.Type = Answer.self
     ) throws -> Answer {
@@ -355,24 +355,24 @@ final class Office {
     }
 }
 
-/// Some members and the mail between them.
+/// Members under test and the network between them.
 final class Street {
     var offices: [Office]
-    /// Who neither sends nor gets mail.
+    /// Partitioned members, which neither send nor receive messages.
     var cutOff: Set<UInt64> = []
-    /// Whose disks finish nothing.
+    /// Members whose disk jobs never complete.
     var stalled: Set<UInt64> = []
-    /// Milliseconds after which a spare member has written what it was not hurried with.
+    /// The milliseconds after which a follower outside the quorum writes deferred entries.
     static let unhurried = Raft::Limits.unhurried.nanoseconds / 1_000_000
 
-    /// With `births` each has one: its number.
+    /// With `births`, each member's birth is its ID.
     init(_ count: UInt64, settings: Store::Settings = .init(), births: Bool = false) {
         offices = (1...count).map {
             Office($0, of: Array(1...count), settings: settings, birth: births ? $0 : 0)
         }
     }
 
-    /// A new office that was told of these members, and is told everything by the log.
+    /// Adds a new member that knows these members and learns everything else from the log.
     func build(_ id: UInt64, of members: [UInt64], birth: UInt64 = 0) {
         precondition(id == UInt64(offices.count) + 1)
         let office = Office(id, of: members, birth: birth)
@@ -380,19 +380,19 @@ final class Street {
         offices.append(office)
     }
 
-    /// The member stops and starts again, with what its disk has.
+    /// Restarts a member from its disk.
     func restart(_ id: UInt64) -> Office {
         let again = self[id].restarted(self[id].store.settings)
         offices[Int(id) - 1] = again
         return again
     }
 
-    /// Mail to those who are not there yet is lost.
+    /// Messages to members that do not exist yet are dropped.
     private func isThere(_ id: UInt64) -> Bool { id >= 1 && id <= UInt64(offices.count) }
 
     subscript(id: UInt64) -> Office { offices[Int(id) - 1] }
 
-    /// All mail that was written so far, delivered once.
+    /// Delivers all queued messages.
     func deliver(copies: Int = 1) {
         for from in offices {
             let letters = from.mail
@@ -407,7 +407,7 @@ final class Street {
         }
     }
 
-    /// Mail and disks until nothing moves.
+    /// Delivers messages and completes disk jobs until the cluster is idle.
     func settle() {
         for _ in 0..<200 {
             for office in offices where !stalled.contains(office.id) { office.finishAll() }

@@ -2,18 +2,18 @@ internal import Base
 internal import MVCC
 internal import Wire
 
-/// Who is let in when there is more than can be done.
+/// The priority of a request under overload.
 ///
-/// Picture the door of a surgery. While half the chairs are free everybody walks in. Then each family
-/// gets its share of the chairs and no more, so that one with forty children does not keep the others
-/// out; and the last chairs are kept: some for those who make room for others (deletions,
-/// compaction), the very last for those who would otherwise lose what they hold (leases). Heartbeats
-/// between members never stand in this line at all.
+/// While the queue is less than half full, every request is admitted. Above that, each connection
+/// is limited to an equal share, so that one busy client cannot starve the others. The end of the
+/// queue is reserved: part for requests that free space (deletes, compaction) and the last part for
+/// lease requests, whose clients would otherwise lose their leases. Raft heartbeats bypass the
+/// queue.
 enum Urgency: Int, Comparable {
     case write
-    /// Makes things smaller.
+    /// Frees space.
     case relief
-    /// Keeps a lease alive, or ends it.
+    /// Renews or revokes a lease.
     case lease
 
     static func < (left: Urgency, right: Urgency) -> Bool { left.rawValue < right.rawValue }
@@ -26,7 +26,7 @@ enum Urgency: Int, Comparable {
         }
     }
 
-    /// How much of a queue it may fill, in percent. Reads have a queue of their own.
+    /// The percentage of the queue that this priority may fill. Reads have their own queue.
     var ceiling: Int {
         switch self {
         case .write: Limits.writeShare

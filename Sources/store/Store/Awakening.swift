@@ -4,10 +4,12 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// The first moments of a member's life. When a whole cluster starts, nobody leads, and waiting for a
-/// leader's sign of life, as an election does, is waiting for nobody. So a member that hears of no
-/// leader asks early, a few times, whether it could be elected. Where a leader lives, the others say no
-/// to a pre-vote, and nothing is disturbed (section 9.6). A sole voter does not wait anyway.
+/// Speeds up the first election after startup.
+///
+/// When a whole cluster starts there is no leader, so waiting a full election timeout is wasted. A
+/// member that has not heard from a leader campaigns early, a few times. If a leader exists, the
+/// other members reject the pre-vote and nothing is disrupted (Raft dissertation, section 9.6). A
+/// sole voter never waits.
 struct Awakening: Equatable {
     private(set) var due: Instant
     private var left = Limits.earlyCampaigns
@@ -19,7 +21,7 @@ struct Awakening: Equatable {
         return Instant.Span(nanoseconds: longest / 4 + chance.below(longest * 3 / 4))
     }
 
-    /// Whether it is time to ask; each time once.
+    /// Returns true once for each early campaign that is due.
     mutating func comes(at now: Instant, _ chance: inout Chance) -> Bool {
         guard now >= due else { return false }
         precondition(left > 0, "who has asked often enough asks no more")
@@ -29,7 +31,7 @@ struct Awakening: Equatable {
         return true
     }
 
-    /// Somebody leads.
+    /// Stops campaigning because a leader is known.
     mutating func end() { due = .never }
 }
 

@@ -4,15 +4,15 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// What watches that keep up are still to be told: each event is encoded once in each style, and
-/// watches that are told the same share the bytes of one frame's body.
+/// Buffers the events that live watches have not been sent yet. Each event is encoded once per
+/// style, and watches with the same pending events share one frame body.
 ///
-/// Picture notices pinned one over the other. A watch only remembers the uppermost notice that is meant
-/// for it (`Place`); each notice tells which event it is and which notice lies below it. Watches that
-/// wait for the same notices remember the same place, so whatever is copied for one of them is right for
-/// all. The board is cleared when nobody waits any more.
+/// Pending events form linked lists with shared tails. A watch stores only the position of its
+/// newest `Notice`; each node refers to an event and to the previous node. Watches with the same
+/// pending events have the same position, so a body built for one is valid for all. The buffer is
+/// cleared when no watch has pending events.
 struct Bulletin: Equatable {
-    /// Which parts of an event a watch is told.
+    /// Which parts of an event a watch receives.
     struct Style: Equatable {
         var previous: Bool
         var keysOnly: Bool
@@ -26,22 +26,22 @@ struct Bulletin: Equatable {
     private struct Notice: Equatable {
         var event: Range<Int>
         var below: Place
-        /// Pinned upon it last, in each style.
+        /// The most recent successor of this node, per style.
         var above = Bulletin.bare
-        /// In the bytes of the effects, once somebody needed it in this round.
+        /// The frame body in `Effects.bytes`, once it has been built in this round.
         var body: Range<Int>?
     }
 
     private static let bare = SIMD4<Place>(repeating: nothing)
 
-    /// Events, each as field 3 of WatchResponse.
+    /// Encoded events, each as field 3 of WatchResponse.
     private var bytes: [UInt8] = []
     private var notices: [Notice] = []
-    /// Pinned upon the bare board last, in each style.
+    /// The most recent node without a predecessor, per style.
     private var lowest = Bulletin.bare
-    /// Notices that have a body.
+    /// Nodes whose frame body has been built.
     private var written: [Place] = []
-    /// Of the present event: where it stands in each style, and the notices of it so far.
+    /// The current event's encoding in each style, and the index of its first node.
     private var encoded = [Range<Int>?](repeating: nil, count: 4)
     private var page = 0
 
@@ -57,10 +57,10 @@ struct Bulletin: Equatable {
 
     var isEmpty: Bool { notices.isEmpty }
 
-    /// So much waits that those who wait should rather read history.
+    /// The buffer is over its limit, so watches with pending events must read history instead.
     var isFull: Bool { bytes.count > Limits.bulletin }
 
-    /// The bytes of the effects are those of another round now.
+    /// Invalidates the frame bodies, because `Effects.bytes` is reused in the next round.
     mutating func forgetBodies() {
         precondition(written.count <= notices.count, "a notice has one body")
         for place in written { notices[Int(place)].body = nil }
@@ -68,20 +68,20 @@ struct Bulletin: Equatable {
         checkInvariants()
     }
 
-    /// Another event begins.
+    /// Starts the next event.
     mutating func turnPage() {
         for style in encoded.indices { encoded[style] = nil }
         page = notices.count
         checkInvariants()
     }
 
-    /// What holds between any two changes.
+    /// Checks the invariants.
     private func checkInvariants() {
         precondition(page <= notices.count, "a page begins behind the notices before it")
         precondition(notices.isEmpty || !bytes.isEmpty, "every notice tells of an event")
     }
 
-    /// The place of a watch that saw what is at `place` and is told the present event.
+    /// Appends the current event to the list that ends at `place` and returns the new position.
     mutating func add(
         _ event: borrowing EventView, _ style: Style, after place: Place
     ) -> Place {
@@ -113,7 +113,7 @@ struct Bulletin: Equatable {
         return start..<bytes.count
     }
 
-    /// The body of a frame that tells all up to `place`, added to `out` when nobody needed it before.
+    /// The frame body with all events up to `place`. It is appended to `out` on first use.
     mutating func body(
         of place: Place, _ header: ResponseHeader, in out: inout [UInt8]
     ) -> Range<Int> {

@@ -2,13 +2,13 @@ internal import Base
 package import Raft
 internal import Wire
 
-/// Which processes call as members, so that two with one identity are noticed.
+/// Tracks incoming peer connections to detect two processes with the same member ID.
 ///
-/// The one that was there first stays; it is the shell's to find out soon that a connection is dead.
+/// The process that connected first wins; the shell must detect dead connections promptly.
 struct Callers {
     private var calling: [(member: MemberID, incarnation: UInt64, connection: UInt64)] = []
 
-    /// Whether another life of this member calls, too.
+    /// Whether a different incarnation of this member is also connected.
     func isTaken(_ member: MemberID, besides incarnation: UInt64) -> Bool {
         calling.contains { $0.member == member && $0.incarnation != incarnation }
     }

@@ -17,7 +17,7 @@ struct TreeListing: Equatable {
     var bytes = 0
 }
 
-/// Writes a listing down, in one piece or in parts.
+/// Encodes a directory listing, as one response or in chunks.
 struct ListingPen {
     let limit: Int
     let partSize: Int
@@ -26,7 +26,7 @@ struct ListingPen {
     var parts: [[UInt8]] = []
     var total = 0
 
-    /// False when it has become too long.
+    /// Adds a node; returns false if the listing now exceeds its limit.
     mutating func add(_ node: Tree.Node) -> Bool {
         checkInvariants()
         precondition(nodes.isEmpty == (size == 0), "every node has a size")
@@ -52,7 +52,7 @@ struct ListingPen {
         checkInvariants()
     }
 
-    /// What holds between any two nodes.
+    /// Checks the invariants.
     private func checkInvariants() {
         precondition(nodes.isEmpty == (size == 0), "every node has a size")
         precondition(size <= total, "a part is not longer than the whole")

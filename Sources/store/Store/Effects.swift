@@ -93,7 +93,7 @@ package struct Effects {
     }
 }
 
-/// Who calls and must not, and why.
+/// A peer that must be disconnected, and the reason.
 package struct Dismissal: Equatable, Sendable {
     package var member: MemberID
     package var code: ErrorCode

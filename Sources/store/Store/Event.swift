@@ -4,7 +4,7 @@ package import Raft
 internal import WAL
 internal import Wire
 
-/// A connection of a client, numbered by the shell and never used twice.
+/// Identifies a client connection. The shell assigns it and never reuses it.
 package struct SessionID: RawRepresentable, Hashable, Comparable, Sendable {
     package var rawValue: UInt64
 

@@ -1,7 +1,7 @@
 internal import Base
 package import Raft
 
-/// Who this member is and with whom it starts, from flags alone.
+/// The cluster ID, member ID and initial members that a new data directory starts with.
 package struct Founding: Equatable, Sendable {
     package var cluster: UInt64
     package var member: MemberID
@@ -25,8 +25,8 @@ package struct Founding: Equatable, Sendable {
         }
     }
 
-    /// A member's id follows from its name and its cluster, so that all members that are started
-    /// with the same list agree without talking.
+    /// Derives the IDs from the member names, peer addresses and token, so that members started
+    /// with the same list agree without communicating.
     package init(
         name: String, peerAddress: String, clientAddresses: [String], initialCluster: String?,
         token: String
@@ -53,7 +53,7 @@ package struct Founding: Equatable, Sendable {
         MemberID(rawValue: Hash64.of(Array(name.utf8), seed: cluster) | 1)
     }
 
-    /// A cluster that was there before.
+    /// For a member that joins an existing cluster.
     package init(cluster: UInt64, member: MemberID, members: [Member]) {
         self.cluster = cluster
         self.member = member

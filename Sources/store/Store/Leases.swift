@@ -4,23 +4,22 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Keep-alives that were taken here and are not answered yet.
+/// Keep-alive requests that this member has accepted and not yet answered.
 ///
-/// Picture a lift: who comes while it stands gets in, who comes while it is under way waits for the
-/// next. However many ask, few commands are on their way, each with every lease once for each user
-/// who asked: whether a user may is looked at again when the command is carried out. It leaves when the
-/// first one inside is in a hurry, or when something else goes the same way.
+/// Requests are batched, so that only a few renewal commands are in flight however many clients
+/// ask. A command lists each lease once per user, because permissions are checked again when it is
+/// applied. It is proposed when its most urgent request is due, or along with other writes.
 struct KeepAlives {
     struct Asker {
         var session: SessionID
         var stream: UInt32
         var deadline: Instant
-        /// Until then it waits for others to come along.
+        /// Until this time the request may wait to be batched with others.
         var leaves: Instant
         var lease: Int64
-        /// Among those of `collecting`.
+        /// An index into `speakers`.
         var speaker: Int32 = 0
-        /// Where its lease stands in the command.
+        /// The position of its lease in the command.
         var seat = Seat(group: 0, place: 0)
     }
 
@@ -29,16 +28,16 @@ struct KeepAlives {
         var place: Int32
     }
 
-    /// On whose word something was let in, and by which book.
+    /// The user that a request was authorized for, and the auth revision at that time.
     struct Speaker: Hashable {
         var user: String
         var revision: Int64
 
-        /// Rights were not asked for.
+        /// Used while authentication is disabled.
         static let nobody = Speaker(user: "", revision: 0)
     }
 
-    /// Leases that one speaker wants kept alive.
+    /// The leases that one user wants to renew.
     struct Group: Equatable {
         var speaker: Speaker
         var leases: [Int64]
@@ -51,7 +50,7 @@ struct KeepAlives {
 
     /// Came in since the last command left.
     private(set) var collecting: [Asker] = []
-    /// Who speaks for them; askers are copied often, and plain numbers for nothing.
+    /// Their users. Waiters are copied often, so they hold only an index into this array.
     private var speakers: [Speaker] = []
     /// By the number of the command that carries their leases.
     private var underWay: [UInt64: [Asker]] = [:]
@@ -91,8 +90,8 @@ struct KeepAlives {
         precondition(collecting.count == askers.count, "nobody is lost")
     }
 
-    /// The next to leave: at most so many leases, each once for each speaker, and who asked for them.
-    /// A speaker's name counts as the leases in whose place it stands.
+    /// Builds the next command: at most `limit` leases, each once per user, and their waiters. A
+    /// user name counts as the number of lease IDs that take the same space.
     mutating func next(limit: Int) -> Departure {
         checkInvariants()
         precondition(limit > 0 && !collecting.isEmpty, "somebody leaves")
@@ -174,16 +173,16 @@ struct KeepAlives {
     }
 }
 
-/// Where each lease stands in a command that is being put together.
+/// Assigns each lease a position in the renewal command being built.
 private struct Seating {
     private(set) var groups: [KeepAlives.Group] = []
-    /// In leases.
+    /// The command's size, in units of one lease ID.
     private(set) var size = 0
     private var groupNumbers: [KeepAlives.Speaker: Int] = [:]
-    /// For each group, by lease.
+    /// The position of each lease, per group.
     private var seats: [[QuickKey: Int32]] = []
     private let speakers: [KeepAlives.Speaker]
-    /// Of the asker before: mostly all have the same.
+    /// The previous waiter's user and group; consecutive waiters usually share them.
     private var last: (speaker: Int32, group: Int) = (-1, 0)
     private let expected: Int
 

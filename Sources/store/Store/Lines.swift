@@ -10,8 +10,9 @@ struct CallKey: Hashable {
     var stream: UInt32
 }
 
-/// The line before one lock: every key directly below its name, the oldest first. Made when somebody
-/// here begins to wait, then kept up by events, so that each costs the logarithm of the line's length.
+/// The wait queue of one lock or election: all keys directly under its name, oldest first. It is
+/// built when a client first waits on this member and is then updated from events, each in
+/// logarithmic time.
 struct Line {
     struct Place {
         var create: Int64
@@ -19,30 +20,31 @@ struct Line {
         var isGone = false
     }
 
-    /// The name and a slash.
+    /// The lock name followed by a slash.
     let prefix: [UInt8]
-    /// Events up to this revision are in it.
+    /// Events up to this revision are already reflected.
     private var since: Int64 = 0
     private var places = Deque<Place>()
-    /// How many of `places` are gone.
+    /// The number of deleted entries in `places`.
     private var gone = 0
     private var creates: [[UInt8]: Int64] = [:]
-    /// Who waits here for a key to come first.
+    /// Local requests waiting for their key to reach the front, by key.
     var waiting: [[UInt8]: [CallKey]] = [:]
-    /// Who waits for a key that has gone since this was last looked at.
+    /// Requests whose key was deleted since the queue was last processed.
     var bereft: [CallKey] = []
     var observers: [CallKey] = []
-    /// Something has happened that those who wait or observe may want to know.
+    /// The queue changed in a way that may affect waiters or observers.
     var isTouched = false
 
     init(prefix: [UInt8]) { self.prefix = prefix }
 
     var isIdle: Bool { waiting.isEmpty && bereft.isEmpty && observers.isEmpty }
     var first: Place? { places.first }
-    /// Places that are kept, those that are gone among them.
+    /// The number of entries, including deleted ones.
     var length: Int { places.count }
 
-    /// As the state has it. Who waited for a key that is no longer the same is bereft.
+    /// Reloads the queue from the database. Waiters whose key was deleted or recreated move to
+    /// `bereft`.
     mutating func fill(_ sorted: [Place], at revision: Int64) {
         let before = places
         places = Deque()
@@ -109,7 +111,7 @@ struct Line {
         precondition(gone == 0 && places.count == creates.count, "only who is there keeps a place")
     }
 
-    /// What holds between any two changes.
+    /// Checks the invariants.
     private func checkInvariants() {
         precondition(creates.count == places.count - gone, "every key has one place")
         precondition(gone >= 0 && gone <= max(64, places.count / 2), "a line closes its gaps")
@@ -131,9 +133,9 @@ struct Line {
     }
 }
 
-/// Everyone who waits for a lock or observes an election at this member, and in which lines.
+/// The lock waiters and election observers on this member, and their queues.
 struct Lines {
-    /// A caller whose key is in line.
+    /// A request whose key is in a queue.
     struct Standing {
         var method: UInt32
         var line: Int
@@ -141,7 +143,7 @@ struct Lines {
         var create: Int64
         var deadline: Instant
         var kept: Kept?
-        /// It is its turn, and a majority is asked whether that is still so.
+        /// Its key is at the front, and a linearizable read is confirming that.
         var isConfirming = false
     }
 
@@ -156,13 +158,13 @@ struct Lines {
         var told = Told.nothing
     }
 
-    /// A LOCK or CAMPAIGN that is on its way through the log, by a session or not.
+    /// A LOCK or CAMPAIGN request that is proposed but not yet applied, with or without a session.
     struct Asking {
         var deadline: Instant
         var isCancelled = false
     }
 
-    /// A place in a line that a command took, or had.
+    /// The queue entry that a command created or already had.
     struct Taken {
         var prefix: [UInt8]
         var key: [UInt8]
@@ -170,13 +172,13 @@ struct Lines {
         var mayWait: Bool
     }
 
-    /// The answer that a session keeps of a LOCK or CAMPAIGN: to be given when its turn has come.
+    /// A session's saved response to a LOCK or CAMPAIGN, sent when the key reaches the front.
     struct Kept {
         var answer: [UInt8]
         var repeated: Bool
     }
 
-    /// One that was applied in this turn.
+    /// A request that was applied in this turn.
     struct Arrival {
         var call: CallKey
         var method: UInt32
@@ -190,7 +192,7 @@ struct Lines {
     private var index: [[UInt8]: Int] = [:]
     var standing: [CallKey: Standing] = [:]
 
-    /// What the keys of the line begin with in which somebody waits, or which is observed.
+    /// The key prefix of the queue that a request waits in or observes.
     func prefix(of call: CallKey) -> [UInt8]? {
         let line = standing[call]?.line ?? observers[call]?.line
         return line.map { self[$0].prefix }
@@ -199,9 +201,9 @@ struct Lines {
     var observers: [CallKey: Observer] = [:]
     var asking: [CallKey: Asking] = [:]
     var arrivals: [Arrival] = []
-    /// Lines that may want to tell somebody something, in order.
+    /// Queues that need processing, in order.
     private var touched: [Int] = []
-    /// Events up to this revision were followed.
+    /// Events up to this revision have been processed.
     var followed: Int64 = 0
     private var alarms = Alarms()
 
@@ -214,7 +216,7 @@ struct Lines {
         _modify { yield &lines[line]! }
     }
 
-    /// All that are open, in a fixed order.
+    /// The indexes of all open queues, in a deterministic order.
     var open: [Int] { lines.indices.filter { lines[$0] != nil } }
 
     func isOpen(_ line: Int) -> Bool { lines[line] != nil }
@@ -241,7 +243,7 @@ struct Lines {
         checkInvariants()
     }
 
-    /// What holds between any two changes.
+    /// Checks the invariants.
     func checkInvariants() {
         precondition(index.count + free.count == lines.count, "a line is open or free")
         precondition(standing.count <= Limits.standing, "who waits keeps to the limit")
@@ -266,7 +268,7 @@ struct Lines {
         }
     }
 
-    /// An event of the state.
+    /// Updates the queue that an event belongs to, if any.
     mutating func follow(_ event: borrowing EventView) {
         guard let slash = event.key.lastSlash else { return }
         guard let line = index[event.key.extracting(...slash).array] else { return }
@@ -329,7 +331,7 @@ struct Lines {
         checkInvariants()
     }
 
-    /// Those whose time is up, the first to be late first.
+    /// The waiters whose deadline has passed, earliest first.
     mutating func late(at now: Instant) -> [CallKey] {
         checkInvariants()
         var late: [CallKey] = []
@@ -357,7 +359,7 @@ extension Line {
     static let slash = UInt8(ascii: "/")
 }
 
-/// A heap of deadlines. Those whose call has ended are passed by when their time comes.
+/// A min-heap of deadlines. Entries of finished requests are skipped when they come due.
 private struct Alarms {
     private struct Alarm {
         var at: Instant

@@ -213,7 +213,7 @@ extension Store {
         checkStateInvariants()
     }
 
-    /// The key, if it still is the one that got the token; 0 is any.
+    /// Returns the key's record if it still has this fencing token; 0 matches any token.
     private func held(_ key: [UInt8], token: Int64) throws(Refusal) -> Record {
         guard let place = mvcc.get(key.span) else {
             throw Refusal(
@@ -235,7 +235,7 @@ extension Store {
     }
 }
 
-/// What can be said of these requests before they cost a log entry.
+/// Validation that runs before these requests are proposed.
 extension Request {
     static func check(lockName name: [UInt8], lease: Int64) throws(Refusal) {
         guard !name.isEmpty else { throw Refusal(MVCC::Failure.keyEmpty) }

@@ -10,7 +10,7 @@ internal import Wire
 /// what changes now changes elsewhere. Who waits for too long is sent there.
 struct MemberWatches {
     struct News: Equatable {
-        /// As the log has it up to what is applied.
+        /// The membership as of the applied index.
         var members: [Member]
         var leader: MemberID
         var term: Term

@@ -92,7 +92,7 @@ package struct Metrics {
 // MARK: - Refusals
 
 extension Metrics {
-    /// Calls that ended with an error, by method and code: few different ones, in order.
+    /// Counts of failed requests, sorted by method and error code. There are few distinct pairs.
     struct Refusals {
         private(set) var rows: [Row] = []
 

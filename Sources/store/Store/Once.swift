@@ -11,6 +11,11 @@ internal import Wire
 ///     2, session, sequence    → the answer that was given: 0 and a response, or 1 and an Error
 ///     3, expiry, session      → nothing; the order in which sessions end
 ///     4                       → how many there are
+///
+/// A saved error includes its message, so the text is part of the digest. Every message that
+/// applying a session's write can produce must be byte-identical in all releases that can share a
+/// cluster: those of locks, quotas, the tree and `MVCC.Failure`, and the one for an oversized
+/// response. Changing one requires a new cluster version.
 struct ClientSession: Equatable {
     var id: Int64
     var ttl: Int64
@@ -52,7 +57,7 @@ struct ClientSession: Equatable {
     }
 }
 
-/// Keys of `.sessions`.
+/// Builds the keys of the `.sessions` table.
 private enum Shelf {
     static let count: [UInt8] = [4]
 
@@ -75,7 +80,7 @@ private enum Shelf {
         return key
     }
 
-    /// Of a key of `expiry`.
+    /// Decodes a key built by `expiry`.
     static func order(_ key: Bytes) -> (expiry: Instant, id: Int64) {
         let expiry: UInt64 = key.little(at: 1)
         let id: Int64 = key.little(at: 9)
@@ -208,7 +213,7 @@ extension Store {
 }
 
 extension Refusal {
-    /// Of a method that a session does not carry out, and why that is no loss.
+    /// The error for a method that sessions do not support, with the reason that it needs none.
     static func notOnce(_ method: UInt32) -> Refusal {
         let why: String? =
             switch Method(rawValue: Int32(truncatingIfNeeded: method)) {

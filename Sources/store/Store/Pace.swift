@@ -4,12 +4,12 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Lets so many bytes a second pass. A piece goes when what went before is paid for by time, whatever
-/// its own size; so every rate moves pieces of every size.
+/// Limits throughput in bytes per second. A chunk may be sent once the time for the previous chunks
+/// has elapsed, regardless of its own size, so any rate works with any chunk size.
 struct Pace: Equatable {
-    /// Bytes a second; 0: no limit.
+    /// Bytes per second; 0 means unlimited.
     let rate: UInt64
-    /// When the next piece may go.
+    /// When the next chunk may be sent.
     private(set) var due = Instant.zero
 
     init(_ rate: UInt64) { self.rate = rate }

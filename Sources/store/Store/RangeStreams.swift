@@ -39,7 +39,7 @@ struct RangeCursor: Equatable {
 
     var sortedBytes: Int { sorting?.bytes ?? 0 }
 
-    /// What the limits of the request still let through.
+    /// What remains of the request's key and byte limits.
     struct Ration: Equatable {
         private var pairs: Int?
         private var bytes: Int?
@@ -52,7 +52,7 @@ struct RangeCursor: Equatable {
             precondition(pairs != 0 && bytes != 0, "no limit is not a limit of 0")
         }
 
-        /// Only pairs are counted, not their bytes.
+        /// There is no byte limit.
         var isOfPairs: Bool { bytes == nil }
 
         func admits(_ size: Int) -> Bool {

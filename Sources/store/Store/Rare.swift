@@ -1,6 +1,6 @@
 internal import Base
 
-/// What seldom happens to a member as a whole; see `Marks`.
+/// Rare code paths of a member, counted to measure simulation coverage; see `Marks`.
 package enum Rare: String, Situation {
     case batchLost = "a batch is lost because the term it was proposed in has ended"
     case commandForsaken = "a queued batch may contain abandoned commands"

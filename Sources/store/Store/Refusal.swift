@@ -4,7 +4,7 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Why a request is not carried out, in the words of the protocol.
+/// An error to send to a client.
 struct Refusal: Swift.Error {
     var error: WireError
 

@@ -4,12 +4,12 @@ internal import Raft
 package import WAL
 internal import Wire
 
-/// What a part of a scrub came to; made by whoever reads the disk.
+/// The result of scrubbing one part of the disk, reported by the shell.
 package struct ScrubFound: Equatable, Sendable {
     package var bytes: Int
     package var checked: Int
     package var damaged: Int
-    /// About the first that is damaged.
+    /// Describes the first corruption found.
     package var words: String
 
     package init(bytes: Int = 0, checked: Int = 0, damaged: Int = 0, words: String = "") {

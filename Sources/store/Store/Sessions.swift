@@ -4,15 +4,15 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Connections of clients that have streams open, and what they may still be sent.
+/// Client connections, their open streams and their flow-control credit.
 struct Sessions {
     private var places: [SessionID: Int] = [:]
     private var table: [Session?] = []
-    /// Places of sessions that are gone.
+    /// Free slots in `table`.
     private var free: [Int] = []
-    /// In the order in which they were opened, and some that are gone.
+    /// Connection IDs in the order they were opened; may include closed ones.
     private(set) var order: [SessionID] = []
-    /// Ranges that are under way on all of them, and bytes that their sorting holds.
+    /// The number of range streams on all connections, and the bytes they hold for sorting.
     private(set) var rangeCount = 0
     private(set) var sortedBytes = 0
 
@@ -20,35 +20,35 @@ struct Sessions {
 
     struct Session {
         let id: SessionID
-        /// What each new stream may be sent at first, in bytes.
+        /// The initial credit of each new stream, in bytes.
         var streamCredit: Int
-        /// What all streams together may be sent at first.
+        /// The initial credit of the connection.
         var connectionCredit: Int
-        /// What all streams together may still be sent.
+        /// The remaining credit of the connection.
         var credit: Int
         var streams: [UInt32: Stream] = [:]
-        /// Numbers of the open streams, ascending.
+        /// The IDs of the open streams, ascending.
         fileprivate(set) var order: [UInt32] = []
-        /// What each of them may still be sent, in that order.
+        /// The remaining credit of each stream, in the same order.
         fileprivate var credits: [Int] = []
-        /// Place of the stream that was paid for last: the next one stands behind it, as a rule.
+        /// The index of the stream charged last. The next one to be charged usually follows it.
         fileprivate var paid = 0
-        /// Too much is unsent.
+        /// The send buffer is full.
         var isHeldUp = false
-        /// Who it is by the connection itself.
+        /// The identity from the transport: a UID or a certificate.
         var caller = Caller.anonymous
-        /// Who it is by name and password; comes first.
+        /// The identity from a password login, which takes precedence.
         var login: Login?
 
-        /// Bytes of events that it is told in one turn. It follows the window, so that small ones, too,
-        /// are filled in several turns.
+        /// The bytes of watch events to send per turn. It scales with the window, so that small
+        /// windows also take several turns to fill.
         var share: Int { min(max(connectionCredit, credit) / 64, Limits.turn) }
 
-        /// The connection's account is what is too low, and will not stay so: whoever reads pays back at
-        /// least half of it.
+        /// Whether only the connection's credit is too low and will recover: a client that keeps
+        /// reading returns at least half of the window.
         func mayWait(for bytes: Int) -> Bool { bytes > credit && bytes <= connectionCredit / 2 }
 
-        /// Where in `order` it is or would be.
+        /// The index of the stream in `order`, or its insertion point.
         func place(of stream: UInt32) -> Int {
             var low = 0
             var high = order.count
@@ -81,7 +81,7 @@ struct Sessions {
             return gone
         }
 
-        /// Bytes that may be sent on this stream now.
+        /// The bytes that may be sent on this stream now.
         func allowance(_ stream: UInt32) -> Int {
             precondition(order.count == credits.count, "every stream has its account")
             let place = place(of: stream)
@@ -96,7 +96,7 @@ struct Sessions {
             if place < order.count, order[place] == stream { credits[place] += bytes }
         }
 
-        /// Makes `paid` the place of this stream; false when it is not open.
+        /// Sets `paid` to the stream's index; returns false if the stream is not open.
         private mutating func find(_ stream: UInt32) -> Bool {
             precondition(order.count == credits.count, "every stream has its account")
             paid += 1
@@ -111,7 +111,7 @@ struct Sessions {
             precondition(paid <= order.count, "the place is in the list")
         }
 
-        /// The same if the credit is there; otherwise false.
+        /// Like `spend`, but returns false without charging if there is not enough credit.
         mutating func pay(_ bytes: Int, _ stream: UInt32) -> Bool {
             precondition(bytes >= 0, "sending costs")
             guard find(stream), bytes <= credit, bytes <= credits[paid] else { return false }
@@ -124,7 +124,7 @@ struct Sessions {
 
     struct Login: Equatable {
         var user: String
-        /// As they were when the password was checked.
+        /// The user's credentials revision when the password was verified.
         var credentials: Int64
     }
 
@@ -142,7 +142,7 @@ struct Sessions {
             case observer
             case treeWatch(WatcherID)
             case treeListing(TreeListing)
-            /// Follows the members.
+            /// Watches the membership.
             case members
         }
     }
@@ -183,7 +183,7 @@ struct Sessions {
         checkInvariants()
     }
 
-    /// How far a range has come.
+    /// Saves the progress of a range stream.
     mutating func keep(_ cursor: RangeCursor, _ id: SessionID, _ stream: UInt32) {
         guard let before = self[id]?.streams[stream]?.kind else { return }
         count(before, -1)
@@ -193,7 +193,7 @@ struct Sessions {
         checkInvariants()
     }
 
-    /// Nobody opens or closes one by it.
+    /// Must not be used to open or close a connection.
     subscript(id: SessionID) -> Session? {
         get { places[id].flatMap { table[$0] } }
         _modify {
@@ -202,13 +202,13 @@ struct Sessions {
         }
     }
 
-    /// Below the highest number of sessions so far; given again when the session is closed.
+    /// The connection's slot: below the peak number of connections, and reused after it closes.
     func place(of id: SessionID) -> Int? { places[id] }
 
-    /// The session at a place.
+    /// The connection in a slot.
     subscript(place: Int) -> Session? { table[place] }
 
-    /// `Session.pay` of the one at a place.
+    /// Calls `Session.pay` on the connection in a slot.
     mutating func pay(_ bytes: Int, _ stream: UInt32, at place: Int) -> Bool {
         precondition(stream != 0, "stream 0 is the connection")
         precondition(place < table.count, "a place was given out")
@@ -219,7 +219,7 @@ struct Sessions {
         places[id].flatMap { table[$0]?.streams[stream] }
     }
 
-    /// False when the session is gone.
+    /// Opens a stream; returns false if the connection is closed.
     mutating func add(_ stream: UInt32, to id: SessionID, _ kind: Stream.Kind) -> Bool {
         precondition(stream != 0, "stream 0 is the connection")
         guard let place = places[id] else { return false }
@@ -234,7 +234,7 @@ struct Sessions {
         checkInvariants()
     }
 
-    /// Bytes that may be sent on this stream now.
+    /// The bytes that may be sent on this stream now.
     func allowance(_ id: SessionID, _ stream: UInt32) -> Int {
         places[id].flatMap { table[$0]?.allowance(stream) } ?? 0
     }
@@ -243,7 +243,7 @@ struct Sessions {
         self[id]?.spend(bytes, stream)
     }
 
-    /// Nothing more can come by waiting for credit: the account is as full as it gets.
+    /// Whether the window is fully open, so that waiting for more credit would not help.
     func isWindowOpen(_ id: SessionID, _ stream: UInt32) -> Bool {
         guard let session = self[id] else { return false }
         let widest = min(session.streamCredit, session.connectionCredit, Limits.widestWindow)

@@ -37,18 +37,18 @@ package struct SlowOperation: Equatable, Sendable {
 }
 
 extension SlowOperation {
-    /// When a write was where.
+    /// The times at which an operation reached each stage.
     struct Way {
         var arrived: Instant
-        /// There was no leader, or another one, until then.
+        /// When the current leader became known.
         var led: Instant
-        /// Given to the leader.
+        /// When it was submitted to the leader.
         var taken: Instant?
         var trail: Stages.Trail?
         var isLeader: Bool
         var applied: Instant
 
-        /// What took longest, and how long that was; of equals the first in the order of the way.
+        /// The longest stage and its duration; the earliest stage wins a tie.
         var cause: (Cause, Instant.Span) {
             var best: (Cause, Instant.Span) = (.work(commands: 0, reads: 0), applied.since(last))
             for (cause, span) in parts.reversed() where span >= best.1 { best = (cause, span) }
@@ -67,7 +67,7 @@ extension SlowOperation {
             ]
         }
 
-        /// Whom the majority waited for.
+        /// Which member completed the quorum.
         private var wait: Cause {
             guard isLeader else { return .quorum(nil) }
             return trail?.last.map { .quorum($0) } ?? .sync
@@ -105,10 +105,10 @@ struct SlowOperations {
     }
 }
 
-/// A line for the log.
+/// A slow operation to log.
 package struct LoggedSlowness: Equatable, Sendable {
     package var operation: SlowOperation
-    /// Slow operations since the line before that were not logged.
+    /// The number of slow operations suppressed since the previous message.
     package var suppressed: UInt64
 }
 

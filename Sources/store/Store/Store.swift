@@ -1,20 +1,28 @@
-/// One member of the store, as a value.
+/// The state machine of one store member. It combines Raft, the WAL and the MVCC database with
+/// everything that serves clients: leases, watches, locks, the v2 tree, authentication, membership
+/// changes, snapshots and backups.
 ///
-/// Picture a notary's office. Requests come in at the counter and are written into the day's book in
-/// bundles (`Batch`); the book is copied to the other offices (`Raft`) and put into the safe
-/// (`WAL`); only when a majority has a bundle in their safes is it carried out on the shelves
-/// (`MVCC`) and the people at the counter get their answers. Nobody in this office owns a pen, a clock
-/// or a telephone: they say what is to be written, sent or answered (`Effects`), and are told what
-/// came of it (`Event`).
+/// Client writes are collected into a `Batch`, which becomes one Raft log entry. Once a quorum has
+/// written the entry to its WAL, each member applies it to `MVCC`, and the member that received a
+/// request sends the response. The type does no I/O: the caller (the shell: `martlet-store` or the
+/// simulator) passes in events and the current time, and performs the resulting `Effects`.
+///
+/// Entry points: `request` for a client request, `receive` for a peer message and `step` for any
+/// other `Event`. After all input of one event loop iteration (a turn), call `endTurn` and perform
+/// `effects`. `deadline` and `wantsTurn` tell when to run again. `Replay` applies a log offline.
 ///
 /// Invariants:
-/// - A write is answered only after its entry is committed and applied here.
-/// - One log write is in flight at a time, and one slots write; what depends on them waits in Raft.
-/// - State never runs ahead of the durable log into a checkpoint.
-/// - A command is carried out at most once: it is proposed again only when it is certain that the
-///   earlier attempt can never commit.
+/// - A write is acknowledged only after its entry is committed and applied on this member.
+/// - At most one WAL write and one hard state write are in flight; whatever depends on them waits
+///   in Raft.
+/// - A checkpoint never contains entries that are not yet durable in the WAL.
+/// - A command is applied at most once: it is proposed again only when the earlier attempt can
+///   never commit.
+/// - Applying an entry writes the same bytes on every member and in every release. This includes
+///   the error messages that client sessions save; see `ClientSession`.
 ///
-/// Imports: `Raft`, `MVCC`, `WAL`, `Archive`, `Wire`, `Base`. Never: files, sockets, clocks, threads.
+/// Imports: `Raft`, `MVCC`, `WAL`, `Archive`, `Wire`, `Prometheus`, `Base`. Never: files, sockets,
+/// clocks, threads.
 
 package import Base
 package import MVCC
@@ -175,7 +183,7 @@ package struct Store {
     package var clusterTime: Instant { clusterClock.time(at: now, applied: mvcc.clusterTime) }
     var shownTime: Instant { clusterClock.estimate(at: now, applied: mvcc.clusterTime) }
 
-    /// What whoever runs a member looks at after each of its turns.
+    /// The values that the caller checks after each turn.
     package struct Glance: Sendable {
         package let role: Raft::Role
         package let term: Term
@@ -186,8 +194,7 @@ package struct Store {
         package let wantsTurn: Bool
     }
 
-    /// Changes nothing; it is mutating so that the store is looked at where it is: it is large, and to
-    /// copy it costs more than a turn.
+    /// Changes nothing. It is `mutating` to avoid copying the store, which costs more than a turn.
     package mutating func glance() -> Glance {
         Glance(
             role: raft.role, term: raft.term, commit: raft.commitIndex,

@@ -4,16 +4,16 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Who is not, or no longer, who they say.
+/// Detects peers that were removed or have lost their data.
 ///
-/// Picture the doorkeeper's book: the names of those who were dismissed, and beside each name that is
-/// still good what its owner looked like on the first day. The book is part of the replicated state.
+/// The replicated state records the IDs of removed members and, for each current member, its birth:
+/// a random ID generated when its data directory was created. This is an in-memory copy.
 struct Strangers {
     private var births: [Birth] = []
     private var removed: [MemberID] = []
-    /// Births that this leader has proposed, and in which term.
+    /// The members whose birth this leader has proposed, and the term.
     var proposed: (term: Term, ids: [MemberID]) = (.zero, [])
-    /// The last term of which two claimed the lead.
+    /// The last term in which two members claimed to be leader.
     fileprivate var contested = Term.zero
 
     private struct Birth {

@@ -4,13 +4,14 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Who watches what, and how far each has been told.
+/// The watches on this member and their delivery progress.
 ///
-/// A watch is a range and a place in the history, nothing more. While it keeps up it is `live`: the
-/// events of a turn are matched once and pinned up for it (`Bulletin`). Each connection is told its share
-/// of them in a turn (`Desk`), so that however many watch, a turn stays short; who had to wait is told of
-/// several events at once. When its credit runs out a watch is only a place again, and goes on by reading
-/// history when credit returns; nothing is buffered for it and nothing is lost.
+/// A watch is a key range and a position in history. While it keeps up it is live: each turn's
+/// events are matched once and buffered in `Bulletin`. Every connection receives a bounded share of
+/// them per turn (`Desk`), which keeps turns short however many watches exist; a watch that had to
+/// wait receives several events in one frame. When a watch runs out of credit it keeps only its
+/// position, and reads history when credit returns. Nothing is buffered for it and no event is
+/// lost.
 struct Watches {
     var registry = Watchers()
     /// By the places of their names.
@@ -111,7 +112,7 @@ struct Watches {
 
 /// What is pinned up for live watches.
 extension Watches {
-    /// The watches of one connection that are to be told of something, longest waiting first.
+    /// The watches of one connection that have pending events, longest waiting first.
     private struct Desk {
         var queue: [WatcherID] = []
         var served = 0
@@ -123,7 +124,7 @@ extension Watches {
             precondition(served < queue.count, "somebody waits")
         }
 
-        /// Those who were served leave together, so that each takes a step and not the queue's length.
+        /// Removes served entries in bulk, so that dequeuing takes amortized constant time.
         private mutating func trim() {
             precondition(served <= queue.count, "only who waited is served")
             guard served > 64, served * 2 > queue.count else { return }
@@ -152,7 +153,7 @@ extension Watches {
         precondition(untold > 0, "who waits is counted")
     }
 
-    /// Has a desk served in the next round.
+    /// Schedules a connection's queue for the next round.
     mutating func list(_ desk: Int) {
         guard !desks[desk].isListed else { return }
         desks[desk].isListed = true
@@ -264,7 +265,7 @@ struct Watch {
     var wantsMark = false
     /// Events that it is still to be told of.
     var pending = Bulletin.nothing
-    /// It stands in the queue of its desk.
+    /// It is in its connection's delivery queue.
     var isQueued = false
 
     var isToldAll: Bool { isLive && pending == Bulletin.nothing }

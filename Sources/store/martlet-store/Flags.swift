@@ -9,8 +9,7 @@ import Raft
 import Store
 import Wire
 
-/// What an operator may say, on the command line or, with the same names, in the config file. The
-/// command line wins.
+/// The command-line flags. The configuration file uses the same names; flags take precedence.
 struct Flags: ParsableArguments {
     @Option(help: "Member name, unique in the cluster. Default: 'default'.")
     var name: String?
@@ -271,7 +270,7 @@ struct Flags: ParsableArguments {
     var acceptClock = false
 }
 
-/// What was said of a flag: on the command line, or else in the config file.
+/// Looks up a setting on the command line first, then in the configuration file.
 private struct Said {
     let file: ConfigFile?
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Roff
 
-/// The manual page, martlet-store(8): its settings come from the flags themselves.
+/// The man page martlet-store(8). Its options section is generated from the flags.
 enum Handbook {
     static var page: Page {
         Page(

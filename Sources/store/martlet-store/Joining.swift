@@ -6,13 +6,13 @@ import Store
 import TLS
 import Wire
 
-/// Asks a cluster to take this member in, before it has anything of its own.
+/// Asks an existing cluster to add this member, before its data directory is initialized.
 ///
-/// It becomes a learner: it receives everything and has no vote until it is promoted.
+/// The member joins as a learner: it receives the log but does not vote until it is promoted.
 enum Joining {
-    /// How long the cluster may take to answer.
+    /// The timeout of one join request.
     static let patience = Instant.Span.seconds(30)
-    /// How many members may send us on to another before we give up.
+    /// The number of redirects to allow for.
     static let redirects = 5
 
     static func join(
@@ -38,7 +38,8 @@ enum Joining {
         throw .other("cannot join the cluster at \(first): too many redirects")
     }
 
-    /// How often a cluster that is busy or between two leaders is asked again, and after what pause.
+    /// The number of retries while the cluster is busy or has no leader, and the delay between
+    /// them.
     static let tries = 20
     static let pauses = Instant.Span.milliseconds(500)
 
@@ -116,7 +117,8 @@ enum Joining {
                 "cannot join the cluster: it accepted this member, but the member list in its "
                     + "response does not include it")
         }
-        // It is a member when the log says so: by then it has read of all that were before.
+        // Leave this member out: it becomes one when it applies the entry that adds it, after all
+        // earlier membership changes.
         return Founding(
             cluster: cluster, member: own.id, members: members.filter { $0.id != own.id })
     }

@@ -3,20 +3,20 @@ import Disk
 import Glibc
 import Store
 
-/// What a program does that dies by its own doing: it leaves a word on how, and the recording of what led
-/// to it, then dies as it would have.
+/// Handles fatal signals: saves the signal number and the flight recording, then raises the signal
+/// again.
 ///
-/// Only what a signal handler may do is done when the time comes (signal-safety(7)): memory that was set
-/// aside at the start is read, and written to files that were opened then.
+/// The handler is async-signal-safe (signal-safety(7)): it only reads memory allocated at startup
+/// and writes to files opened at startup.
 enum LastWords {
-    /// A bug (a precondition, an assertion of a library), or memory that could not be read.
+    /// Signals raised by a bug (a precondition or a library assertion) or by unreadable memory.
     static let signals = [SIGSEGV, SIGBUS, SIGILL, SIGTRAP, SIGABRT, SIGFPE]
 
     nonisolated(unsafe) private static var will: Will?
-    /// Enough for the handler, which runs beside a stack that may be full.
+    /// The size of the alternate signal stack, needed because the main stack may have overflowed.
     private static let stackBytes = 256 << 10
 
-    /// Prepared words and where they go.
+    /// Preallocated buffers, files and paths for the handler.
     @safe private struct Will {
         let file: LifeFile
         let box: BlackBox
@@ -28,7 +28,7 @@ enum LastWords {
         let frame: UnsafeMutablePointer<UInt32>
     }
 
-    /// To be called once, by the thread whose stack is to be spared.
+    /// Call once, from the thread that should get the alternate signal stack.
     static func prepare(_ file: LifeFile, _ box: BlackBox) {
         let words = UnsafeMutablePointer<UInt8>.allocate(capacity: LifeFile.wordBytes * 65)
         for number in Int32(0)...64 {
@@ -49,7 +49,7 @@ enum LastWords {
         for number in signals { unsafe _ = sigaction(number, &action, nil) }
     }
 
-    /// A second failure ends it at once.
+    /// The signal handler. A second fatal signal terminates the process immediately.
     private static func speak(_ number: Int32) {
         for number in signals { signal(number, SIG_DFL) }
         if let will = unsafe will {
@@ -61,7 +61,7 @@ enum LastWords {
         raise(number)
     }
 
-    /// Whether the recording is whole.
+    /// Writes the flight recording; returns whether it is complete.
     private static func record(_ will: Will) -> Bool {
         let file = will.file.descriptors.recording
         var isWhole = write(will.magic.span, to: file)
@@ -90,7 +90,7 @@ enum LastWords {
 }
 
 extension Ending {
-    /// What to tell at the start after it; nil when there is nothing to tell.
+    /// The message to log at the next startup, or nil if there is nothing to report.
     func words(in data: String) -> String? {
         switch self {
         case .unknown, .orderly: nil

@@ -10,20 +10,20 @@ import TLS
 import WAL
 import Wire
 
-/// How the process ends: its exit code. `services/` and `compose/parts/supervise` know the numbers.
+/// The process's exit code. `services/` and `compose/parts/supervise` depend on these values.
 enum Departure: Int32, Comparable {
     case orderly = 0
-    /// The cause may pass: it is worth while to start again.
+    /// The failure may be temporary, so a restart can help.
     case failed = 1
-    /// The same program with the same data will be turned away each time: the member was removed, lost
-    /// its data, or is too old. Only an operator can help.
+    /// A restart cannot help: the member was removed, lost its data or runs too old a version. An
+    /// operator must intervene.
     case final = 4
 
     static func < (left: Departure, right: Departure) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// A member's life as a process: it opens its disk, its doors, says that it is ready, and stops in
-/// order.
+/// The daemon's lifecycle: opens storage and listeners, signals readiness and shuts down
+/// gracefully.
 final class Life {
     private let options: Options
     private let log: Daemon::Log
@@ -36,14 +36,14 @@ final class Life {
     private var secrecy: Secrecy?
     private var watchdog: Watchdog?
     private var stopOrder: StopOrder?
-    /// Runs while leadership is handed on.
+    /// Bounds the leadership transfer during shutdown.
     private var handover: Timer?
     private var file: LifeFile?
     private var departure = Departure.orderly
 
-    /// How long calls that are under way may take when the member stops.
+    /// How long in-flight requests may take during shutdown.
     private static let drain = Instant.Span.seconds(2)
-    /// How long another member may take to take over leadership.
+    /// The timeout for transferring leadership.
     private static let handoverPatience = Instant.Span.seconds(1)
 
     init(_ options: Options) {
@@ -51,7 +51,7 @@ final class Life {
         log = Daemon::Log(program: "martlet-store", level: options.logLevel)
     }
 
-    /// Until the member is stopped; the exit code.
+    /// Runs until the member stops and returns the exit code.
     func run() -> Int32 {
         Thrift.waive()
         do throws(StartRefusal) {
@@ -96,7 +96,8 @@ final class Life {
         shell.store.attach(box)
         LastWords.prepare(opened.life, box)
         if let doubt = opened.doubt { shell.doubt(doubt) }
-        // Who gets in may ask us to stop at once.
+        // Handle signals before listening: a client that can connect may stop the daemon right
+        // away.
         try obeySignals()
         try openDoors(opened.identity, shell, links, secrecy)
         try openPage(shell)
@@ -130,7 +131,7 @@ final class Life {
             drawn: Loop.seed(), acceptClock: options.acceptClock, repair: options.repair)
     }
 
-    // MARK: Doors
+    // MARK: Listeners
 
     private func openDoors(
         _ identity: Identity, _ shell: Shell, _ links: PeerLinks, _ secrecy: Secrecy
@@ -188,7 +189,7 @@ final class Life {
         }
     }
 
-    /// On a machine with several members only one has the usual address; that is no reason to stop.
+    /// With several members on one machine only one gets the default port, which is not an error.
     private func openPage(_ shell: Shell) throws(StartRefusal) {
         do throws(LoopFailure) {
             page = try options.metrics.open(on: loop, defaultPort: 4403, log) { [weak shell] in
@@ -199,7 +200,7 @@ final class Life {
         }
     }
 
-    // MARK: What happens
+    // MARK: Logging and shutdown
 
     private func heard(_ report: Shell.Report) {
         switch report {
@@ -270,7 +271,7 @@ final class Life {
         }
     }
 
-    /// Hands leadership on, lets calls end, and goes.
+    /// Transfers leadership, drains client requests and exits.
     private func stop() {
         notify.stopping("stopping")
         log.info("stopping")
@@ -291,7 +292,8 @@ final class Life {
         clients?.drain(within: Life.drain) { [weak self] in self?.end(.orderly) }
     }
 
-    /// For good, with a last line that says what to do. Each of the other members may say it.
+    /// Stops permanently and logs what to do. Several peers may report the same reason; it is
+    /// logged once.
     private func leave(_ words: String) {
         guard departure < .final else { return }
         notify.stopping(words)

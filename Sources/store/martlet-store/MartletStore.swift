@@ -1,3 +1,17 @@
+/// The store daemon: runs one member of the cluster.
+///
+/// `Store` makes every decision, and this program does its I/O. `Flags` parses the configuration,
+/// `Life` handles startup, listeners, logging and shutdown, `Opened` recovers the data directory,
+/// and `Shell` passes events to the store and performs its effects.
+///
+/// Invariants:
+/// - Only the event loop's thread accesses the store. Checkpoints, snapshots, scrubbing and password
+///   hashing run on worker threads and report back as events. So do WAL writes, except that the loop
+///   does a single write itself while load is low and the disk is fast.
+/// - A write that fails for lack of space is retried; any other failed WAL or checkpoint write stops
+///   the member.
+/// - Exit code 4 means that a restart cannot help.
+
 import ArgumentParser
 import DaemonMain
 import Glibc

@@ -5,7 +5,7 @@ import Raft
 import Store
 import WAL
 
-/// A member's disk, opened and understood.
+/// A member's data directory, database and WAL after recovery.
 struct Opened {
     var directory: DataDirectory
     var identity: Identity
@@ -14,11 +14,11 @@ struct Opened {
     var engine: Engine
     var files: SegmentFiles
     var slots: DualSlots
-    /// What was cut off, for the log.
+    /// The torn write that was discarded, for logging.
     var cut: WAL.TornTail?
-    /// What was damaged, and is mended or being mended.
+    /// WAL corruption that has been or is being repaired.
     var damage: WAL.Damage?
-    /// Why the state is not the member's own, and has to be got from the others.
+    /// Why the database is unusable and must be fetched from another member.
     var doubt: String?
     var life: LifeFile
 }
@@ -28,21 +28,21 @@ enum RepairPolicy: String {
     case auto, never
 }
 
-/// Why a member does not start.
+/// The reason that a member cannot start.
 enum StartRefusal: Error, CustomStringConvertible {
     case directory(DirectoryRefusal)
     case founding(Founding.Fault)
     case damaged(String, WAL.Damage)
-    /// There is nobody to get the missing entries from.
+    /// There is no other voter to recover the missing entries from.
     case damagedAlone(String, WAL.Damage)
-    /// The state cannot be read, and there is nobody to get another from, or no telling who.
+    /// The database is corrupt and cannot be, or may not be, recovered from another member.
     case damagedState(String, String, Remedy)
     case foreignLog(String)
     case newerLog(String, UInt32)
     case clockBehind(seconds: UInt64)
     case newerData(String, ClusterVersion)
     case otherName(path: String, found: String, given: String)
-    /// The cluster takes no program of this version in.
+    /// The cluster rejects this version as too old.
     case tooOld(String)
     case other(String)
 
@@ -54,7 +54,7 @@ enum StartRefusal: Error, CustomStringConvertible {
         }
     }
 
-    /// What can be done about a damaged state.
+    /// What the operator can do about a corrupt database.
     enum Remedy: String {
         case restore = """
             There is no other voting member to recover from: restore a backup into an empty \
@@ -102,21 +102,20 @@ enum StartRefusal: Error, CustomStringConvertible {
 }
 
 extension Opened {
-    /// How far the wall clock may be behind what was last written.
+    /// How far the wall clock may be behind the last write, in nanoseconds.
     static let clockTolerance: UInt64 = 2_000_000_000
 
-    /// Whether nobody has used the directory yet.
+    /// Whether the data directory is uninitialized.
     static func isNew(_ path: String) throws(StartRefusal) -> Bool {
         let directory = try refusing { () throws(DirectoryRefusal) in try DataDirectory(path) }
         return try refusing { () throws(DirectoryRefusal) in try directory.identity() } == nil
     }
 
-    /// Opens what is there, or founds what is not.
+    /// Opens the data directory, initializing it if it is new.
     ///
     /// - Parameters:
-    ///   - founding: identity and members to begin with when the directory is new.
-    ///   - isExplicit: the founding comes from flags that name the cluster, and must agree with a
-    ///     directory that is not new.
+    ///   - founding: the identity and initial members for a new directory.
+    ///   - isExplicit: they come from --initial-cluster and must match an existing directory.
     static func open(
         _ path: String, name: String, version: String, supported: ClusterVersion,
         founding: Founding, isExplicit: Bool, wallClock: UInt64, drawn: UInt64, acceptClock: Bool,
@@ -149,9 +148,9 @@ extension Opened {
         return opened
     }
 
-    /// Opens the state once its pages were looked at, as much of them as the last life makes advisable:
-    /// LMDB believes what it reads, and ends the program where that is wrong. In the place of a damaged
-    /// state comes a stand-in, and the reason.
+    /// Checks the database pages, more thoroughly after an unclean exit, and opens the database.
+    /// LMDB trusts what it reads and crashes on corrupt pages. If the database is corrupt, returns
+    /// a placeholder and the reason.
     private static func state(
         of directory: DataDirectory, after ending: Ending
     ) throws(StartRefusal) -> (Engine, doubt: String?) {
@@ -173,8 +172,8 @@ extension Opened {
         return (standIn, doubt)
     }
 
-    /// Whether there is somebody to get the state from, and a log that goes on from it; if so, later
-    /// starts will know that the state is not to be believed.
+    /// Checks that the database can be recovered: another voter must exist, and the WAL must
+    /// continue from the placeholder. If so, marks the database as corrupt for later starts.
     private static func seekRemedy(
         _ opened: Opened, _ doubt: String, _ repair: RepairPolicy
     ) throws(StartRefusal) {
@@ -190,7 +189,7 @@ extension Opened {
         try disk { () throws(DiskFailure) in try opened.directory.note(doubt: doubt) }
     }
 
-    /// What a newer program wrote is not to be guessed at.
+    /// Rejects data written by a newer version.
     private static func check(
         _ opened: Opened, _ path: String, _ supported: ClusterVersion
     ) throws(StartRefusal) {
@@ -208,8 +207,8 @@ extension Opened {
         throw .clockBehind(seconds: (last - wallClock) / 1_000_000_000)
     }
 
-    /// The state of a new directory has its members before the directory has an identity. A start that
-    /// is cut short until then begins anew, and asks anew to be let in; after it nobody has to be asked.
+    /// Writes the initial membership before the directory gets its identity. A start that is
+    /// interrupted before then bootstraps or joins again; afterwards no other member is needed.
     private static func begin(
         _ directory: DataDirectory, with founding: Founding
     ) throws(StartRefusal) {
@@ -253,8 +252,8 @@ extension Opened {
             life: life)
     }
 
-    /// Makes the best of a damaged log. What is lost for certain is got from the others later; the
-    /// damaged files stay until then.
+    /// Salvages a corrupt WAL. Lost entries are fetched from peers later, and the corrupt segments
+    /// are kept until then.
     private static func mend(
         _ damage: WAL.Damage, _ directory: DataDirectory, _ slots: DualSlots,
         _ files: SegmentFiles, _ tables: LMDBTables, _ identity: Identity

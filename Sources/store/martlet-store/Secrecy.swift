@@ -2,15 +2,15 @@ import Daemon
 import EventLoop
 import TLS
 
-/// The certificates of a member: those of its clients' door and those among members.
+/// Loads a member's client and peer certificates, and reloads them when their files change.
 final class Secrecy {
     private let log: Daemon::Log
-    /// Notices new files.
+    /// Watches the files for changes.
     let watch: PaperWatch
     private(set) var clients: Keyring?
     private(set) var members: Keyring?
 
-    /// Reads all files; none may be out of order.
+    /// Loads all files and fails if any is invalid.
     init(_ options: Options, _ log: Daemon::Log) throws(StartRefusal) {
         self.log = log
         watch = PaperWatch(log)
@@ -23,8 +23,8 @@ final class Secrecy {
         warnOfPlain(options)
     }
 
-    /// One set serves both when it is a member's. Without TLS among members, nobody from outside
-    /// may reach them.
+    /// Uses the client-facing certificate for peers too if it is a member certificate. Otherwise
+    /// peer traffic is unencrypted, which is allowed here only on a loopback address.
     private func shared(_ options: Options) throws(StartRefusal) -> PaperFiles? {
         guard let files = options.clientPapers else { return nil }
         if clients?.context.papers?.certificate.memberName != nil { return files }
@@ -58,7 +58,7 @@ final class Secrecy {
                 + "--peer-cert-file")
     }
 
-    /// For asking a cluster to take us in.
+    /// The TLS configuration for a join request.
     func joining() throws(StartRefusal) -> Keyring? {
         guard let clients else { return nil }
         let own = members?.context.papers ?? clients.context.papers

@@ -71,7 +71,7 @@ final class Shell {
         case snapshotFailed(String)
         case notice(String)
         case slow(String)
-        /// Somebody did something; from where.
+        /// An audit event and the client's address.
         case deed(AuditLine, String)
         case moreDeeds(Int)
         /// An alarm was raised or, false, cleared.
@@ -133,7 +133,8 @@ final class Shell {
         tendSpares()
     }
 
-    /// The state is a stand-in: the member serves nobody until it has one from the others.
+    /// Reports that the database is a placeholder: the member serves no requests until it has a
+    /// snapshot from the leader.
     func doubt(_ words: String) {
         report(.damage("database file: \(words)"))
         store.step(.stateDamaged(words), at: loop.now)

@@ -5,7 +5,7 @@ import RPC
 import TLS
 import Wire
 
-/// Says who was turned away at a door, and why: at most once a second, however many knock.
+/// Logs rejected connections and the reason, at most once per second.
 final class Strangers {
     private static let pause = Instant.Span.seconds(1)
     private let log: Daemon::Log
@@ -26,7 +26,7 @@ final class Strangers {
         log.warning("rejected connection from \(connection.peerName): \(words)\(more)")
     }
 
-    /// Nil for what is no concern of an operator: knocks of load balancers, and those who went.
+    /// Nil for closes that are not worth logging, such as load balancer probes and disconnects.
     private static func words(_ reason: Connection.CloseReason) -> String? {
         switch reason {
         case .insecure(let failure): failure.description

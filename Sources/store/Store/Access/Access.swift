@@ -2,19 +2,19 @@ internal import Base
 internal import MVCC
 internal import Wire
 
-/// Who may do what, as the log has made it.
+/// The authentication state: whether it is enabled, and the users and roles.
 ///
-/// Picture a doorman with a book. The book (the `.access` records) is part of the state: every member
-/// has the same, it is in the digest, and only commands of the log change it. The doorman remembers
-/// what he has looked up (`known`) until the book changes.
+/// The data lives in the `.access` records of the replicated state, so it is identical on every
+/// member, is covered by the digest and is changed only by log entries. Each user's permissions are
+/// cached (`known`) until the next change.
 struct Access {
-    /// The role that permits everything, and the user that must have it.
+    /// The role that grants all permissions, and the user that must have it.
     static let root = "root"
 
     private(set) var record: AccessRecord
-    /// What was looked up; nil for those who are no users.
+    /// Cached permissions by user name; nil for a name that is not a user.
     private var known: [String: Grants?] = [:]
-    /// The book was changed since open streams were looked at.
+    /// Users or roles have changed since open streams were last authorized.
     var hasChanged = false
 
     init(_ state: MVCC) { record = Access.book(of: state) }
@@ -22,7 +22,7 @@ struct Access {
     var isEnabled: Bool { record.enabled }
     var revision: Int64 { record.revision }
 
-    /// What the user may do; nil when there is none of this name.
+    /// The user's permissions, or nil if the user does not exist.
     mutating func grants(of user: String, _ state: MVCC) -> Grants? {
         checkInvariants()
         if let found = known[user] { return found }
@@ -38,7 +38,7 @@ struct Access {
         return grants
     }
 
-    /// Writes down that the book was changed.
+    /// Increments the auth revision, saves the record and clears the cache.
     mutating func change(_ state: inout MVCC, _ body: (inout AccessRecord) -> Void = { _ in }) {
         record.revision += 1
         body(&record)
@@ -49,7 +49,7 @@ struct Access {
         checkInvariants()
     }
 
-    // MARK: Where records are
+    // MARK: Record keys
 
     enum Shelf: UInt8 {
         case book = 0x61
@@ -89,7 +89,7 @@ extension MVCC {
         setRecord(.access, Access.key(.role, name).span, record?.encoded)
     }
 
-    /// The names on a shelf, in order.
+    /// The names stored under a prefix, in order.
     func names(on shelf: Access.Shelf) -> [String] {
         var names: [String] = []
         scanRecords(.access, from: [shelf.rawValue].span, to: [shelf.rawValue + 1].span) { key, _ in

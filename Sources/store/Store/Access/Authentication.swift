@@ -12,7 +12,7 @@ package enum PasswordJob: Sendable {
     case verify(job: UInt64, password: [UInt8], verifier: [UInt8])
 }
 
-/// What connections wait for while passwords are worked on.
+/// Requests that are waiting for a password to be hashed or verified.
 struct Passwords {
     enum Errand {
         case authenticate(user: String, credentials: Int64?)
@@ -22,10 +22,10 @@ struct Passwords {
 
     private var waiting: [UInt64: (call: Call, errand: Errand)] = [:]
     private var next: UInt64 = 1
-    /// Who waits, in order.
+    /// The connection of each pending job, oldest first.
     private var sessions: [SessionID] = []
 
-    /// The number of the job.
+    /// Registers a pending request and returns its job ID.
     mutating func wait(_ call: Call, _ errand: Errand) throws(Refusal) -> UInt64 {
         precondition(sessions.count == waiting.count, "somebody waits for each job")
         let own = sessions.count { $0 == call.session }
@@ -174,7 +174,7 @@ extension Access {
     }
 }
 
-// Looking at the book.
+// Reading users, roles and the authentication status.
 extension Store {
     mutating func accessStatus(_ call: Call, _ body: Bytes) throws(Refusal) {
         access.checkInvariants()
@@ -239,7 +239,7 @@ extension Store {
 }
 
 extension Access {
-    /// What the role "root" would be, were it written down.
+    /// The permissions reported for the role "root", which is never stored.
     static let rootRole = RoleRecord(
         permissions: [
             Permission(space: .keys, mode: .readWrite, key: [0], rangeEnd: [0]),

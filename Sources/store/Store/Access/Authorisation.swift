@@ -125,7 +125,7 @@ extension Refusal {
 }
 
 extension Need {
-    /// After "may not".
+    /// A verb phrase that completes "may not" in errors, and is the subject in the audit log.
     var words: String {
         switch self {
         case .nothing, .user: "do this"
@@ -154,7 +154,8 @@ extension KeyRange {
     }
 }
 
-/// Bytes in a line of text: what is no plain letter as \xHH, and not too much of it.
+/// Quotes bytes for a message, escaping unprintable ones as \xHH and truncating long input. Quota
+/// errors use it, so its output must not change; see `ClientSession`.
 enum Quoted {
     static func text(_ bytes: [UInt8]) -> String {
         var text = "'"

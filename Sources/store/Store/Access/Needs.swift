@@ -2,37 +2,36 @@ internal import Base
 internal import MVCC
 internal import Wire
 
-/// One thing that somebody must be permitted for an operation to be done.
+/// One permission that an operation requires.
 enum Need: Equatable {
     enum Mode: Equatable { case read, write }
 
-    /// Nothing: not even to be somebody.
+    /// No authentication is required.
     case nothing
-    /// To be a user, whichever.
+    /// Any authenticated user.
     case user
-    /// To be this user, or to have the role "root".
+    /// This user, or a user with the role "root".
     case own(String)
-    /// To have this role, or the role "root".
+    /// A user with this role or the role "root".
     case bearer(String)
     case keys(KeyRange, Mode)
-    /// On every key that hangs on the lease.
+    /// Access to every key attached to the lease.
     case lease(LeaseID, Mode)
-    /// Paths of the directory tree.
+    /// Access to paths in the directory tree.
     case paths(KeyRange, Mode)
-    /// To read the path, and, where it is a directory, what is in it.
+    /// Read access to the path and, if it is a directory, its children.
     case listing(Tree.Path)
     case right(ClusterRight)
-    /// To have the role "root".
+    /// A user with the role "root".
     case root
 }
 
-/// What each operation needs: the one place where that is said.
+/// Maps each request to the permissions it requires. This is the only place that defines them.
 ///
-/// The whole tree of an operation is opened: transactions inside transactions, on the path that will
-/// be taken and on the other; what compares look at; what is answered besides.
+/// The whole request is inspected: nested transactions, both branches, the keys that compares read,
+/// and previous values that the response would return.
 enum Needs {
-    /// - Throws: the refusal of a request that does not parse or names an impossible range, and of a
-    ///   method that is not known.
+    /// - Throws: if the request does not parse, has an invalid range or uses an unknown method.
     static func of(_ method: UInt32, _ body: Bytes) throws(Refusal) -> [Need] {
         switch Method(rawValue: Int32(truncatingIfNeeded: method)) {
         case .put: try put(body)
@@ -126,7 +125,7 @@ enum Needs {
         return needs
     }
 
-    /// What the request inside needs. What cannot be wrapped is denied, whatever it is.
+    /// The permissions of the wrapped request. Methods that sessions do not support are rejected.
     private static func once(_ body: Bytes) throws(Refusal) -> [Need] {
         let request = try OnceRequest(request: body)
         guard request.method != 0 else { return [.user] }
@@ -139,12 +138,12 @@ enum Needs {
         }
     }
 
-    /// A lock, and an election, is all keys that stand in its line.
+    /// A lock or election covers all keys under its prefix.
     static func line(_ name: [UInt8], _ mode: Need.Mode) -> [Need] {
         [.keys(.prefix(Store.prefix(of: name)), mode)]
     }
 
-    /// A place in line hangs on the lease, and so changes who may keep that alive or revoke it.
+    /// The lock key is attached to the lease, which changes who may renew or revoke that lease.
     private static func place(_ request: LockRequest) -> [Need] {
         line(request.name, .write) + [.lease(request.lease, .write)]
     }
@@ -153,7 +152,7 @@ enum Needs {
         line(request.name, .write) + [.lease(request.lease, .write)]
     }
 
-    /// Every answer but those of creations shows what was there before.
+    /// Every response except a create returns the previous value, and so needs read access.
     private static func tree(_ request: TreeRequest) throws(Refusal) -> [Need] {
         let path = try Tree.Path(request: request.path)
         precondition(path.bytes.first == UInt8(ascii: "/"), "a path begins at the root")
@@ -174,7 +173,7 @@ enum Needs {
         recursive ? below(path, .read) : [.paths(.single(path.bytes), .read)]
     }
 
-    /// On the path and on everything below it.
+    /// Access to the path and all its descendants.
     static func below(_ path: Tree.Path, _ mode: Need.Mode) -> [Need] {
         [.paths(.single(path.bytes), mode), .paths(path.below, mode)]
     }

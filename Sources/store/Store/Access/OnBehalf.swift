@@ -100,7 +100,7 @@ extension Store {
 }
 
 extension Refusal {
-    /// Of a request that came before rights were asked for, and is carried out after.
+    /// The error for a request accepted before authentication was enabled and applied after.
     fileprivate static var unnamed: Refusal {
         .nobody("authentication was enabled while the request was in flight")
     }

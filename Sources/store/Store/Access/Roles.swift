@@ -123,7 +123,7 @@ extension Store {
 }
 
 extension Access {
-    /// A permission that can be, with nothing in it that does not count.
+    /// Validates a permission and clears the fields that do not apply to it.
     static func checked(_ permission: Permission?) throws(Refusal) -> Permission {
         guard let permission else { throw .invalid("the request does not specify a permission") }
         switch permission.space {

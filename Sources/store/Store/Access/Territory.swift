@@ -1,12 +1,11 @@
 internal import Base
 internal import MVCC
 
-/// Keys in intervals that neither touch nor overlap, in order: what some permissions come to
-/// together.
+/// A set of keys stored as sorted, non-adjacent intervals: the union of some permissions' ranges.
 struct Territory: Equatable {
     private struct Interval: Equatable {
         var from: [UInt8]
-        /// The first key that is not in it any more; nil when all above are.
+        /// The exclusive end; nil if unbounded.
         var to: [UInt8]?
     }
 
@@ -28,7 +27,7 @@ struct Territory: Equatable {
         precondition(intervals.count <= ranges.count, "what touches is one")
     }
 
-    /// No key is empty, so that what begins at the empty one begins at the first there can be.
+    /// Keys are never empty, so an empty lower bound becomes the smallest possible key.
     private static func lower(_ range: KeyRange) -> [UInt8] {
         range.lower.isEmpty ? [0] : range.lower
     }
@@ -46,10 +45,10 @@ struct Territory: Equatable {
 
     var isEmpty: Bool { intervals.isEmpty }
 
-    /// Whether all keys are in it, those that do not exist included.
+    /// Whether the set contains every possible key.
     var isEverything: Bool { covers(.all) }
 
-    /// Whether every key of the range is in it, whether it exists or not.
+    /// Whether the set contains every possible key of the range.
     func covers(_ range: KeyRange) -> Bool {
         let from = Territory.lower(range)
         guard let interval = interval(around: from.span) else { return false }
@@ -70,7 +69,7 @@ struct Territory: Equatable {
         return interval.to.map { key.compared(to: $0.span) < 0 } ?? true
     }
 
-    /// The last interval that does not begin above `key`.
+    /// The last interval that starts at or before `key`.
     private func interval(around key: Bytes) -> Interval? {
         var low = 0
         var high = intervals.count

@@ -167,12 +167,12 @@ extension Store {
 }
 
 extension Access {
-    /// The order of bytes, the same everywhere.
+    /// Orders names bytewise, so that all members agree.
     static func precedes(_ left: String, _ right: String) -> Bool {
         left.utf8.lexicographicallyPrecedes(right.utf8)
     }
 
-    /// Names that people can tell apart and terminals can show.
+    /// Rejects names that are empty, too long or contain control characters.
     static func check(name: String, of what: String) throws(Refusal) {
         guard !name.isEmpty, name.utf8.count <= Limits.name,
             !name.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F })
