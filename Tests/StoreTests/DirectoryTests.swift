@@ -142,8 +142,8 @@ extension Office {
         leader.ask(.tree, request(.set, "/a", "1", ttl: 60).encoded)
         for _ in 0..<200 { street.pass(50) }
         for office in street.offices {
-            let node = try #require(try office.tree(.get, "/a").node)
-            #expect((49...51).contains(node.ttl))
+            let found = try #require(try office.tree(.get, "/a").node)
+            #expect((49...51).contains(found.ttl))
         }
     }
 
@@ -181,8 +181,9 @@ extension Office {
         let part = String(repeating: "v", count: 600)
         try office.tree(.set, "/e", part)
         let path = try Tree.Path(Array("/e".utf8))
-        let node = try office.store.mvcc.look(at: path, recursive: false, time: .zero) { _ in true }
-        #expect((0..<4).map { _ in pen.add(node) } == [true, true, true, false])
+        let found = try office.store.mvcc.look(at: path, recursive: false, time: .zero) { _ in true
+        }
+        #expect((0..<4).map { _ in pen.add(found) } == [true, true, true, false])
         #expect(pen.parts.count == 3)
     }
 

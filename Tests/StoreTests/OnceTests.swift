@@ -90,6 +90,38 @@ extension Office {
         #expect(try office.get("a") == nil)
     }
 
+    /// Saved errors are part of the digest, so their text must be the same in every release.
+    @Test func savedErrorsKeepTheirText() throws {
+        let office = try office()
+        try office.grant(1)
+        try office.grant(2)
+        office.lock("l", 1)
+        let (held, missing) = (Array("l/1".utf8), Array("l/2".utf8))
+        let writes: [(request: [UInt8], message: String)] = [
+            (
+                Office.once(1, .lock, LockRequest(name: [108], lease: 2, noWait: true)),
+                "another holds 'l'"
+            ),
+            (
+                Office.once(2, .unlock, UnlockRequest(key: missing, token: 0)),
+                "the key 'l/2' is not there: it was given back, or ended"
+            ),
+            (
+                Office.once(3, .unlock, UnlockRequest(key: held, token: 9)),
+                "the key 'l/1' has the token 2 now, not 9"
+            ),
+            (
+                Office.once(4, .put, PutRequest(key: [97], value: [1], lease: 9)),
+                "lease 0000000000000009 does not exist; grant it first"
+            ),
+        ]
+        for write in writes {
+            let stream = office.ask(.once, write.request)
+            office.finishAll()
+            #expect(try office.words(stream) == write.message)
+        }
+    }
+
     @Test func whatWasAcknowledgedIsForgotten() throws {
         let office = try office()
         for sequence in 1...5 as ClosedRange<Int64> { office.once(sequence, put: "a", "1") }
