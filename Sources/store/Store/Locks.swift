@@ -6,7 +6,7 @@ internal import Wire
 
 /// Locks and elections as commands. A lock is the folder of keys below its name, and belongs to the
 /// oldest; see proto/coordination.proto. What is put and deleted depends on the log alone; who waits
-/// for it is known only to the member that was asked (`Waiting.swift`).
+/// for it is known only to the member that was asked (`LockWaiters.swift`).
 extension Store {
     /// The key by which a lease stands in line for `name`.
     static func key(of lease: LeaseID, inLineFor name: [UInt8]) -> [UInt8] {
