@@ -32,7 +32,8 @@ import Testing
             }
         }
 
-        /// Until some of the snapshot has come, and the leader has made checkpoints since; its last entry.
+        /// Runs until part of the snapshot has arrived and the leader has made newer checkpoints;
+        /// returns the snapshot's index.
         func begin() throws -> UInt64 {
             write(turns: 15)
             let index = try #require(away.store.transfers.incoming).mark.index.rawValue
@@ -76,6 +77,6 @@ import Testing
         scene.leader.store.process.freeBytes = Int64(scene.leader.store.settings.spaceFloor) + 1
         scene.street.pass(50)
         #expect(!scene.leader.store.checkpointing.reaches(back: index))
-        #expect(scene.leader.notices.contains { $0.contains("the disk has room for") })
+        #expect(scene.leader.notices.contains { $0.contains("nearly full disk") })
     }
 }

@@ -2,18 +2,18 @@ internal import Base
 internal import MVCC
 internal import Wire
 
-/// Who is let in when there is more than can be done.
+/// The priority of a request under overload.
 ///
-/// Picture the door of a surgery. While half the chairs are free everybody walks in. Then each family
-/// gets its share of the chairs and no more, so that one with forty children does not keep the others
-/// out; and the last chairs are kept: some for those who make room for others (deletions,
-/// compaction), the very last for those who would otherwise lose what they hold (leases). Heartbeats
-/// between members never stand in this line at all.
+/// While the queue is less than half full, every request is admitted. Above that, each connection
+/// is limited to an equal share, so that one busy client cannot starve the others. The end of the
+/// queue is reserved: part for requests that free space (deletes, compaction) and the last part for
+/// lease requests, whose clients would otherwise lose their leases. Raft heartbeats bypass the
+/// queue.
 enum Urgency: Int, Comparable {
     case write
-    /// Makes things smaller.
+    /// Frees space.
     case relief
-    /// Keeps a lease alive, or ends it.
+    /// Renews or revokes a lease.
     case lease
 
     static func < (left: Urgency, right: Urgency) -> Bool { left.rawValue < right.rawValue }
@@ -26,7 +26,7 @@ enum Urgency: Int, Comparable {
         }
     }
 
-    /// How much of a queue it may fill, in percent. Reads have a queue of their own.
+    /// The percentage of the queue that this priority may fill. Reads have their own queue.
     var ceiling: Int {
         switch self {
         case .write: Limits.writeShare
@@ -139,19 +139,22 @@ extension Store {
             "everybody has a part of the line")
         guard pressure < urgency.ceiling else {
             Rare.full.mark()
-            throw overloaded("this member is full: \(waitingWords)")
+            throw overloaded("too many pending requests on this member (\(waitingWords))")
         }
         let ceiling = urgency.ceiling
         guard
             proposals.shares.admit(
                 session, size, of: settings.waitingCommands * ceiling / 100,
                 settings.waitingBytes * ceiling / 100)
-        else { throw overloaded("this connection has its share waiting, of \(waitingWords)") }
+        else {
+            throw overloaded(
+                "too many pending requests on this connection (member total: \(waitingWords))")
+        }
     }
 
     private var waitingWords: String {
-        "\(proposals.waiters.count) commands, \(proposals.bytes) bytes, "
-            + "\(backlog.bytes) bytes not carried out"
+        "proposals: \(proposals.waiters.count), proposal bytes: \(proposals.bytes), unapplied "
+            + "bytes: \(backlog.bytes)"
     }
 
     private func overloaded(_ words: String) -> Refusal {
@@ -159,7 +162,7 @@ extension Store {
         precondition(
             hint >= Limits.shortestRetry && hint <= Limits.longestRetry,
             "nobody is told to come back at once, or never")
-        var refusal = Refusal(.overloaded, "\(words); try again in \(hint) ms")
+        var refusal = Refusal(.overloaded, "\(words); retry in \(hint) ms")
         refusal.error.retryAfterMs = hint
         return refusal
     }
@@ -177,13 +180,16 @@ extension Store {
         if !reads.shares.isCounting { reads.countShares() }
         precondition(reads.shares.isCounting, "in a full line everybody is counted")
         guard pressure < 100 else {
-            throw overloaded("too many reads are waiting (\(reads.count), \(reads.bytes) bytes)")
+            throw overloaded(
+                "too many pending reads on this member (reads: \(reads.count), bytes: "
+                    + "\(reads.bytes))")
         }
         guard
             reads.shares.admit(
                 session, size, of: settings.waitingReads, Limits.waitingReadBytes)
         else {
-            throw overloaded("this connection has its share of the \(reads.count) reads waiting")
+            throw overloaded(
+                "too many pending reads on this connection (member total: \(reads.count))")
         }
     }
 }

@@ -6,7 +6,7 @@ internal import Wire
 
 /// Locks and elections as commands. A lock is the folder of keys below its name, and belongs to the
 /// oldest; see proto/coordination.proto. What is put and deleted depends on the log alone; who waits
-/// for it is known only to the member that was asked (`Waiting.swift`).
+/// for it is known only to the member that was asked (`LockWaiters.swift`).
 extension Store {
     /// The key by which a lease stands in line for `name`.
     static func key(of lease: LeaseID, inLineFor name: [UInt8]) -> [UInt8] {
@@ -213,7 +213,7 @@ extension Store {
         checkStateInvariants()
     }
 
-    /// The key, if it still is the one that got the token; 0 is any.
+    /// Returns the key's record if it still has this fencing token; 0 matches any token.
     private func held(_ key: [UInt8], token: Int64) throws(Refusal) -> Record {
         guard let place = mvcc.get(key.span) else {
             throw Refusal(
@@ -235,14 +235,15 @@ extension Store {
     }
 }
 
-/// What can be said of these requests before they cost a log entry.
+/// Validation that runs before these requests are proposed.
 extension Request {
     static func check(lockName name: [UInt8], lease: Int64) throws(Refusal) {
         guard !name.isEmpty else { throw Refusal(MVCC::Failure.keyEmpty) }
         guard name.count <= Limits.lockName else {
             throw Refusal(
                 .keyTooLong,
-                "the name has \(name.count) bytes; the limit is \(Limits.lockName)")
+                "lock or election name is too long: \(name.count) bytes, the limit is "
+                    + "\(Limits.lockName)")
         }
         guard lease > 0 else { throw .invalid("a lock needs a lease; grant one first") }
     }

@@ -4,7 +4,7 @@ internal import Raft
 internal import WAL
 internal import Wire
 
-/// Why a request is not carried out, in the words of the protocol.
+/// An error to send to a client.
 struct Refusal: Swift.Error {
     var error: WireError
 
@@ -17,7 +17,7 @@ struct Refusal: Swift.Error {
     static func invalid(_ message: String) -> Refusal { Refusal(.invalidArgument, message) }
 
     static func unknownMethod(_ method: UInt32) -> Refusal {
-        Refusal(.unknownMethod, "method \(method) is not known to this member")
+        Refusal(.unknownMethod, "method \(method) is not supported by this member")
     }
 
     init(_ fault: MessageFault) {

@@ -4,12 +4,12 @@ internal import Raft
 package import WAL
 internal import Wire
 
-/// What a part of a scrub came to; made by whoever reads the disk.
+/// The result of scrubbing one part of the disk, reported by the shell.
 package struct ScrubFound: Equatable, Sendable {
     package var bytes: Int
     package var checked: Int
     package var damaged: Int
-    /// About the first that is damaged.
+    /// Describes the first corruption found.
     package var words: String
 
     package init(bytes: Int = 0, checked: Int = 0, damaged: Int = 0, words: String = "") {
@@ -230,7 +230,7 @@ extension Store {
             last <= mark.index.rawValue, journal.newestSegment != bad
         else { return }
         scrub.bad = nil
-        scrub.note("log segment \(bad) was dropped: a checkpoint holds what was in it")
+        scrub.note("removed WAL segment \(bad): a checkpoint covers all of its entries")
         if let released = checkpointing.trim(through: last, keeping: 0) {
             raftStep(.compacted(upTo: LogIndex(rawValue: released), mark: mark))
         }
@@ -243,7 +243,7 @@ extension Store {
         guard repair.isSound else { return }
         precondition(!performing, "damage is told between steps")
         guard !hasPeers else {
-            scrub.note("the state is replaced by another member's")
+            scrub.note("replacing the database with a snapshot from the leader")
             return doubt(since: mvcc.mark.index + 1)
         }
         guard raft.role == .leader else { return }

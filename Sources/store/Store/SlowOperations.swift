@@ -37,18 +37,18 @@ package struct SlowOperation: Equatable, Sendable {
 }
 
 extension SlowOperation {
-    /// When a write was where.
+    /// The times at which an operation reached each stage.
     struct Way {
         var arrived: Instant
-        /// There was no leader, or another one, until then.
+        /// When the current leader became known.
         var led: Instant
-        /// Given to the leader.
+        /// When it was submitted to the leader.
         var taken: Instant?
         var trail: Stages.Trail?
         var isLeader: Bool
         var applied: Instant
 
-        /// What took longest, and how long that was; of equals the first in the order of the way.
+        /// The longest stage and its duration; the earliest stage wins a tie.
         var cause: (Cause, Instant.Span) {
             var best: (Cause, Instant.Span) = (.work(commands: 0, reads: 0), applied.since(last))
             for (cause, span) in parts.reversed() where span >= best.1 { best = (cause, span) }
@@ -67,7 +67,7 @@ extension SlowOperation {
             ]
         }
 
-        /// Whom the majority waited for.
+        /// Which member completed the quorum.
         private var wait: Cause {
             guard isLeader else { return .quorum(nil) }
             return trail?.last.map { .quorum($0) } ?? .sync
@@ -105,10 +105,10 @@ struct SlowOperations {
     }
 }
 
-/// A line for the log.
+/// A slow operation to log.
 package struct LoggedSlowness: Equatable, Sendable {
     package var operation: SlowOperation
-    /// Slow operations since the line before that were not logged.
+    /// The number of slow operations suppressed since the previous message.
     package var suppressed: UInt64
 }
 
@@ -275,16 +275,18 @@ extension Store {
 
     private func words(_ cause: SlowOperation.Cause) -> String {
         switch cause {
-        case .noLeader: "without a leader"
-        case .queue: "behind writes that came before"
-        case .sync: "for this member's disk to sync"
+        case .noLeader: "waiting for a leader"
+        case .queue: "queued behind earlier writes"
+        case .sync: "waiting for this member's disk to sync"
         case .quorum(let member?):
-            "for a majority; member '\(nameOfMember(member))' was the last needed"
+            "waiting for quorum, which member '\(nameOfMember(member))' completed"
         case .quorum(nil):
-            "until the leader\(raft.leader.map { " '\(nameOfMember($0))'" } ?? "") told of a majority"
+            "waiting for the leader\(raft.leader.map { " '\(nameOfMember($0))'" } ?? "") to "
+                + "confirm quorum"
         case .work(let commands, let reads):
-            "to carry out \(commands) commands and \(reads) reads"
-        case .credit: "until the caller took what was sent"
+            "processing \(commands) command\(commands == 1 ? "" : "s") and \(reads) "
+                + "read\(reads == 1 ? "" : "s")"
+        case .credit: "waiting for the client to read the response"
         }
     }
 

@@ -6,13 +6,13 @@ import Store
 import TLS
 import Wire
 
-/// Asks a cluster to take this member in, before it has anything of its own.
+/// Asks an existing cluster to add this member, before its data directory is initialized.
 ///
-/// It becomes a learner: it receives everything and has no vote until it is promoted.
+/// The member joins as a learner: it receives the log but does not vote until it is promoted.
 enum Joining {
-    /// How long the cluster may take to answer.
+    /// The timeout of one join request.
     static let patience = Instant.Span.seconds(30)
-    /// How many members may send us on to another before we give up.
+    /// The number of redirects to allow for.
     static let redirects = 5
 
     static func join(
@@ -35,10 +35,11 @@ enum Joining {
                 address = next
             }
         }
-        throw .other("cannot join at \(first): its members send us from one to another")
+        throw .other("cannot join the cluster at \(first): too many redirects")
     }
 
-    /// How often a cluster that is busy or between two leaders is asked again, and after what pause.
+    /// The number of retries while the cluster is busy or has no leader, and the delay between
+    /// them.
     static let tries = 20
     static let pauses = Instant.Span.milliseconds(500)
 
@@ -52,7 +53,7 @@ enum Joining {
     }
 
     private static func words(_ failure: CallFailure, _ address: Address) -> String {
-        "cannot join at \(address): \(failure.message)"
+        "cannot join the cluster at \(address): \(failure.message)"
     }
 
     private static func ask(
@@ -80,7 +81,8 @@ enum Joining {
         return result
             ?? .failure(
                 CallFailure(
-                    .deadline, .deadlineExceeded, "no answer came in 30 s", mayHaveRun: true))
+                    .deadline, .deadlineExceeded, "no response within 30 seconds", mayHaveRun: true)
+            )
     }
 
     private static func answer(
@@ -110,8 +112,13 @@ enum Joining {
                 added == .none ? $0.name == options.name : $0.id == added
             }),
             let cluster = response.header?.clusterID
-        else { throw .other("the cluster took us in, but its list of members lacks us") }
-        // It is a member when the log says so: by then it has read of all that were before.
+        else {
+            throw .other(
+                "cannot join the cluster: it accepted this member, but the member list in its "
+                    + "response does not include it")
+        }
+        // Leave this member out: it becomes one when it applies the entry that adds it, after all
+        // earlier membership changes.
         return Founding(
             cluster: cluster, member: own.id, members: members.filter { $0.id != own.id })
     }

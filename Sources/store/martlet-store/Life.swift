@@ -10,20 +10,20 @@ import TLS
 import WAL
 import Wire
 
-/// How the process ends: its exit code. `services/` and `compose/parts/supervise` know the numbers.
+/// The process's exit code. `services/` and `compose/parts/supervise` depend on these values.
 enum Departure: Int32, Comparable {
     case orderly = 0
-    /// The cause may pass: it is worth while to start again.
+    /// The failure may be temporary, so a restart can help.
     case failed = 1
-    /// The same program with the same data will be turned away each time: the member was removed, lost
-    /// its data, or is too old. Only an operator can help.
+    /// A restart cannot help: the member was removed, lost its data or runs too old a version. An
+    /// operator must intervene.
     case final = 4
 
     static func < (left: Departure, right: Departure) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// A member's life as a process: it opens its disk, its doors, says that it is ready, and stops in
-/// order.
+/// The daemon's lifecycle: opens storage and listeners, signals readiness and shuts down
+/// gracefully.
 final class Life {
     private let options: Options
     private let log: Daemon::Log
@@ -36,14 +36,14 @@ final class Life {
     private var secrecy: Secrecy?
     private var watchdog: Watchdog?
     private var stopOrder: StopOrder?
-    /// Runs while leadership is handed on.
+    /// Bounds the leadership transfer during shutdown.
     private var handover: Timer?
     private var file: LifeFile?
     private var departure = Departure.orderly
 
-    /// How long calls that are under way may take when the member stops.
+    /// How long in-flight requests may take during shutdown.
     private static let drain = Instant.Span.seconds(2)
-    /// How long another member may take to take over leadership.
+    /// The timeout for transferring leadership.
     private static let handoverPatience = Instant.Span.seconds(1)
 
     init(_ options: Options) {
@@ -51,7 +51,7 @@ final class Life {
         log = Daemon::Log(program: "martlet-store", level: options.logLevel)
     }
 
-    /// Until the member is stopped; the exit code.
+    /// Runs until the member stops and returns the exit code.
     func run() -> Int32 {
         Thrift.waive()
         do throws(StartRefusal) {
@@ -75,14 +75,16 @@ final class Life {
         }
         if let cut = opened.cut {
             log.notice(
-                "a write that a crash cut short was dropped from segment \(cut.segment) at "
-                    + "\(cut.offset); it was never acknowledged")
+                "discarded a torn write from WAL segment \(cut.segment) at offset \(cut.offset); "
+                    + "it was never acknowledged")
         }
         if let damage = opened.damage {
             log.warning(
                 opened.recovered.journal.abandoned.isEmpty
-                    ? "\(damage); a checkpoint holds all of that, so it was dropped"
-                    : "\(damage); this member does not lead until the others have sent them again")
+                    ? "\(damage); discarded the corrupt entries, which a checkpoint already "
+                        + "covers"
+                    : "\(damage); this member cannot become leader until it has recovered the "
+                        + "entries from its peers")
         }
         let links = PeerLinks(
             on: loop, identity: opened.identity, software: Options.software,
@@ -94,7 +96,8 @@ final class Life {
         shell.store.attach(box)
         LastWords.prepare(opened.life, box)
         if let doubt = opened.doubt { shell.doubt(doubt) }
-        // Who gets in may ask us to stop at once.
+        // Handle signals before listening: a client that can connect may stop the daemon right
+        // away.
         try obeySignals()
         try openDoors(opened.identity, shell, links, secrecy)
         try openPage(shell)
@@ -128,7 +131,7 @@ final class Life {
             drawn: Loop.seed(), acceptClock: options.acceptClock, repair: options.repair)
     }
 
-    // MARK: Doors
+    // MARK: Listeners
 
     private func openDoors(
         _ identity: Identity, _ shell: Shell, _ links: PeerLinks, _ secrecy: Secrecy
@@ -186,7 +189,7 @@ final class Life {
         }
     }
 
-    /// On a machine with several members only one has the usual address; that is no reason to stop.
+    /// With several members on one machine only one gets the default port, which is not an error.
     private func openPage(_ shell: Shell) throws(StartRefusal) {
         do throws(LoopFailure) {
             page = try options.metrics.open(on: loop, defaultPort: 4403, log) { [weak shell] in
@@ -197,46 +200,51 @@ final class Life {
         }
     }
 
-    // MARK: What happens
+    // MARK: Logging and shutdown
 
     private func heard(_ report: Shell.Report) {
         switch report {
-        case .leads(let term): log.info("leads in term \(term.rawValue)")
-        case .follows(let name, let term): log.info("follows '\(name)' in term \(term.rawValue)")
+        case .leads(let term): log.info("became leader in term \(term.rawValue)")
+        case .follows(let name, let term):
+            log.info("following leader '\(name)' in term \(term.rawValue)")
         case .leaderless(let term): log.info("no leader in term \(term.rawValue)")
         case .peerUp(let name): log.info("connected to member '\(name)'")
-        case .peerDown(let name, let words): log.warning("member '\(name)' is away: \(words)")
+        case .peerDown(let name, let words):
+            log.warning("member '\(name)' is unreachable: \(words)")
         case .noSpace(let words):
-            log.error("no space left: \(words), it goes on by itself")
-        case .slow(let words): log.warning("slow: \(words)")
+            log.error("out of disk space: \(words); retrying automatically")
+        case .slow(let words): log.warning("slow operation: \(words)")
         case .notice(let words): log.notice("\(words)")
-        case .snapshotFailed(let words): log.warning("a snapshot was not transferred: \(words)")
+        case .snapshotFailed(let words): log.warning("snapshot transfer failed: \(words)")
         case .deed(let line, let peer): tell(line, from: peer)
         case .moreDeeds(let count):
-            log.warning("audit: \(count) more deeds in the same moment are not told one by one")
-        case .damage(let words): log.error("damage on the disk: \(words)")
-        case .alarm(let words, true): log.error("alarm: \(words)")
-        case .alarm(let words, false): log.notice("alarm is over: \(words)")
-        case .health(.sound): log.notice("this member is sound again, serves and votes")
+            log.warning("audit: too many events at once; \(count) not logged")
+        case .damage(let words): log.error("disk corruption detected: \(words)")
+        case .alarm(let words, true): log.error("alarm raised: \(words)")
+        case .alarm(let words, false): log.notice("alarm cleared: \(words)")
+        case .health(.sound):
+            log.notice("this member is healthy again; it is serving requests and voting")
         case .health(.suspect):
             log.error(
-                "this member's data is damaged: it serves nobody and does not lead until it has "
-                    + "a fresh copy from the leader")
-        case .health: log.warning("this member does not lead until its log is whole again")
+                "this member's data is corrupt: it will not serve requests or become leader until "
+                    + "it has installed a snapshot from the leader")
+        case .health:
+            log.warning(
+                "this member cannot become leader until it has recovered its missing log entries")
         case .fatal(let words):
-            log.error("stopping, as what is written can no longer be trusted: \(words)")
+            log.error("stopping after a storage failure: \(words)")
             end(.failed)
         case .doubled(let words):
             log.error("stopping: \(words)")
             end(.failed)
         case .mustStop(let words): leave(words)
-        case .raised(let version): log.notice("the cluster is at version \(version.name) now")
+        case .raised(let version): log.notice("cluster version is now \(version.name)")
         case .dismissed(let name, let words):
-            log.warning("member '\(name)' is not let in: \(words)")
+            log.warning("rejected member '\(name)': \(words)")
         case .removed:
             leave(
-                "this member was removed from the cluster. To take part again, it must begin anew: "
-                    + "empty '\(options.data)' and start it with --join and any member's address")
+                "this member was removed from the cluster. To rejoin, empty '\(options.data)' and "
+                    + "start it with --join and the address of any member")
         }
         if let shell, departure < .final { notify.status(shell.status) }
         goIfHandedOver()
@@ -245,7 +253,7 @@ final class Life {
     private func tell(_ line: AuditLine, from peer: String) {
         let method = "\(Method(rawValue: Int32(bitPattern: line.method)))"
         let outcome = line.outcome == .none ? "done" : "refused, \(line.outcome)"
-        let who = line.user.isEmpty ? "nobody" : "'\(line.user)'"
+        let who = line.user.isEmpty ? "anonymous" : "'\(line.user)'"
         log.info(
             "audit: \(who) from \(peer): \(method)"
                 + (line.subject.isEmpty ? "" : " \(line.subject)") + ": \(outcome)",
@@ -263,7 +271,7 @@ final class Life {
         }
     }
 
-    /// Hands leadership on, lets calls end, and goes.
+    /// Transfers leadership, drains client requests and exits.
     private func stop() {
         notify.stopping("stopping")
         log.info("stopping")
@@ -284,11 +292,12 @@ final class Life {
         clients?.drain(within: Life.drain) { [weak self] in self?.end(.orderly) }
     }
 
-    /// For good, with a last line that says what to do. Each of the other members may say it.
+    /// Stops permanently and logs what to do. Several peers may report the same reason; it is
+    /// logged once.
     private func leave(_ words: String) {
         guard departure < .final else { return }
         notify.stopping(words)
-        log.error("stopping for good: \(words)")
+        log.error("stopping permanently: \(words)")
         end(.final)
     }
 

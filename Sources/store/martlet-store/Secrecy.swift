@@ -2,15 +2,15 @@ import Daemon
 import EventLoop
 import TLS
 
-/// The certificates of a member: those of its clients' door and those among members.
+/// Loads a member's client and peer certificates, and reloads them when their files change.
 final class Secrecy {
     private let log: Daemon::Log
-    /// Notices new files.
+    /// Watches the files for changes.
     let watch: PaperWatch
     private(set) var clients: Keyring?
     private(set) var members: Keyring?
 
-    /// Reads all files; none may be out of order.
+    /// Loads all files and fails if any is invalid.
     init(_ options: Options, _ log: Daemon::Log) throws(StartRefusal) {
         self.log = log
         watch = PaperWatch(log)
@@ -23,16 +23,17 @@ final class Secrecy {
         warnOfPlain(options)
     }
 
-    /// One set serves both when it is a member's. Without TLS among members, nobody from outside
-    /// may reach them.
+    /// Uses the client-facing certificate for peers too if it is a member certificate. Otherwise
+    /// peer traffic is unencrypted, which is allowed here only on a loopback address.
     private func shared(_ options: Options) throws(StartRefusal) -> PaperFiles? {
         guard let files = options.clientPapers else { return nil }
         if clients?.context.papers?.certificate.memberName != nil { return files }
         guard !options.peerListen.isLoopback else { return nil }
         throw .other(
-            "the certificate '\(files.certificate)' is for clients alone, and members would talk "
-                + "in the open at \(options.peerListen); give --peer-cert-file, --peer-key-file and "
-                + "--peer-ca-file, or one set made by 'martlet cert member \(options.name)'")
+            "certificate '\(files.certificate)' is not a member certificate, so peer traffic on "
+                + "\(options.peerListen) would be unencrypted; set --peer-cert-file, "
+                + "--peer-key-file and --peer-ca-file, or use a certificate from 'martlet cert "
+                + "member \(options.name)'")
     }
 
     private func add(
@@ -52,11 +53,12 @@ final class Secrecy {
         guard !open.isEmpty else { return }
         let addresses = open.map(\.description).joined(separator: ", ")
         log.warning(
-            "\(addresses): everybody on the network can read and write here; give certificates "
-                + "('martlet cert', --cert-file, --peer-cert-file)")
+            "listening on \(addresses) without TLS: anyone on the network can read and write; "
+                + "create certificates with 'martlet cert' and set --cert-file and "
+                + "--peer-cert-file")
     }
 
-    /// For asking a cluster to take us in.
+    /// The TLS configuration for a join request.
     func joining() throws(StartRefusal) -> Keyring? {
         guard let clients else { return nil }
         let own = members?.context.papers ?? clients.context.papers
@@ -66,7 +68,7 @@ final class Secrecy {
                     papers: own?.certificate.callsServers == true ? own : nil,
                     authorities: clients.context.authorities))
         } catch {
-            throw .other("cannot join: \(error)")
+            throw .other("cannot join the cluster: \(error)")
         }
     }
 }

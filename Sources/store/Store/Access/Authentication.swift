@@ -12,7 +12,7 @@ package enum PasswordJob: Sendable {
     case verify(job: UInt64, password: [UInt8], verifier: [UInt8])
 }
 
-/// What connections wait for while passwords are worked on.
+/// Requests that are waiting for a password to be hashed or verified.
 struct Passwords {
     enum Errand {
         case authenticate(user: String, credentials: Int64?)
@@ -22,10 +22,10 @@ struct Passwords {
 
     private var waiting: [UInt64: (call: Call, errand: Errand)] = [:]
     private var next: UInt64 = 1
-    /// Who waits, in order.
+    /// The connection of each pending job, oldest first.
     private var sessions: [SessionID] = []
 
-    /// The number of the job.
+    /// Registers a pending request and returns its job ID.
     mutating func wait(_ call: Call, _ errand: Errand) throws(Refusal) -> UInt64 {
         precondition(sessions.count == waiting.count, "somebody waits for each job")
         let own = sessions.count { $0 == call.session }
@@ -33,7 +33,7 @@ struct Passwords {
             own < Limits.waitingPasswordsOfConnection
         else {
             throw Refusal(
-                .overloaded, "\(sessions.count) passwords wait to be checked; try again shortly")
+                .overloaded, "too many pending password checks (\(sessions.count)); retry shortly")
         }
         defer { next += 1 }
         waiting[next] = (call, errand)
@@ -60,7 +60,7 @@ extension Store {
     mutating func authenticate(_ call: Call, _ body: Bytes) throws(Refusal) {
         let request = try AuthenticateRequest(request: body)
         guard request.password.utf8.count <= Limits.password else {
-            throw .invalid("a password has at most \(Limits.password) bytes")
+            throw .invalid("password is too long: the limit is \(Limits.password) bytes")
         }
         precondition(call.session != .probe, "a member signs in nowhere")
         precondition(call.method == Method.authenticate.number, "this is how somebody signs in")
@@ -91,7 +91,7 @@ extension Store {
             audit(call.session, call.method, request.span, .unauthenticated)
             return refuse(
                 call.session, call.stream, call.method, .unauthenticated,
-                "the name or the password is wrong")
+                "authentication failed: invalid user name or password")
         }
         precondition(credentials <= access.revision, "credentials are as old as the book at most")
         sessions[call.session]?.login = Sessions.Login(user: user, credentials: credentials)
@@ -139,7 +139,7 @@ extension Store {
         guard !verifier.isEmpty else {
             return refuse(
                 call.session, call.stream, call.method, .internal,
-                "the password could not be worked on: no memory for it")
+                "cannot hash the password: out of memory")
         }
         switch errand {
         case .add(var request):
@@ -159,20 +159,22 @@ extension Access {
     static func check(
         _ password: String, _ isWithout: Bool, _ verifier: [UInt8]
     ) throws(Refusal) {
-        guard verifier.isEmpty else { throw .invalid("a verifier is not for clients to give") }
+        guard verifier.isEmpty else {
+            throw .invalid("clients cannot set a password hash; send the password instead")
+        }
         guard isWithout == password.isEmpty else {
             throw .invalid(
                 isWithout
-                    ? "a password was given for a user without one; leave one out"
-                    : "the password is missing; a user without one has to be asked for")
+                    ? "cannot set both a password and the no-password option"
+                    : "password is empty; set one, or use the no-password option")
         }
         guard password.utf8.count <= Limits.password else {
-            throw .invalid("a password has at most \(Limits.password) bytes")
+            throw .invalid("password is too long: the limit is \(Limits.password) bytes")
         }
     }
 }
 
-// Looking at the book.
+// Reading users, roles and the authentication status.
 extension Store {
     mutating func accessStatus(_ call: Call, _ body: Bytes) throws(Refusal) {
         access.checkInvariants()
@@ -193,7 +195,8 @@ extension Store {
         guard access.isEnabled || grants(of: call.session)?.isRoot == true else {
             throw Refusal(
                 .notPermitted,
-                "sign in as a user with the role 'root' first, so that nobody is locked out")
+                "cannot enable authentication: authenticate as a user with the role 'root' first, "
+                    + "to avoid being locked out")
         }
         precondition(
             call.method < InternalMethod.first, "a client has none of the leader's commands")
@@ -236,7 +239,7 @@ extension Store {
 }
 
 extension Access {
-    /// What the role "root" would be, were it written down.
+    /// The permissions reported for the role "root", which is never stored.
     static let rootRole = RoleRecord(
         permissions: [
             Permission(space: .keys, mode: .readWrite, key: [0], rangeEnd: [0]),
