@@ -54,7 +54,7 @@ import WAL
         #expect(
             member?.description
                 == "cannot use data directory '\(path)': it belongs to member 0000000000000007, not "
-                + "to 0000000000000008. Check the member's name, or choose another directory.")
+                + "0000000000000008. Check the member's name, or choose another directory.")
     }
 
     @Test func newerFormat() {
@@ -111,8 +111,8 @@ import WAL
         #expect(refusal() == .inUse(path: path, process: getpid()))
         #expect(
             refusal()?.description
-                == "cannot lock data directory '\(path)': process \(getpid()) uses it. Stop that one "
-                + "first.")
+                == "cannot lock data directory '\(path)': it is in use by process \(getpid()). "
+                + "Stop that process first.")
         withExtendedLifetime(holder) {}
     }
 

@@ -23,17 +23,17 @@ import WAL
         let size = Self.isLarge ? WAL.Limits.segmentBytes : 1 << 20
         let files = try SegmentFiles(scratch.path, segmentBytes: size)
         while try files.spares.prefill() {}
-        var journal = WAL(identity: .init(cluster: 1, member: 1), segmentBytes: size)
+        var wal = WAL(identity: .init(cluster: 1, member: 1), segmentBytes: size)
         let payload = [UInt8](repeating: 7, count: 300)
         let groups = Self.isLarge ? 2000 : 5
         let spent = try Self.time {
             for _ in 0..<groups {
-                let next = journal.lastIndex + 1
+                let next = wal.lastIndex + 1
                 let batch = (0..<UInt64(records)).map {
                     WAL.Record(kind: 1, term: 1, index: next + $0, payload: payload)
                 }
                 var writes: [WAL.Write] = []
-                journal.append(batch, into: &writes)
+                wal.append(batch, into: &writes)
                 try files.perform(writes)
             }
         }

@@ -76,7 +76,7 @@ import WAL
         Scratch.change(path) { for block in 0..<4 { $0[block * 4096 + 50] ^= 4 } }
         #expect(
             throws: DirectoryRefusal.lostPromises(
-                path: path, what: "neither copy of the member's vote verifies")
+                path: path, what: "no copy of the member's term and vote has a valid checksum")
         ) { try open() }
         Scratch.write(path, [])
         #expect(throws: DirectoryRefusal.self) { try open() }

@@ -89,7 +89,7 @@ import Testing
         }
     }
 
-    /// Events are on sheets, whichever way they come and go, and beside those of an earlier program.
+    /// Events are in blocks, whichever way they come and go, and beside those of an earlier program.
     @Test(arguments: UInt64(1)...6)
     func sheetsEqualTablesInMemory(seed: UInt64) throws {
         var chance = Chance(seed: seed, name: "sheets")
@@ -122,7 +122,7 @@ import Testing
         #expect(reading.count(of: sheets) == 0 && reading.count(of: events) == 0)
     }
 
-    /// Bytes of an event, and the pages of a sheet of them.
+    /// Bytes of an event, and the pages of a block of them.
     @Test(arguments: [(30, 1), (350, 1), (2_500, 2), (17_000, 9), (33_000, 9), (70_000, 18)])
     func aSheetEndsWhereLittleIsBlank(size: Int, pages: Int) throws {
         let engine = try open()

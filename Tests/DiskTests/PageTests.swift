@@ -145,7 +145,7 @@ import Testing
         let whole = Scratch.read(file)
         for page in 2..<whole.count / 4096 where whole[page * 4096 + 10] & 3 != 0 {
             poke(0xFF, at: page * 4096 + 15)
-            found += try scrub(engine).hasPrefix("the state's file is damaged: page") ? 1 : 0
+            found += try scrub(engine).hasPrefix("the database file is corrupt: page") ? 1 : 0
             poke(whole[page * 4096 + 15], at: page * 4096 + 15)
         }
         #expect(found > 10)
@@ -178,7 +178,7 @@ import Testing
             }
         }
         let words = try #require(try directory.doubts(.all))
-        #expect(words.contains("it is not the page that should be there"))
+        #expect(words.contains("unexpected page header"))
         // What leads to the leaves is in order.
         #expect(try directory.doubts(.branches) == nil)
         #expect(try directory.doubts(.allIfSmall) != nil)
@@ -203,9 +203,9 @@ import Testing
         let directory = try directory()
         #expect(try directory.doubts(.all) == nil)
         _ = try directory.birth(orElse: 5)
-        #expect(try directory.doubts(.all) == "its file is gone")
+        #expect(try directory.doubts(.all) == "the database file is missing")
         Scratch.write(file, [])
-        #expect(try directory.doubts(.all) == "its file is gone")
+        #expect(try directory.doubts(.all) == "the database file is missing")
         #expect(try directory.standIn() == nil)
     }
 

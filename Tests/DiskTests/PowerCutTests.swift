@@ -15,7 +15,7 @@ import Testing
     static let variable = "MARTLET_CUT_CHILD"
     static let map = 256 << 20
 
-    /// What the process tells of itself, in a file in the same folder, and so in the same order.
+    /// A progress log in the recorded directory, so that it is ordered with the other writes.
     struct Diary {
         let file: Int32
 
@@ -25,7 +25,7 @@ import Testing
 
         func tell(_ line: String) { _ = write(file, line + "\n", line.utf8.count + 1) }
 
-        /// Around whatever makes this state durable.
+        /// Logs the start and end of an operation that makes this state durable.
         func during<R>(_ state: MVCC, _ body: () throws -> R) rethrows -> R {
             tell(PowerCutTests.words(state))
             defer { tell("done") }

@@ -6,7 +6,7 @@ struct DiskRecord {
     enum Deed {
         case write(offset: Int, bytes: [UInt8])
         case resize(Int)
-        /// What came before this place of the log is durable now: all of the file, or this range.
+        /// Makes the writes before this log position durable, for the whole file or for a range.
         case sync(before: Int, range: Range<Int>?)
         case make(name: String, file: UInt64)
         case remove(name: String)

@@ -5,10 +5,10 @@ import Testing
 
 @testable import Disk
 
-/// The scout finds what LMDB finds, and no file leads it astray.
+/// Batch lookups agree with LMDB and are safe on corrupt files.
 @Suite struct ScoutTests {
     let scratch = Scratch()
-    /// With three on a page, just enough for a scout.
+    /// At three keys per page, just enough leaves for batch lookups.
     static let count = 4 * Disk.Limits.vastLeaves
     static let value = [UInt8](repeating: 0, count: 1_200)
 
@@ -30,7 +30,7 @@ import Testing
         return counting
     }
 
-    /// How keys differ: in what a signpost tells of them, or behind it, or where it has only zeros.
+    /// Where keys differ: within the eight indexed bytes, after them, or where those are all zero.
     enum Shape: CaseIterable {
         case short, scattered, paths, zeros
 
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    /// Keys that are not there, have long values, are left out, or were written since the scout looked.
+    /// Keys that are not there, have long values, are left out, or were written after the batch lookup.
     @Test func aViewSaysTheSameWithIt() throws {
         var counting = try vast()
         var chance = Chance(seed: 1, name: "view")

@@ -51,7 +51,7 @@ import WAL
         try fill(engine)
         let (whole, _) = try pass(engine)
         #expect(whole.damaged == 0)
-        // Every record, those of history in two parts and those of events on three sheets, the empty one, the
+        // Every record, those of history in two parts and those of events in three blocks, the empty one, the
         // long one, and the two labels that lead to it.
         #expect(whole.checked == Table.allCases.count * 20 + 3 + 1 + 1 + 2)
         let (pieces, parts) = try pass(engine, limit: 1000)
@@ -183,22 +183,22 @@ import WAL
         mkdir(path, 0o700)
         let identity = WAL.Identity(cluster: 1, member: 2)
         let files = try SegmentFiles(path, segmentBytes: 65_536)
-        var journal = WAL(identity: identity, segmentBytes: 65_536)
+        var wal = WAL(identity: identity, segmentBytes: 65_536)
         for index in UInt64(1)...40 {
             var writes: [WAL.Write] = []
             let payload = [UInt8](repeating: UInt8(index), count: 3000)
-            journal.append([.init(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
+            wal.append([.init(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
             try files.perform(writes)
         }
-        return (SegmentScrub(path, identity: identity), journal, path)
+        return (SegmentScrub(path, identity: identity), wal, path)
     }
 
     private func check(
-        _ scrub: SegmentScrub, _ journal: WAL, limit: Int = 10_000
+        _ scrub: SegmentScrub, _ wal: WAL, limit: Int = 10_000
     ) throws -> (checked: Int, damaged: Int) {
         var checked = 0
         var damaged = 0
-        for part in journal.contents(through: journal.lastGroup) {
+        for part in wal.contents(through: wal.lastGroup) {
             var place: SegmentPlace?
             repeat {
                 let step = try scrub.scrub(
@@ -212,26 +212,26 @@ import WAL
     }
 
     @Test(arguments: [1, 10_000, 1 << 20]) func readsEveryGroupOfTheLog(limit: Int) throws {
-        let (scrub, journal, _) = try log()
-        #expect(journal.segments.count == 3)
-        #expect(try check(scrub, journal, limit: limit) == (40, 0))
+        let (scrub, wal, _) = try log()
+        #expect(wal.segments.count == 3)
+        #expect(try check(scrub, wal, limit: limit) == (40, 0))
     }
 
     @Test(arguments: UInt64(1)...20) func aFlippedBitInAGroupIsFound(seed: UInt64) throws {
         var chance = Chance(seed: seed, name: "scrub")
-        let (scrub, journal, path) = try log()
-        let segment = journal.segments[Int(chance.below(2))]
+        let (scrub, wal, path) = try log()
+        let segment = wal.segments[Int(chance.below(2))]
         let place = 4096 + Int(chance.below(50_000))
         Scratch.change("\(path)/\(SegmentFiles.name(segment))") {
             $0[place] ^= 1 << UInt8(chance.below(8))
         }
-        #expect(try check(scrub, journal).damaged == 1)
+        #expect(try check(scrub, wal).damaged == 1)
     }
 
     @Test func aSegmentThatWasDroppedIsNotDamaged() throws {
-        let (scrub, journal, path) = try log()
+        let (scrub, wal, path) = try log()
         unlink("\(path)/\(SegmentFiles.name(1))")
-        #expect(try check(scrub, journal).damaged == 0)
+        #expect(try check(scrub, wal).damaged == 0)
     }
 }
 

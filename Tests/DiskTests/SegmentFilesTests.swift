@@ -6,7 +6,7 @@ import WAL
 
 @testable import Disk
 
-/// A journal on real files.
+/// A WAL on real files.
 @Suite struct SegmentFilesTests {
     static let size = 16384
     let scratch = Scratch()
@@ -25,23 +25,23 @@ import WAL
 
     /// A log with one record of 2,900 bytes a group, four groups a segment.
     struct Writer {
-        var journal = WAL(
+        var wal = WAL(
             identity: .init(cluster: 1, member: 1), segmentBytes: SegmentFilesTests.size)
         var records: [WAL.Record] = []
 
         mutating func next() -> [WAL.Write] {
-            let index = journal.lastIndex + 1
+            let index = wal.lastIndex + 1
             let payload = [UInt8](repeating: UInt8(truncatingIfNeeded: index), count: 2900)
             let record = WAL.Record(kind: 1, term: 2, index: index, payload: payload)
             records.append(record)
             var writes: [WAL.Write] = []
-            journal.append([record], into: &writes)
+            wal.append([record], into: &writes)
             return writes
         }
 
         mutating func release(_ index: UInt64) -> [WAL.Write] {
             var writes: [WAL.Write] = []
-            journal.release(through: index, into: &writes)
+            wal.release(through: index, into: &writes)
             return writes
         }
     }
@@ -54,7 +54,7 @@ import WAL
             scratch.names == [
                 "segment-0000000000000001", "segment-0000000000000002", "segment-0000000000000003",
             ])
-        #expect(try recover(knownDurable: 10) == .ready(writer.journal, writer.records, cut: nil))
+        #expect(try recover(knownDurable: 10) == .ready(writer.wal, writer.records, cut: nil))
     }
 
     @Test func emptyDirectory() throws {
@@ -98,7 +98,7 @@ import WAL
         for _ in 0..<4 * Disk.Limits.spareSegments { try files.perform(writer.next()) }
         #expect(files.spares.count == 0)
         let expected = Array(writer.records.suffix(from: 16))
-        #expect(try recover(knownDurable: 32) == .ready(writer.journal, expected, cut: nil))
+        #expect(try recover(knownDurable: 32) == .ready(writer.wal, expected, cut: nil))
     }
 
     @Test func remainsAreTidiedUp() throws {
@@ -120,7 +120,7 @@ import WAL
             ])
         var writer = Writer()
         for _ in 0..<9 { try files.perform(writer.next()) }
-        #expect(try recover() == .ready(writer.journal, writer.records, cut: nil))
+        #expect(try recover() == .ready(writer.wal, writer.records, cut: nil))
     }
 
     @Test func helperMayFillWhileTheLogIsWritten() throws {
@@ -131,7 +131,7 @@ import WAL
         var writer = Writer()
         for _ in 0..<40 { try files.perform(writer.next()) }
         while !helper.isFinished { try files.perform(writer.next()) }
-        #expect(try recover() == .ready(writer.journal, writer.records, cut: nil))
+        #expect(try recover() == .ready(writer.wal, writer.records, cut: nil))
     }
 
     @Test func syncErrorIsFinal() throws {
@@ -148,8 +148,8 @@ import WAL
         #expect(faults.syncs == before)
         #expect(
             DiskFailure.syncFailed(fault).description
-                == "cannot sync '\(fault.path)': Input/output error; what was written may be lost, "
-                + "so this member has to stop")
+                == "cannot sync '\(fault.path)': Input/output error; written data may be lost, "
+                + "so this member must stop")
     }
 
     @Test func fullDiskMayBeTriedAgain() throws {
@@ -168,7 +168,7 @@ import WAL
         faults.set { $0.write = 0 }
         try files.perform(writes)
         try files.perform(writer.next())
-        #expect(try recover(knownDurable: 6) == .ready(writer.journal, writer.records, cut: nil))
+        #expect(try recover(knownDurable: 6) == .ready(writer.wal, writer.records, cut: nil))
         #expect(!scratch.names.contains { $0.hasSuffix(".new") })
     }
 

@@ -26,7 +26,7 @@ import Testing
             }
             if round % 97 == 0 { try compare(store, present, shared, &chance) }
         }
-        // Whole districts go at once.
+        // Whole buckets go at once.
         try store.delete(.prefix(bytes(shared + "1")))
         present = present.filter { !$0.hasPrefix(shared + "1") }
         for _ in 0..<20 { try compare(store, present, shared, &chance) }
@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    /// State that was written before there were districts is counted when it is opened.
+    /// State that was written before there were buckets is counted when it is opened.
     @Test func isMadeAnew() throws {
         let tables = MemoryTables()
         var store = MVCC(tables: tables)

@@ -38,7 +38,7 @@ extension MemoryTables {
 }
 
 @Suite struct PastTests {
-    /// One key with so many versions that landmarks lead to them, between others.
+    /// One key with so many versions that index entries lead to them, between others.
     private static func busy() throws -> (MVCC, MemoryTables) {
         let tables = MemoryTables()
         var store = MVCC(tables: tables)

@@ -16,7 +16,7 @@ struct Node {
     let id: MemberID
     var raft: Raft?
     /// On the platter.
-    var journal: [Entry] = []
+    var wal: [Entry] = []
     var hardState = HardState(term: .zero, vote: nil)
     var checkpoint: Checkpoint
     /// On the way there, oldest first; each kind in a file of its own.
@@ -35,12 +35,12 @@ struct Node {
     mutating func sync() -> Event? {
         switch writes.removeFirst() {
         case .entries(let entries):
-            journal.removeAll { $0.index >= entries[0].index }
-            journal += entries
+            wal.removeAll { $0.index >= entries[0].index }
+            wal += entries
             let last = entries[entries.count - 1]
             return .persisted(upTo: last.index, term: last.term)
         case .restart(let mark):
-            journal = [Entry(term: mark.term, index: mark.index, body: .empty)]
+            wal = [Entry(term: mark.term, index: mark.index, body: .empty)]
             return nil
         }
     }
@@ -129,7 +129,7 @@ final class Cluster {
         let name = "\(id.rawValue).\(nodes[place].lives)"
         nodes[place].raft = Raft(
             settings: settings(id), hardState: nodes[place].hardState,
-            snapshot: checkpoint.mark, log: nodes[place].journal,
+            snapshot: checkpoint.mark, log: nodes[place].wal,
             applied: checkpoint.mark.index, life: nodes[place].logLife,
             isLogWhole: nodes[place].isLogWhole, chance: Chance(seed: seed, name: name), now: now)
         commits[id] = checkpoint.mark.index
@@ -147,9 +147,9 @@ final class Cluster {
     /// The same, but at its start it takes what is gone for a write that was never acknowledged.
     func forget(_ id: MemberID, after index: LogIndex) {
         let place = position(id)
-        nodes[place].journal.removeAll { $0.index > index }
-        if let last = nodes[place].journal.last, last.index < nodes[place].checkpoint.mark.index {
-            nodes[place].journal = []
+        nodes[place].wal.removeAll { $0.index > index }
+        if let last = nodes[place].wal.last, last.index < nodes[place].checkpoint.mark.index {
+            nodes[place].wal = []
         }
     }
 
@@ -232,7 +232,7 @@ final class Cluster {
         nodes[place].checkpoint = Node.Checkpoint(mark: mark, digest: nodes[place].digest)
         let kept = index.rawValue > UInt64(count) ? index - count : .zero
         let upTo = max(kept, raft.firstIndex.previous)
-        nodes[place].journal.removeAll { $0.index <= upTo && $0.index < index }
+        nodes[place].wal.removeAll { $0.index <= upTo && $0.index < index }
         step(id, .compacted(upTo: upTo, mark: mark))
     }
 
@@ -279,7 +279,7 @@ final class Cluster {
         let holds = { (member: MemberID) in
             guard let node = self.nodes.first(where: { $0.id == member }) else { return false }
             return node.checkpoint.mark.index >= entry.index
-                || node.journal.contains { $0.index == entry.index && $0.term == entry.term }
+                || node.wal.contains { $0.index == entry.index && $0.term == entry.term }
         }
         for voters in [
             membership.voters, membership.members.filter { $0.outgoing }.map(\.id),

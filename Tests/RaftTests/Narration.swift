@@ -1,6 +1,6 @@
 import Raft
 
-/// Effects and messages in the words of the transcripts.
+/// Formats effects and messages for the transcripts.
 enum Narration {
     static func of(_ effect: Effect, at id: MemberID, before last: LogIndex) -> [String] {
         lines(of: effect, before: last).map { "\(id.rawValue): \($0)" }

@@ -241,7 +241,7 @@ struct Storm {
 
     /// A disk loses the end of its log: of one member at a time, or nobody could mend anybody.
     private mutating func loseEntries(_ id: MemberID) {
-        guard rots, cluster.nodes.allSatisfy({ $0.isLogWhole }), let last = cluster[id].journal.last
+        guard rots, cluster.nodes.allSatisfy({ $0.isLogWhole }), let last = cluster[id].wal.last
         else { return }
         cluster.damage(id, after: LogIndex(chance.below(last.index.rawValue + 1)))
     }

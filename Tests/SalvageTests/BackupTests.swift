@@ -172,7 +172,8 @@ import Wire
                 _ = try restore(order.map { scratch.path("\($0)") }, to: "new")
             }
             let words = "\(try #require(error))"
-            #expect(words.contains("missing between them") || words.contains("must be a full one"))
+            #expect(
+                words.contains("missing between them") || words.contains("must be a full backup"))
         }
     }
 
@@ -323,7 +324,7 @@ import Wire
         let error = #expect(throws: Salvage.Failure.self) {
             _ = try restore([scratch.path("0"), scratch.path("bad")], to: "new")
         }
-        #expect("\(try #require(error))".contains("do not lead to the state"))
+        #expect("\(try #require(error))".contains("restored state does not match"))
     }
 
     /// The model: what was there at each revision, as the store itself says it.
@@ -411,8 +412,9 @@ import Wire
         try household.put("a", "3")
         try household.backup(names[2], since: names[1])
         for (order, words) in [
-            ([0, 2], "an increment is missing"), ([1], "must be a full one"),
-            ([0, 2, 1], "an increment is missing"), ([0, 0], "only the first may be one"),
+            ([0, 2], "an incremental backup is missing"), ([1], "must be a full backup"),
+            ([0, 2, 1], "an incremental backup is missing"),
+            ([0, 0], "all after the first must be incremental"),
         ] {
             let failure = #expect(throws: Salvage.Failure.self) {
                 try Restoration(order.map { names[$0] }, to: scratch.path("no"))
@@ -482,13 +484,13 @@ import Wire
         let living = #expect(throws: Salvage.Failure.self) {
             try restore([scratch.path("0")], to: "data")
         }
-        #expect(living?.description.contains("living member") == true)
-        #expect(living?.description.contains("uses it. Stop that one first") == true)
+        #expect(living?.description.contains("running member") == true)
+        #expect(living?.description.contains("Stop that process first") == true)
         _ = try restore([scratch.path("0")], to: "new")
         let used = #expect(throws: Salvage.Failure.self) {
             try restore([scratch.path("0")], to: "new")
         }
-        #expect(used?.description.contains("holds a member's data") == true)
+        #expect(used?.description.contains("contains member data") == true)
         Scratch.write(scratch.make("full") + "/file", [1])
         let full = #expect(throws: Salvage.Failure.self) {
             try restore([scratch.path("0")], to: "full")

@@ -38,7 +38,7 @@ import Wire
         #expect(
             checkup.parts.map(\.name)
                 == ["identity", "vote", "log", "pages", "records", "together"])
-        #expect(checkup.parts.last?.words.contains("31 later ones") == true)
+        #expect(checkup.parts.last?.words.contains("31 more in the WAL") == true)
         #expect(Scratch.names(path).map { Scratch.read("\(path)/\($0)") } == before)
     }
 
@@ -54,13 +54,13 @@ import Wire
         }
         let together = try Checkup(path).parts.last
         #expect(together?.isSound == true)
-        #expect(together?.words.contains(" 2 later ones") == true, "the put and the mark")
+        #expect(together?.words.contains(" 2 more in the WAL") == true, "the put and the mark")
     }
 
     @Test func aLivingMemberIsLeftAlone() throws {
         let household = try Household(scratch.path("data"))
         let failure = #expect(throws: Salvage.Failure.self) { try Checkup(household.path) }
-        #expect(failure?.description.contains("uses it. Stop that one first") == true)
+        #expect(failure?.description.contains("Stop that process first") == true)
         #expect(throws: Salvage.Failure.self) { try ForcedCluster(household.path) }
         #expect(throws: Salvage.Failure.self) { try Checkup(scratch.path("nowhere")) }
         #expect(throws: Salvage.Failure.self) { try ForcedCluster(scratch.path("nowhere")) }
@@ -211,7 +211,7 @@ import Wire
         let segment = "\(path)/log/\(Scratch.names("\(path)/log").first { $0.hasPrefix("seg") }!)"
         Scratch.change(segment) { $0[4096 + 20] ^= 1 }
         let failure = #expect(throws: Salvage.Failure.self) { try ForcedCluster(path) }
-        #expect(failure?.description.contains("are damaged (log") == true)
+        #expect(failure?.description.contains("is corrupt (log") == true)
         #expect(scratch.names == ["data"])
     }
 }

@@ -44,7 +44,7 @@ import Testing
             #expect(!bytes.contains(sequence: Array("k1".utf8) + Array("0000".utf8)))
         }
         let other = BackupKey(Array("a key of some lengtH".utf8))
-        #expect(fault(files[0], other).contains("with another key"))
+        #expect(fault(files[0], other).contains("with a different key"))
         #expect(fault(files[0], nil).contains("--decrypt"))
         #expect(throws: Salvage.Failure.self) { try restore(files, to: "no", other) }
         #expect(!scratch.names.contains("no"))
@@ -77,19 +77,19 @@ import Testing
         }
         for count in [0, 1, 2] {
             let end = 64 + count * piece
-            #expect(change { $0.removeLast($0.count - end) }.contains("cut off (byte \(end))"))
+            #expect(change { $0.removeLast($0.count - end) }.contains("truncated (byte \(end))"))
         }
-        #expect(change { $0.removeLast(10) }.contains("cut off"))
-        #expect(change { $0.removeLast($0.count - 30) }.contains("first bytes are damaged"))
+        #expect(change { $0.removeLast(10) }.contains("truncated"))
+        #expect(change { $0.removeLast($0.count - 30) }.contains("header is corrupt"))
         #expect(change { $0 += [UInt8](repeating: 0, count: piece) }.contains("byte "))
         let swapped = change { bytes in
             let first = Array(bytes[64..<64 + piece])
             bytes.replaceSubrange(64..<64 + piece, with: bytes[(64 + piece)..<(64 + 2 * piece)])
             bytes.replaceSubrange((64 + piece)..<(64 + 2 * piece), with: first)
         }
-        #expect(swapped.contains("altered, damaged or cut off (byte 64)"))
+        #expect(swapped.contains("modified, corrupted or truncated (byte 64)"))
         #expect(change { $0[64 + piece + 5] ^= 1 }.contains("(byte \(64 + piece))"))
-        #expect(change { $0[20] ^= 1 }.contains("first bytes are damaged"))
+        #expect(change { $0[20] ^= 1 }.contains("header is corrupt"))
         // One piece of another backup with the same key.
         let others = Scratch.read(scratch.path("1"))
         #expect(

@@ -8,7 +8,7 @@ import Testing
 import WAL
 import Wire
 
-/// A member on a real disk: what it asks for is done at once, in order.
+/// A single member on a real disk, whose IO is performed synchronously and in order.
 final class Household {
     let path: String
     let identity: Store::Identity
@@ -26,7 +26,7 @@ final class Household {
     static let cluster: UInt64 = 7
     static let map = 64 << 20
 
-    /// Opens what is there, or founds a cluster of one.
+    /// Opens the data directory, or bootstraps a one-member cluster.
     init(
         _ path: String, checkpointBytes: Int = 64 << 20, trailingLogBytes: Int = 16 << 20
     ) throws {
@@ -85,7 +85,7 @@ final class Household {
         try settle()
     }
 
-    /// Turns until nothing is left to do.
+    /// Runs the store until it is idle.
     func settle() throws {
         repeat {
             store.endTurn(at: now)
@@ -141,7 +141,7 @@ final class Household {
         store.endTurn(at: now)
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
     @discardableResult
     func ask(_ method: Wire::Method, _ message: some WireMessage) throws -> UInt32 {
@@ -166,7 +166,7 @@ final class Household {
         return try PutResponse(decoding: frame.body.span).header?.revision ?? 0
     }
 
-    /// Forces the state into the tables.
+    /// Forces a checkpoint.
     func checkpoint() throws { _ = try parts(BackupRequest()) }
 
     func parts(_ request: BackupRequest) throws -> [BackupResponse] {
@@ -179,7 +179,7 @@ final class Household {
         return try frames.map { try BackupResponse(decoding: $0.body.span) }
     }
 
-    /// A backup in a file, as the CLI writes it.
+    /// Writes a backup file, as the CLI does.
     @discardableResult
     func backup(
         _ file: String, since: String? = nil, key: BackupKey? = nil
@@ -204,9 +204,9 @@ final class Household {
         return label
     }
 
-    // MARK: What is there
+    // MARK: Inspection
 
-    /// Everything in the state but who the members are and where it stands, as others would get it.
+    /// The state's snapshot records, without the membership and the log position.
     static func contents(of path: String) throws -> [[UInt8]] {
         let tables = MemoryTables()
         let snapshot = try Engine(reading: path).snapshot()

@@ -9,7 +9,7 @@ private func at(_ milliseconds: UInt64) -> Moment {
     Moment(nanoseconds: milliseconds * 1_000_000)
 }
 
-/// A log that is written by hand, with a history beside it.
+/// A scripted log and client history, for testing the checkers.
 struct Clerk {
     var ledger = Ledger()
     var history = History()
@@ -18,7 +18,7 @@ struct Clerk {
         history.begin(request, client: 0, user: user, entries: ledger.count, at: now)
     }
 
-    /// One entry with these commands.
+    /// Applies one entry with these commands.
     mutating func apply(
         _ commands: [(method: UInt32, body: [UInt8])], time: UInt64 = 0, at now: Moment = .zero
     ) throws {
@@ -37,7 +37,7 @@ struct Clerk {
             at: now)
     }
 
-    /// Begins it, and has it carried out.
+    /// Starts an operation and applies it.
     @discardableResult
     mutating func carryOut(_ request: Request, at now: Moment = .zero) throws -> Int {
         let id = begin(request, at: now)

@@ -4,7 +4,7 @@ import Wire
 
 @testable import Simulation
 
-/// A recorded history, written as the driver writes it, for a cluster that behaves.
+/// Builds the history of a correct cluster, in the format that the test driver records.
 private struct Story {
     var lines: [String] = []
     private(set) var time: UInt64 = 1_000_000_000
@@ -22,7 +22,7 @@ private struct Story {
         bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
-    /// One request from now on, and its answer a millisecond later.
+    /// Adds a request at the current time and its response a millisecond later.
     mutating func ask(_ method: Wire::Method, _ request: [UInt8], _ reply: [UInt8]?) {
         add(method, request, begin: time, reply)
         wait(2)
@@ -129,13 +129,13 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
     @Test mutating func aLostWriteIsFound() throws {
         twoPuts()
         story.put(12, at: 4)
-        try isBroken("which was never made")
+        try isBroken("which never existed")
     }
 
     @Test mutating func anotherWriteInItsPlaceIsFound() throws {
         story.put(10, at: 2)
         story.tell(1, set(pair(99, 2)))
-        try isBroken("but watches were told of")
+        try isBroken("but watches received")
     }
 
     @Test mutating func aReadOfThePastIsFound() throws {
@@ -156,7 +156,7 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
     @Test mutating func aReadOfWhatNeverWasIsFound() throws {
         twoPuts()
         story.get(3, pair(10, 2))
-        try isBroken("is due")
+        try isBroken(", expected ")
     }
 
     @Test mutating func twoWritesOfOneRevisionAreFound() throws {
@@ -191,7 +191,7 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
         story.tell(1, set(pair(10, 2)))
         story.wait(5)
         story.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
-        try isBroken("was made by nobody")
+        try isBroken("was made by no request")
     }
 
     @Test mutating func aRefusedWriteThatIsMadeIsFound() throws {
@@ -233,7 +233,7 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
         story.put(10, at: 2)
         story.put(11, at: 3)
         story.tell(1, set(pair(11, 3, version: 2)))
-        try isBroken("no watch of all keys was told of revision 2")
+        try isBroken("no watch of all keys received revision 2")
     }
 
     @Test mutating func aWatchThatSkipsIsFound() throws {
@@ -250,7 +250,7 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
         twoPuts()
         story.tell(2, set(pair(10, 2)))
         story.through(3, watch: 2)
-        try isBroken("was never told of revision 3")
+        try isBroken("never received revision 3")
     }
 
     @Test mutating func aWatchGoesOnWhereItWas() throws {
@@ -261,7 +261,7 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
         story.through(4)
         try isKept()
         story.watch(1, WatchRequest(key: [0], rangeEnd: [0], startRevision: 7))
-        try isBroken("where 5 is next")
+        try isBroken("expected 5")
     }
 }
 

@@ -73,7 +73,7 @@ import Wire
             Issue.record("an applied index that falls was not found")
             return
         }
-        #expect(why.contains("falls"))
+        #expect(why.contains("decreases"))
     }
 
     @Test func eventsAreLinesForPeople() throws {

@@ -93,14 +93,34 @@ import Testing
         let (output, code) = try run("--seed 4 --ticks 300 --clients 2 --members 1 --trace")
         #expect(code == 0)
         #expect(output.contains("  1: leads term 1"))
-        #expect(output.contains("all promises were kept"))
+        #expect(output.contains("all checks passed"))
     }
 
     @Test(.enabled(if: program != nil)) func countsWhatIsRare() throws {
-        let (output, code) = try run("--marks --seeds 2 --ticks 900 --clients 2 --members 3")
+        let (output, code) = try run("--coverage --seeds 2 --ticks 900 --clients 2 --members 3")
         #expect(code == 1)
-        #expect(output.contains("too seldom: "))
+        #expect(output.contains("not reached often enough: "))
         #expect(output.contains(" raft.readAwaitsFirstCommit: "))
-        #expect(try run("--marks").1 == 64)
+        #expect(try run("--coverage").1 == 64)
+    }
+
+    @Test(.enabled(if: program != nil)) func marksIsAHiddenAliasOfCoverage() throws {
+        #expect(try run("--marks").0.contains("--coverage requires a limit"))
+        #expect(try !run("--help-hidden").0.contains("--marks"))
+    }
+
+    @Test(.enabled(if: program != nil)) func faultAliasesGiveTheSameRun() throws {
+        func hash(without faults: [String]) throws -> (String, Int32) {
+            let flags = faults.map { "--without \($0)" }.joined(separator: " ")
+            return try run("--seeds 4 --ticks 500 --clients 2 --members 3 --hash \(flags)")
+        }
+        let old = try hash(without: [
+            "badMoment", "usurpation", "clog", "lateness", "ghost", "rebirth",
+        ])
+        let new = try hash(without: [
+            "crashDuringWrite", "leaderIsolation", "linkStall", "delay", "staleMessage",
+            "learnerWipe",
+        ])
+        #expect(old.1 == 0 && old == new)
     }
 }

@@ -11,7 +11,7 @@ import WAL
         #expect(life.crashes > 0)
     }
 
-    /// A log that is written, cut off and read back.
+    /// A WAL that is repeatedly written, crashed and recovered.
     struct Life {
         var notebook = Notebook()
         var chance: Chance
@@ -27,14 +27,14 @@ import WAL
             var writes: [WAL.Write] = []
             var added: [WAL.Record] = []
             switch chance.below(20) {
-            case 0: notebook.journal.release(through: released(), into: &writes)
-            case 1: notebook.journal.restart(after: restartPoint(), into: &writes)
+            case 0: notebook.wal.release(through: released(), into: &writes)
+            case 1: notebook.wal.restart(after: restartPoint(), into: &writes)
             default:
                 added = records()
-                notebook.journal.append(added, into: &writes)
+                notebook.wal.append(added, into: &writes)
             }
             for record in added { notebook.records.follow(record) }
-            let present = notebook.journal.firstIndex..<notebook.journal.lastIndex + 1
+            let present = notebook.wal.firstIndex..<notebook.wal.lastIndex + 1
             notebook.records.removeAll { !present.contains($0.index) }
             if chance.below(6) == 0 {
                 try crash(before, writes)
@@ -49,34 +49,34 @@ import WAL
             let steps = Int(chance.below(UInt64(writes.count + 1)))
             notebook.disk.perform(writes.prefix(steps))
             notebook.disk.crash()
-            let recovery = notebook.disk.recover(knownDurable: before.journal.lastGroup)
+            let recovery = notebook.disk.recover(knownDurable: before.wal.lastGroup)
             let found = try #require(recovery.ready, "\(recovery)")
-            if found.journal.lastGroup == before.journal.lastGroup {
-                let kept = before.records.filter { $0.index >= found.journal.firstIndex }
+            if found.wal.lastGroup == before.wal.lastGroup {
+                let kept = before.records.filter { $0.index >= found.wal.firstIndex }
                 #expect(found.records == kept)
-            } else if found.journal.lastGroup == notebook.journal.lastGroup {
+            } else if found.wal.lastGroup == notebook.wal.lastGroup {
                 #expect(found.records == notebook.records)
             } else {
                 // Some of several groups: the records go on from what there was.
-                #expect(found.journal.lastGroup < notebook.journal.lastGroup)
+                #expect(found.wal.lastGroup < notebook.wal.lastGroup)
             }
-            notebook.journal = found.journal
+            notebook.wal = found.wal
             notebook.records = found.records
         }
 
         private mutating func released() -> UInt64 {
-            notebook.journal.firstIndex + chance.below(30)
+            notebook.wal.firstIndex + chance.below(30)
         }
 
         private mutating func restartPoint() -> UInt64 {
-            notebook.journal.lastIndex + chance.below(100)
+            notebook.wal.lastIndex + chance.below(100)
         }
 
         private mutating func records() -> [WAL.Record] {
-            let journal = notebook.journal
-            var index = journal.lastIndex + 1
-            if chance.below(5) == 0, index > journal.firstIndex {
-                index -= chance.below(min(index - journal.firstIndex, 8) + 1)
+            let wal = notebook.wal
+            var index = wal.lastIndex + 1
+            if chance.below(5) == 0, index > wal.firstIndex {
+                index -= chance.below(min(index - wal.firstIndex, 8) + 1)
             }
             let count = 1 + chance.below(6)
             let term = chance.next()
@@ -95,7 +95,7 @@ import WAL
                 notebook.disk = SimulatedDisk(seed: seed)
                 notebook.append(1...4, bytes: 2900)
                 var writes: [WAL.Write] = []
-                notebook.journal.append([.sample(5, bytes: 2900)], into: &writes)
+                notebook.wal.append([.sample(5, bytes: 2900)], into: &writes)
                 notebook.disk.perform(writes.prefix(steps))
                 notebook.disk.crash()
                 let found = try #require(notebook.disk.recover(knownDurable: 1).ready)

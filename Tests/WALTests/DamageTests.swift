@@ -78,9 +78,9 @@ import WAL
     @Test func preparedButUnused() throws {
         var notebook = Notebook()
         notebook.append(1...4, bytes: 2900)
-        var journal = notebook.journal
+        var wal = notebook.wal
         var writes: [WAL.Write] = []
-        journal.append([.sample(5, bytes: 2900)], into: &writes)
+        wal.append([.sample(5, bytes: 2900)], into: &writes)
         #expect(writes.count == 5)
         for steps in 1...3 {
             var disk = notebook.disk
@@ -88,7 +88,7 @@ import WAL
             let found = try #require(disk.recover(knownDurable: 1).ready)
             #expect(found.records == notebook.records)
             // It goes on, in whichever segment, and is read back again.
-            var again = Notebook(journal: found.journal, disk: disk, records: found.records)
+            var again = Notebook(wal: found.wal, disk: disk, records: found.records)
             again.append(5...9, bytes: 2000)
             #expect(again.disk.recover(knownDurable: 2).ready?.records == again.records)
         }
@@ -99,7 +99,7 @@ import WAL
         notebook.append(1...1)
         notebook.disk.change(1) { $0 = [UInt8](repeating: 0, count: $0.count) }
         let found = try #require(notebook.disk.recover().ready)
-        #expect(found.journal == WAL(identity: .mine, segmentBytes: WAL.small))
+        #expect(found.wal == WAL(identity: .mine, segmentBytes: WAL.small))
         #expect(found.cut == WAL.TornTail(segment: 1, offset: 0))
         check(notebook, .groupsMissing, segment: 1, groups: 1...1, knownDurable: 1)
     }
@@ -175,7 +175,7 @@ import WAL
         notebook.release(through: 8)
         var writes: [WAL.Write] = []
         for index in UInt64(14)...17 {
-            notebook.journal.append([.sample(index, bytes: 2900)], into: &writes)
+            notebook.wal.append([.sample(index, bytes: 2900)], into: &writes)
         }
         // Segment 5 lies over the old segment 2, whose groups are where its own will be.
         for write in writes {
@@ -183,7 +183,7 @@ import WAL
             if case .prepare(let segment, _) = write { notebook.disk.change(segment) { $0 = old } }
         }
         let found = try #require(notebook.disk.recover(knownDurable: 17).ready)
-        #expect(found.journal == notebook.journal)
+        #expect(found.wal == notebook.wal)
         #expect(found.records.map(\.index) == Array(9...17))
     }
 
@@ -205,8 +205,9 @@ import WAL
         notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         #expect(
             notebook.disk.recover().damage?.description
-                == "log segment 2 is damaged at byte 4096: a group fails its checksum although newer "
-                + "data follows; groups 5 to 8 are lost, entries after index 4 are in doubt")
+                == "WAL segment 2 is corrupt at byte 4096: checksum mismatch in a record group that "
+                + "is followed by newer data; groups 5 to 8 are lost, "
+                + "entries after index 4 may be lost")
     }
 
     /// One wrong bit anywhere: nothing that was durable is ever silently missing or different.

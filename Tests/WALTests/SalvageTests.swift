@@ -24,14 +24,14 @@ import Testing
     @Test func damageBelowTheCheckpointIsDropped() throws {
         var notebook = notebook()
         notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .whole(let journal, let records, let drops) = salvage(notebook, covered: 8)
+        guard case .whole(let wal, let records, let drops) = salvage(notebook, covered: 8)
         else { return #expect(Bool(false), "it is whole above the checkpoint") }
         #expect(records.map(\.index) == Array(9...13))
         #expect(drops == [.drop(segment: 1), .drop(segment: 2)])
         notebook.disk.perform(drops)
         let again = try #require(notebook.disk.recover(knownDurable: 13).ready)
-        #expect(again.journal == journal && again.records == records)
-        #expect(journal.life > 0 && journal.abandoned.isEmpty)
+        #expect(again.wal == wal && again.records == records)
+        #expect(wal.life > 0 && wal.abandoned.isEmpty)
     }
 
     @Test func damageAboveTheCheckpointIsNot() {
@@ -52,11 +52,11 @@ import Testing
     @Test func theDamagedLogStaysUntilTheNewOneIsComplete() throws {
         var notebook = notebook()
         notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .part(var journal, let records, let writes) = salvage(notebook, knownDurable: 13)
+        guard case .part(var wal, let records, let writes) = salvage(notebook, knownDurable: 13)
         else { return #expect(Bool(false), "entries are lost") }
         #expect(records.map(\.index) == Array(1...4))
-        #expect(journal.abandoned == [1, 2, 3, 4] && journal.segments.first == 5)
-        #expect(journal.life >= WAL.Limits.leap && journal.lastIndex == 4)
+        #expect(wal.abandoned == [1, 2, 3, 4] && wal.segments.first == 5)
+        #expect(wal.life >= WAL.Limits.leap && wal.lastIndex == 4)
         // However far the writes came.
         for count in 0...writes.count {
             var disk = notebook.disk
@@ -65,26 +65,26 @@ import Testing
         }
         notebook.disk.perform(writes)
         var more: [WAL.Write] = []
-        journal.append((5...13).map { .sample($0, term: 2, bytes: 2000) }, into: &more)
+        wal.append((5...13).map { .sample($0, term: 2, bytes: 2000) }, into: &more)
         notebook.disk.perform(more)
-        #expect(notebook.disk.recover(knownDurable: journal.lastGroup).damage?.segment == 2)
+        #expect(notebook.disk.recover(knownDurable: wal.lastGroup).damage?.segment == 2)
         // A second attempt is of a later life than the first.
         guard
-            case .part(let second, let kept, _) = salvage(notebook, knownDurable: journal.lastGroup)
+            case .part(let second, let kept, _) = salvage(notebook, knownDurable: wal.lastGroup)
         else { return #expect(Bool(false), "entries are lost still") }
-        #expect(kept.map(\.index) == Array(1...4) && second.life > journal.life)
+        #expect(kept.map(\.index) == Array(1...4) && second.life > wal.life)
         // Complete: the damaged one goes, in whatever part it is gone when power is cut.
         var drops: [WAL.Write] = []
-        journal.abandon(into: &drops)
-        #expect(drops.count == 4 && journal.abandoned.isEmpty)
+        wal.abandon(into: &drops)
+        #expect(drops.count == 4 && wal.abandoned.isEmpty)
         for count in 1..<drops.count {
             var disk = notebook.disk
             disk.perform(drops.prefix(count))
-            #expect(disk.recover(knownDurable: journal.lastGroup).damage != nil)
+            #expect(disk.recover(knownDurable: wal.lastGroup).damage != nil)
         }
         notebook.disk.perform(drops)
-        let found = try #require(notebook.disk.recover(knownDurable: journal.lastGroup).ready)
-        #expect(found.journal == journal)
+        let found = try #require(notebook.disk.recover(knownDurable: wal.lastGroup).ready)
+        #expect(found.wal == wal)
         #expect(found.records.map(\.index) == Array(1...13))
         #expect(
             found.records.map(\.term) == Array(repeating: 1, count: 4)
@@ -124,11 +124,11 @@ import Testing
     @Test func allFilesMissing() throws {
         let notebook = Notebook()
         guard
-            case .part(let journal, let records, let writes) = salvage(
+            case .part(let wal, let records, let writes) = salvage(
                 notebook, knownDurable: 9, covered: 5)
         else { return #expect(Bool(false), "all is lost") }
-        #expect(records.isEmpty && journal.lastIndex == 5 && !writes.isEmpty)
-        #expect(journal.life > 9)
+        #expect(records.isEmpty && wal.lastIndex == 5 && !writes.isEmpty)
+        #expect(wal.life > 9)
     }
 
     /// Every file is gone: what begins anew must not pass for a whole log, at later starts either.
@@ -138,13 +138,13 @@ import Testing
         notebook.disk.lose(1)
         for _ in 0..<2 {
             guard
-                case .part(let journal, let records, let writes) = salvage(
+                case .part(let wal, let records, let writes) = salvage(
                     notebook, knownDurable: 3, covered: 2)
             else {
                 Issue.record("it passes for whole")
                 return
             }
-            #expect(records.isEmpty && !journal.abandoned.isEmpty)
+            #expect(records.isEmpty && !wal.abandoned.isEmpty)
             notebook.disk.perform(writes[...])
             #expect(notebook.disk.recover(knownDurable: 3).damage != nil)
         }
@@ -163,14 +163,14 @@ import Testing
             broken.disk.change(segment) { $0[place] ^= 1 << UInt8(chance.below(8)) }
             guard broken.disk.recover(knownDurable: 13).damage != nil else { continue }
             switch salvage(broken, knownDurable: 13, covered: covered) {
-            case .whole(let journal, let records, _):
-                #expect(journal.lastIndex == 13)
+            case .whole(let wal, let records, _):
+                #expect(wal.lastIndex == 13)
                 #expect(records == Array(notebook.records[Int(records[0].index - 1)...]))
                 #expect(records[0].index <= covered + 1)
-            case .part(let journal, let records, let writes):
+            case .part(let wal, let records, let writes):
                 #expect(records == Array(notebook.records.prefix(records.count)))
                 #expect(
-                    journal.lastIndex == max(UInt64(records.count), records.isEmpty ? covered : 0))
+                    wal.lastIndex == max(UInt64(records.count), records.isEmpty ? covered : 0))
                 broken.disk.perform(writes)
                 #expect(broken.disk.recover(knownDurable: 13).damage != nil)
             }
@@ -183,7 +183,7 @@ import Testing
     func torn(after groups: Int = 2, records: Int = 5) -> (Notebook, Int) {
         var notebook = Notebook()
         for index in 1...UInt64(groups) { notebook.append(index...index) }
-        let start = notebook.journal.offset
+        let start = notebook.wal.offset
         let first = UInt64(groups) + 1
         notebook.append(first...first + UInt64(records) - 1)
         return (notebook, start)
@@ -207,7 +207,7 @@ import Testing
     @Test func aValidSegmentLaterMakesItDamage() {
         var (notebook, start) = torn()
         notebook.append((8...9).map { .sample($0, bytes: 10_000) })
-        #expect(notebook.journal.segments.count > 1)
+        #expect(notebook.wal.segments.count > 1)
         notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
         #expect(notebook.disk.recover(knownDurable: 2).damage != nil)
     }
@@ -224,7 +224,7 @@ import Testing
         var (notebook, start) = torn()
         notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
         let found = try #require(notebook.disk.recover(knownDurable: 2).ready)
-        var again = Notebook(journal: found.journal, disk: notebook.disk, records: found.records)
+        var again = Notebook(wal: found.wal, disk: notebook.disk, records: found.records)
         again.append(3...3, term: 2)
         #expect(again.disk.recover(knownDurable: 3).ready?.records == again.records)
     }

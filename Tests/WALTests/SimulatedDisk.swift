@@ -87,11 +87,11 @@ extension WAL {
     static let small = 16384
 }
 
-/// A log and its disk, as one thing that can be written to and read back.
+/// A WAL on a simulated disk.
 struct Notebook {
-    var journal = WAL(identity: .mine, segmentBytes: WAL.small)
+    var wal = WAL(identity: .mine, segmentBytes: WAL.small)
     var disk = SimulatedDisk(seed: 1)
-    /// What a reader has to find.
+    /// The records that recovery must return.
     var records: [WAL.Record] = []
 
     mutating func append(_ range: ClosedRange<UInt64>, term: UInt64 = 1, bytes: Int = 100) {
@@ -100,14 +100,14 @@ struct Notebook {
 
     mutating func append(_ added: [WAL.Record]) {
         var writes: [WAL.Write] = []
-        journal.append(added, into: &writes)
+        wal.append(added, into: &writes)
         disk.perform(writes)
         for record in added { records.follow(record) }
     }
 
     mutating func restart(after index: UInt64) {
         var writes: [WAL.Write] = []
-        journal.restart(after: index, into: &writes)
+        wal.restart(after: index, into: &writes)
         disk.perform(writes)
         records = []
     }
@@ -115,9 +115,9 @@ struct Notebook {
     @discardableResult
     mutating func release(through index: UInt64) -> [WAL.Write] {
         var writes: [WAL.Write] = []
-        journal.release(through: index, into: &writes)
+        wal.release(through: index, into: &writes)
         disk.perform(writes)
-        records.removeAll { $0.index < journal.firstIndex }
+        records.removeAll { $0.index < wal.firstIndex }
         return writes
     }
 }
@@ -139,9 +139,9 @@ extension WAL.Record {
 }
 
 extension WAL.Recovery {
-    var ready: (journal: WAL, records: [WAL.Record], cut: WAL.TornTail?)? {
-        guard case .ready(let journal, let records, let cut) = self else { return nil }
-        return (journal, records, cut)
+    var ready: (wal: WAL, records: [WAL.Record], cut: WAL.TornTail?)? {
+        guard case .ready(let wal, let records, let cut) = self else { return nil }
+        return (wal, records, cut)
     }
 
     var damage: WAL.Damage? {

@@ -3,7 +3,7 @@ import Glibc
 import Testing
 import WAL
 
-/// What the journal costs by itself: small in every run, larger with `MARTLET_BENCHMARK` set.
+/// What the WAL costs by itself: small in every run, larger with `MARTLET_BENCHMARK` set.
 @Suite struct WALBenchmark {
     static let scale = getenv("MARTLET_BENCHMARK") == nil ? 1 : 100
 
@@ -21,19 +21,19 @@ import WAL
     func append(records: Int) {
         let payload = [UInt8](repeating: 7, count: 300)
         let groups = 2000 * Self.scale / records
-        var journal = WAL(identity: .mine)
+        var wal = WAL(identity: .mine)
         var writes: [WAL.Write] = []
         let spent = Self.time {
             for _ in 0..<groups {
-                let next = journal.lastIndex + 1
+                let next = wal.lastIndex + 1
                 let batch = (0..<UInt64(records)).map {
                     WAL.Record(kind: 1, term: 1, index: next + $0, payload: payload)
                 }
-                journal.append(batch, into: &writes)
+                wal.append(batch, into: &writes)
                 writes.removeAll(keepingCapacity: true)
             }
         }
-        #expect(journal.lastGroup == UInt64(groups))
+        #expect(wal.lastGroup == UInt64(groups))
         print(
             "append, \(records) records of 300 bytes a group: "
                 + "\(Int(spent) / (groups * records)) ns a record")
@@ -42,12 +42,12 @@ import WAL
     @Test func recover() {
         let payload = [UInt8](repeating: 7, count: 300)
         let size = (1 << 20) * min(Self.scale, 64)
-        var journal = WAL(identity: .mine, segmentBytes: size)
+        var wal = WAL(identity: .mine, segmentBytes: size)
         var file = [UInt8](repeating: 0, count: size)
         let count = UInt64(size / 2 / 400)
         for index in 1...count {
             var writes: [WAL.Write] = []
-            journal.append(
+            wal.append(
                 [WAL.Record(kind: 1, term: 1, index: index, payload: payload)], into: &writes)
             for case .write(_, let offset, let bytes) in writes {
                 file.replaceSubrange(offset..<offset + bytes.count, with: bytes)
@@ -60,7 +60,7 @@ import WAL
                 after: count
             ) { _ in file }
         }
-        #expect(found?.ready?.journal == journal)
+        #expect(found?.ready?.wal == wal)
         print("recover \(size >> 20) MiB, half full: \(spent / 1e6) ms")
     }
 }

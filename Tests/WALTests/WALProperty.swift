@@ -44,11 +44,11 @@ enum WALProperty {
         return padded(Array(bytes.prefix(segmentBytes)))
     }
 
-    /// The header that the journal itself gives to segment 1.
+    /// The header that the WAL itself gives to segment 1.
     private static func header() -> [UInt8] {
-        var journal = WAL(identity: identity, segmentBytes: segmentBytes)
+        var wal = WAL(identity: identity, segmentBytes: segmentBytes)
         var writes: [WAL.Write] = []
-        journal.restart(after: 0, into: &writes)
+        wal.restart(after: 0, into: &writes)
         guard case .write(_, 0, let bytes) = writes[1] else { preconditionFailure("no header") }
         return bytes
     }
@@ -80,16 +80,16 @@ enum WALProperty {
     /// log as it was at some time; with one change, as it was before the newest group at the earliest.
     private static func lived(_ input: ArraySlice<UInt8>) {
         var input = input
-        var journal = WAL(identity: identity, segmentBytes: segmentBytes)
+        var wal = WAL(identity: identity, segmentBytes: segmentBytes)
         var files: [UInt64: [UInt8]] = [:]
         var logs: [[WAL.Record]] = [[]]
         while let step = input.popFirst(), step != 0, let size = input.popFirst() {
-            let back = min(UInt64(step >> 4), journal.lastIndex + 1 - journal.firstIndex)
-            let index = journal.lastIndex + 1 - back
+            let back = min(UInt64(step >> 4), wal.lastIndex + 1 - wal.firstIndex)
+            let index = wal.lastIndex + 1 - back
             let payload = [UInt8](repeating: size, count: Int(size) * 4)
             let record = WAL.Record(kind: step, term: 1, index: index, payload: payload)
             var writes: [WAL.Write] = []
-            journal.append([record], into: &writes)
+            wal.append([record], into: &writes)
             perform(writes, on: &files)
             logs.append(logs.last!.filter { $0.index < index } + [record])
         }
@@ -123,16 +123,16 @@ enum WALProperty {
     @discardableResult
     private static func readBack(_ files: [UInt64: [UInt8]]) -> [WAL.Record]? {
         var files = files
-        guard case .ready(var journal, let records, _) = recover(files) else { return nil }
+        guard case .ready(var wal, let records, _) = recover(files) else { return nil }
         let indices = records.map(\.index)
-        precondition(indices.elementsEqual(journal.firstIndex..<journal.lastIndex + 1), "a gap")
-        guard journal.lastIndex < .max - 1 else { return records }
-        let next = WAL.Record(kind: 1, term: 9, index: journal.lastIndex + 1, payload: [1])
+        precondition(indices.elementsEqual(wal.firstIndex..<wal.lastIndex + 1), "a gap")
+        guard wal.lastIndex < .max - 1 else { return records }
+        let next = WAL.Record(kind: 1, term: 9, index: wal.lastIndex + 1, payload: [1])
         var writes: [WAL.Write] = []
-        journal.append([next], into: &writes)
+        wal.append([next], into: &writes)
         perform(writes, on: &files)
         // A torn header of the next segment stays until that segment is begun.
-        guard case .ready(journal, records + [next], _) = recover(files) else {
+        guard case .ready(wal, records + [next], _) = recover(files) else {
             preconditionFailure("cannot go on")
         }
         return records

@@ -1,32 +1,34 @@
-/// The file that a backup is: bytes ↔ what they say.
+/// The backup file format: encoding (`Writing`) and decoding (`Reading`).
 ///
-/// Picture a sealed parcel. The label says whose state it is, and as of when; inside lie numbered
-/// boxes, each with a seal that was pressed over the seal of the box before; the last slip of paper
-/// counts the boxes and seals them all once more. Whoever opens it learns at which byte it was
-/// damaged or where it was cut off, and never takes half a parcel for a whole one.
+/// A backup is a header that identifies the cluster and the point in time, numbered blocks with
+/// chained checksums, and a trailer with totals and a hash. A reader reports the offset of any
+/// corruption or truncation, and never accepts a partial file.
 ///
-/// All numbers are little endian; checksums are CRC-32C.
+/// All numbers are little endian; checksums are CRC-32C. Sizes are in bytes.
 ///
-///     label     magic 8 "MRTLARCH", format 4, kind 4 (1 full, 2 increment, 3 changes), cluster 8, member 8,
-///               from index 8, from term 8, index 8, term 8, revision 8, digest 8, cluster time 8,
-///               wall time 8, checksum of all before 4
-///     box       magic 4 "BOX:", number 4 (0, 1, 2 …), length 4, checksum 4, then the content
-///     slip      magic 8 "MRTLDONE", boxes 8, bytes of content 8, hash of everything before 8,
-///               checksum of all before in the slip 4
+///     header    magic 8 "MRTLARCH", format 4, kind 4 (1 full, 2 increment, 3 changes),
+///               cluster 8, member 8, from index 8, from term 8, index 8, term 8, revision 8,
+///               digest 8, cluster time 8, wall time 8, checksum of the preceding bytes 4
+///     block     magic 4 "BOX:", number 4 (0, 1, 2 …), length 4, checksum 4, then the content
+///     trailer   magic 8 "MRTLDONE", block count 8, content bytes 8, hash 8,
+///               checksum of the trailer's preceding bytes 4
 ///
-/// A box's checksum goes on from the one before (the label's, for box 0) over its own first 12 bytes
-/// and its content; so boxes can neither be left out nor change places. The hash is `Hash64` of the
-/// label, then of each box's head and content, each seeded by the one before.
+/// A block's checksum covers its first 12 bytes and its content, and is seeded with the previous
+/// block's (the header's, for block 0), so blocks cannot be dropped or reordered. The hash is
+/// `Hash64` of the header, then of each block's first 16 bytes and of its content, each seeded with
+/// the previous result.
 ///
-/// The boxes of a full backup hold records of the state as in proto/raft.proto, SnapshotChunk; a
-/// record is never split. Those of an increment hold entries of the log (`LogRecord`), likewise
-/// never split. Those of changes hold records of the state that were written since another backup, and
-/// all that is no key (`SnapshotCodec`). From index and term are zero in a full backup; otherwise they
-/// name the entry after which it goes on. Index and term name the last entry whose effect it holds; revision and
-/// digest are the state's after that entry. Cluster time is that of proto/raft.proto, Batch; wall
-/// time is in nanoseconds since 1970.
+/// The blocks of a full backup hold state records as in proto/raft.proto, SnapshotChunk. Those of
+/// an increment hold log entries (`LogRecord`). Neither is ever split across blocks. Those of a
+/// changes backup hold the key records written since another backup, and all records that are not
+/// keys (`SnapshotCodec`).
 ///
-/// Imports: Units. Never: files, clocks, what records mean.
+/// "From index" and "from term" are zero in a full backup, and otherwise identify the entry that
+/// the backup continues from. Index and term identify the last entry included; revision and digest
+/// describe the state after it. Cluster time is as in proto/raft.proto, Batch. Wall time is in
+/// nanoseconds since 1970.
+///
+/// Imports: `Base`. Never: files, clocks, the meaning of records.
 package enum Archive {}
 
 extension Archive {
@@ -43,28 +45,28 @@ extension Archive {
         package static let zero = Mark(index: 0, term: 0)
     }
 
-    /// What the label says.
+    /// The header of a backup file.
     package struct Label: Equatable, Sendable {
         package enum Kind: UInt32, Sendable {
-            /// The whole state.
+            /// The complete state.
             case full = 1
-            /// The log from one place to another.
+            /// The log entries between two positions.
             case increment = 2
-            /// What is other in the state at one place of the log than it was at another.
+            /// The difference between the states at two log positions.
             case changes = 3
         }
 
         package var kind: Kind
         package var cluster: UInt64
-        /// Who gave it.
+        /// The member that produced the backup.
         package var member: UInt64
-        /// Where it goes on; zero in a full backup.
+        /// The entry that the backup continues from; zero in a full backup.
         package var from: Mark
-        /// The last entry whose effect it holds.
+        /// The last entry included.
         package var mark: Mark
         package var revision: Int64
         package var digest: UInt64
-        /// Nanoseconds by which leases live.
+        /// The clock that leases use, in nanoseconds.
         package var clusterTime: UInt64
         /// Nanoseconds since 1970.
         package var wallTime: UInt64
@@ -85,7 +87,7 @@ extension Archive {
         }
     }
 
-    /// What was in it.
+    /// The number of blocks and of content bytes.
     package struct Totals: Equatable, Sendable {
         package var boxes: UInt64 = 0
         package var bytes: UInt64 = 0

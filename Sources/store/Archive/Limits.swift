@@ -3,7 +3,7 @@ extension Archive {
     package enum Limits {
         /// The newest layout that this program reads; the one it writes.
         package static let format: UInt32 = 1
-        /// Bytes of one box; a writer that has more has a bug, a reader calls it damage.
+        /// Bytes of one block; a writer that has more has a bug, a reader calls it damage.
         package static let box = 4 << 20
         /// Bytes of an entry's payload in an increment; more is damage.
         package static let payload = 4 << 20

@@ -28,7 +28,7 @@ extension Archive {
             bytes.append(contentsOf: payload)
         }
 
-        /// All entries of a box, or the offset in it of the first that is not well formed.
+        /// All entries of a block, or the offset in it of the first that is not well formed.
         package static func decode(_ box: Bytes) -> Result<[LogRecord], BadEntry> {
             var records: [LogRecord] = []
             var offset = 0

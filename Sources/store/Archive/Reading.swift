@@ -9,7 +9,7 @@ extension Archive {
             case label(Label)
             /// Its content comes next.
             case head
-            /// The content of the box, whole and well sealed: the bytes that were handed in.
+            /// The bytes passed in are the complete, verified content of a block.
             case content
             /// Nothing is missing.
             case end(Totals)
@@ -17,7 +17,7 @@ extension Archive {
 
         private enum Place: Equatable {
             case label
-            /// A box's head or the slip.
+            /// A block's head or the trailer.
             case head
             case content(start: Int, count: Int, seed: UInt32, checksum: UInt32)
             case slip(start: Int, [UInt8])
@@ -140,13 +140,13 @@ extension Archive {
         case badLabel
         case badBox(UInt64, at: Int)
         case badSlip(at: Int)
-        /// Every box is well, but they are not those that were packed.
+        /// Every block is valid, but the totals or the hash in the trailer do not match.
         case otherTotals(at: Int)
         /// The file ends here, too early.
         case cut(at: Int)
         /// The backup ends here, the file does not.
         case excess(at: Int)
-        /// A box holds an entry that makes no sense.
+        /// A block holds an entry that makes no sense.
         case badEntry(at: Int)
     }
 }
@@ -155,17 +155,17 @@ extension Archive.Fault: CustomStringConvertible {
     /// What follows "'FILE': " for people.
     package var description: String {
         switch self {
-        case .noArchive: "it is no backup of a store (byte 0)"
+        case .noArchive: "it is not a store backup (byte 0)"
         case .newerFormat(let format):
-            "a newer program wrote it (format \(format), this program knows "
-                + "\(Archive.Limits.format)); install the newer program"
-        case .badLabel: "its label is damaged (byte 0)"
-        case .badBox(let number, let offset): "box \(number) is damaged (byte \(offset))"
-        case .badSlip(let offset): "its end is damaged (byte \(offset))"
-        case .otherTotals(let offset): "its parts are not those that were written (byte \(offset))"
-        case .cut(let offset): "it is cut off (byte \(offset))"
-        case .excess(let offset): "something was added to it (byte \(offset))"
-        case .badEntry(let offset): "it holds an entry that makes no sense (byte \(offset))"
+            "it was written by a newer version (format \(format); this version supports "
+                + "\(Archive.Limits.format)); install the newer version"
+        case .badLabel: "its header is corrupt (byte 0)"
+        case .badBox(let number, let offset): "block \(number) is corrupt (byte \(offset))"
+        case .badSlip(let offset): "its trailer is corrupt (byte \(offset))"
+        case .otherTotals(let offset): "its blocks do not match its trailer (byte \(offset))"
+        case .cut(let offset): "it is truncated (byte \(offset))"
+        case .excess(let offset): "it has trailing data (byte \(offset))"
+        case .badEntry(let offset): "it contains a malformed log entry (byte \(offset))"
         }
     }
 }

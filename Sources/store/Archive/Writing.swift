@@ -26,9 +26,9 @@ extension Archive {
             return bytes
         }
 
-        /// The head of a box; its content comes right behind it.
+        /// The head of a block; its content comes right behind it.
         package mutating func box(_ content: Bytes) -> [UInt8] {
-            precondition(!content.isEmpty && content.count <= Limits.box, "a box out of size")
+            precondition(!content.isEmpty && content.count <= Limits.box, "a block out of size")
             var head: [UInt8] = []
             head.append(little: Archive.boxMagic)
             head.append(little: UInt32(truncatingIfNeeded: totals.boxes))

@@ -5,9 +5,9 @@ internal import Glibc
 /// A backup that is being written: under a temporary name, `FILE.partial`, until it is whole and
 /// durable. When it is dropped before, the temporary file goes.
 package final class ArchiveWriter {
-    /// Why nothing was written.
+    /// Why the backup file could not be written.
     package enum Refusal: Error, Equatable, Sendable {
-        /// There is something of that name.
+        /// The path already exists.
         case exists(String)
         case disk(DiskFailure)
     }
@@ -58,7 +58,7 @@ package final class ArchiveWriter {
 
     package var totals: Archive.Totals { writing.totals }
 
-    /// Writes the label; what was written before, of a try that came to nothing, is forgotten.
+    /// Writes the header; what was written before, of a try that came to nothing, is forgotten.
     package func begin(_ label: Archive.Label) throws(DiskFailure) {
         writing = Archive.Writing()
         guard ftruncate(file.number, 0) == 0 else { throw .of("cut", file.path, errno) }
@@ -116,7 +116,7 @@ package final class ArchiveReader {
 
     package var isSealed: Bool { sealed != nil }
 
-    /// Opens it and reads its label. With a key it must be sealed with that, without one not at all.
+    /// Opens it and reads its header. With a key it must be sealed with that, without one not at all.
     package init(_ path: String, key: BackupKey? = nil) throws(Failure) {
         self.path = path
         do throws(DiskFailure) {
@@ -139,7 +139,7 @@ package final class ArchiveReader {
     package var offset: Int { reading.offset }
     package var totals: Archive.Totals { reading.totals }
 
-    /// The content of the next box; nil when the file was read to its end and is whole.
+    /// The content of the next block; nil when the file was read to its end and is whole.
     package func next() throws(Failure) -> [UInt8]? {
         while true {
             let piece = try ArchiveReader.piece(file, &sealed, reading, path)
@@ -184,7 +184,7 @@ extension ArchiveReader.Failure: CustomStringConvertible {
 extension ArchiveWriter.Refusal: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .exists(let path): "'\(path)' exists. Choose another name, or add --force"
+        case .exists(let path): "'\(path)' already exists. Choose another name, or use --force"
         case .disk(let failure): failure.description
         }
     }

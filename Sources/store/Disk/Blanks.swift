@@ -1,23 +1,25 @@
-/// Where in the state's file a transaction may write: into pages that were free when it began, and behind the last.
+/// The pages of the database file that a transaction may write: those free at its start, and those
+/// past the end.
 ///
-/// Only those pieces are handed to the disk one by one. To ask for all would cost each checkpoint, however small,
-/// 4,000 system calls for each GiB of the file. Nothing is lost if this is wrong: the sync at the end does all.
+/// Incremental writeback is limited to these. Covering the whole file would cost every checkpoint,
+/// however small, 4,000 system calls per GiB. An error here loses no data, because the final sync
+/// covers the whole file.
 struct Blanks {
-    /// Without it, all are.
+    /// Nil means that every page is writable.
     private let walk: PageWalk?
 
     static var all: Blanks { Blanks(walk: nil) }
 
     private init(walk: PageWalk?) { self.walk = walk }
 
-    /// Of the transaction that follows this state.
+    /// The pages writable by the transaction after `meta`.
     init(after meta: PageMeta, in file: PageFile) throws(DiskFailure) {
         var walk = PageWalk(meta, in: file)
         try walk.walkFree()
         self.walk = walk.faults.isEmpty ? walk : nil
     }
 
-    /// Whether one may be among these bytes of the file.
+    /// Whether this byte range of the file may contain a writable page.
     func overlaps(_ bytes: Range<Int>) -> Bool {
         guard let walk else { return true }
         let size = walk.meta.pageBytes

@@ -134,7 +134,7 @@ package final class DataDirectory: Sendable {
         }
         let digits = String(decoding: bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
         guard digits.utf8.count == 16, let birth = UInt64(digits, radix: 16) else {
-            throw .damaged(path: path, what: "it does not hold sixteen digits")
+            throw .damaged(path: path, what: "expected 16 hexadecimal digits")
         }
         return birth
     }
@@ -279,7 +279,7 @@ enum IdentityFile {
         let lines = bytes.split(separator: UInt8(ascii: "\n"))
             .map { String(decoding: $0, as: UTF8.self) }
         let values = lines.map { String($0.split(separator: " ").last ?? "") }
-        let damaged = DirectoryRefusal.damaged(path: path, what: "it is not an identity file")
+        let damaged = DirectoryRefusal.damaged(path: path, what: "it is not a valid identity file")
         guard let first = lines.first, first.hasPrefix("martlet-store format "),
             let format = UInt64(values[0])
         else { throw damaged }

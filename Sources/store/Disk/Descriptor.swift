@@ -89,7 +89,7 @@ struct Descriptor: ~Copyable, Sendable {
     var status: stat {
         get throws(DiskFailure) {
             var status = stat()
-            guard unsafe fstat(number, &status) == 0 else { throw .of("look at", path, errno) }
+            guard unsafe fstat(number, &status) == 0 else { throw .of("stat", path, errno) }
             return status
         }
     }

@@ -1,18 +1,22 @@
-/// Everything a member keeps on its disk, done with plain blocking calls.
+/// A member's on-disk storage, implemented with blocking system calls.
 ///
-/// Picture the back office of a bank: the vault door with one key (`DataDirectory`), the ledgers in
-/// which only the last page is wet (`SegmentFiles`), the two cards that are filled in turn so that
-/// one can always be read (`DualSlots`), and the archive that is brought up to date at night while
-/// the counters stay open (`Engine`). Nobody at the counters ever walks in here: a thread does, and
-/// calls back when the ink is dry.
+/// - `DataDirectory` locks the data directory and checks its identity.
+/// - `SegmentFiles` writes and fsyncs the WAL segments.
+/// - `DualSlots` stores the Raft term and vote in two alternating slots, so that one is always
+///   readable.
+/// - `Engine` is the LMDB database. Checkpoints update it while reads continue.
+/// - `ArchiveWriter` and `ArchiveReader` write and read backup files.
 ///
-/// - Nothing here decides. What to write is the journal's affair, when to checkpoint the store's.
-/// - A name is durable only when its directory was synced; so every create, rename and unlink is
-///   followed by that, before anything relies on it.
-/// - An error from a sync is final: the kernel may have dropped the bytes and will not tell again.
-///   The file is given up and the member stops. Only "no space" may be tried again.
-/// - One process at a time: the data directory is locked for as long as the program lives.
+/// A running member performs its writes on worker threads and receives the completions as events.
 ///
-/// Imports: WAL, MVCC, Archive, Passwords (to seal backups), Units, CLMDB, CLinux, the C library. Never: the event loop, sockets, threads of
-/// its own.
+/// Invariants:
+/// - This target makes no decisions: `WAL` decides what to write, and `Store` when to checkpoint.
+/// - A file name is durable only once its directory is synced, so that follows every create, rename
+///   and unlink before anything relies on it.
+/// - A failed sync is fatal: the kernel may have dropped the data and will not report the error
+///   again. The file is abandoned and the member stops. Only "no space" may be retried.
+/// - The data directory is locked for the lifetime of the process.
+///
+/// Imports: `WAL`, `MVCC`, `Archive`, `Passwords` (to encrypt backups), `Base`, `CLMDB`, `CLinux`,
+/// Glibc, Synchronization. Never: the event loop, sockets, threads of its own.
 package enum Disk {}

@@ -18,7 +18,7 @@ extension DataDirectory {
         let state = "\(path)/\(Engine.name)"
         var status = stat()
         if unsafe lstat(state, &status) != 0 || status.st_size == 0 {
-            return isFurnished ? "its file is gone" : nil
+            return isFurnished ? "the database file is missing" : nil
         }
         let faults = try StatePages(state, reach).faults
         return faults.isEmpty ? nil : faults.joined(separator: "; ")

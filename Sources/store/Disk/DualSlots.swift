@@ -13,7 +13,7 @@ package final class DualSlots: @unchecked Sendable {
         package var term: UInt64
         /// The member that got the vote of `term`; 0 when none did.
         package var vote: UInt64
-        /// A journal's `lastGroup` that is durable; may lag behind.
+        /// A WAL's `lastGroup` that is durable; may lag behind.
         package var knownDurable: UInt64
         /// The clock on the wall when this was written, in nanoseconds since 1970.
         package var wallClock: UInt64
@@ -40,7 +40,7 @@ package final class DualSlots: @unchecked Sendable {
     ) throws(DirectoryRefusal) {
         self.identity = identity
         guard unsafe access(path, F_OK) == 0 else {
-            throw .lostPromises(path: path, what: "the member's vote and term are missing")
+            throw .lostPromises(path: path, what: "the member's term and vote are missing")
         }
         let bytes: [UInt8]
         do throws(DiskFailure) {
@@ -52,7 +52,8 @@ package final class DualSlots: @unchecked Sendable {
             throw .failed(error)
         }
         guard let newest = try DualSlots.newest(bytes.span, identity, path: path) else {
-            throw .lostPromises(path: path, what: "neither copy of the member's vote verifies")
+            throw .lostPromises(
+                path: path, what: "no copy of the member's term and vote has a valid checksum")
         }
         generation = newest.generation
         content = newest.content

@@ -1,21 +1,21 @@
 internal import Base
 internal import Glibc
 
-/// How a member's life ended.
+/// How a member's process last exited.
 package enum Ending: Equatable, Sendable {
-    /// There was none before, or it did not say.
+    /// There was no previous run, or it left no valid status.
     case unknown
     case orderly
-    /// It was killed, or the machine stopped.
+    /// The process was killed, or the machine went down.
     case cut
-    /// It died of this signal, by its own doing: a bug, or damage on the disk.
+    /// The process crashed with this signal, because of a bug or disk corruption.
     case signal(Int32)
 }
 
-/// What of a life is to be found in its directory afterwards: a word on how it ended, and what led to
-/// it. Both files are open from the start, so that a dying program has only to write.
+/// The files that record how a run ended: its exit status, and the flight recording of a crash.
+/// Both are opened at startup, so that a crash handler only has to write.
 package final class LifeFile: Sendable {
-    /// How the life before ended.
+    /// How the previous run ended.
     package let before: Ending
     private let life: Descriptor
     private let recording: Descriptor
@@ -23,7 +23,7 @@ package final class LifeFile: Sendable {
 
     private static let name = "life"
     private static let dyingName = "recording.dying"
-    /// Bytes of the word.
+    /// The fixed size of the status, in bytes.
     package static let wordBytes = 16
 
     package init(_ directory: borrowing DataDirectory) throws(DiskFailure) {
@@ -36,15 +36,15 @@ package final class LifeFile: Sendable {
         try life.sync()
     }
 
-    /// Who stops in order says so; nobody relies on it, so a disk that is full is no matter.
+    /// Records a clean shutdown. Nothing depends on it, so errors such as a full disk are ignored.
     package func end() {
         try? life.write(LifeFile.word("stopped").span, at: 0)
         try? life.sync()
     }
 
-    /// Where a dying program writes `word(for:)`, and what led to it.
+    /// The descriptors to which a crash handler writes `word(for:)` and the recording.
     package var descriptors: (life: Int32, recording: Int32) { (life.number, recording.number) }
-    /// The recording's name until it is whole, and from then on.
+    /// The recording's path while it is being written, and once it is complete.
     package var dyingPath: String { "\(path)/\(LifeFile.dyingName)" }
     package var recordingPath: String { "\(path)/\(DataDirectory.lastRecording)" }
 

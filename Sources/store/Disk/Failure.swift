@@ -29,8 +29,8 @@ extension DiskFailure: CustomStringConvertible {
     package var description: String {
         let what = "cannot \(fault.action) '\(fault.path)': \(words(for: fault.code))"
         return switch self {
-        case .syncFailed: what + "; what was written may be lost, so this member has to stop"
-        case .noSpace: what + "; free some space"
+        case .syncFailed: what + "; written data may be lost, so this member must stop"
+        case .noSpace: what + "; free up disk space"
         case .io: what
         }
     }

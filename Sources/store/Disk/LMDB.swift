@@ -435,8 +435,8 @@ struct Parts {
     /// The file that it reads, whatever its name is now.
     func file() throws(DiskFailure) -> SharedFile { try environment.file() }
 
-    /// Where the pages of a table lie in the map; nil when they are not worth a `Scout`. To be asked of a
-    /// reading one.
+    /// The location of a table's pages in the map, or nil if the table is too small for a `Scout`
+    /// to pay off. For read transactions only.
     func terrain(of table: String) -> Terrain? {
         var (main, found) = unsafe (MDB_dbi(), MDB_val())
         guard unsafe mdb_dbi_open(pointer, nil, 0, &main) == 0 else { return nil }
@@ -499,7 +499,7 @@ struct Parts {
     }
 }
 
-/// A table as it was committed, and the map that it lies in; good while the file is open.
+/// A committed table and the memory map that holds it. Valid while the file is open.
 @safe struct Terrain {
     fileprivate let tree: PageTree
     fileprivate let pageBytes: Int
@@ -591,7 +591,8 @@ struct Parts {
         if isValid { foresee() }
     }
 
-    /// The records of a page lie on it in any order. Whoever comes to one will read the others.
+    /// Prefetches the whole page: its records are in no particular order, and a scan will read them
+    /// all.
     private mutating func foresee() {
         let page = unsafe Int(bitPattern: foundKey.mv_data) & ~(Cursor.pageBytes - 1)
         guard page != self.page else { return }

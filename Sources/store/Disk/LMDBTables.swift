@@ -10,7 +10,7 @@ package final class LMDBTables: Tables {
     private let trie: Trie
     private(set) var terrain: Terrain?
     private var signposts = Signposts()
-    /// Where the scout found the keys that it was last told of, and which of those are still to be asked for.
+    /// The node offsets from the last batch lookup, and which of them have not been read yet.
     private var nodes = Scout.Handful(repeating: 0)
     private var awaited = 0..<0
 
@@ -158,7 +158,7 @@ package final class LMDBWriter: WritableTables {
 
     package func put(_ table: Table, _ key: Bytes, _ value: Bytes) {
         if table == Sheet.table { return desk.put(key, value) }
-        // Landmarks have no value that could stand elsewhere.
+        // History index entries have no value that could stand elsewhere.
         if table == .history, key.count <= Trie.reach, !value.isEmpty { return keep(key, value) }
         var level = trie.table(table)
         guard key.count > Trie.reach else {

@@ -9,7 +9,7 @@ extension Disk {
         package static let reserveBytes: UInt64 = 64 << 20
         /// A disk with less free space than this has none.
         static let nothingFree: UInt64 = 1 << 20
-        /// Segments that are made ahead for the journal. Only one: those that it needs no more are as good,
+        /// Segments that are made ahead for the WAL. Only one: those that it needs no more are as good,
         /// and cost nothing.
         package static let readySegments = 1
         /// Of those that it needs no more, more than these are given back.
@@ -35,7 +35,7 @@ extension Disk {
         package static let partPages = 256
         /// After so many parts (512 MiB) they go to the disk, before the kernel sends it all of them at once.
         static let unsyncedParts = 512
-        /// A sheet of events takes no more pages than these, unless one event is more.
+        /// An `EventBlock` takes no more pages than these, unless one event is more.
         static let sheetPages = 16
         /// From so many leaves on (16 MiB), keys are looked for by a `Scout` first.
         static let vastLeaves: UInt64 = 4_096

@@ -22,10 +22,10 @@ struct PageWalk {
         var tree: PageTree
     }
 
-    /// How much is looked at.
+    /// Which pages are checked.
     enum Reach: Equatable {
         case all
-        /// Of the tables, what leads to their leaves, as long as that is no more pages than this.
+        /// Only the tables' branch pages, up to this many.
         case branches(limit: Int)
     }
 
@@ -34,7 +34,7 @@ struct PageWalk {
     private var seen: [UInt64]
     private var isFull: Bool { faults.count >= PageWalk.maximumFaults }
 
-    private static let misplaced = "it is in two places, or none of this state"
+    private static let misplaced = "referenced twice or out of range"
     private static let maximumFaults = 20
     /// LMDB makes no deeper tree.
     static let maximumDepth = 32
@@ -70,19 +70,19 @@ struct PageWalk {
     /// The tree that names the tables.
     mutating func walkMain() throws(DiskFailure) {
         guard meta.main.flags == 0 else {
-            return complain(meta.main.root, "the tree of all tables is not of our kind")
+            return complain(meta.main.root, "the main tree has unexpected flags")
         }
         try walk(meta.main, .all)
         // LMDB would make a table anew, and empty, whose name is damaged.
         for table in tables where !Databases.isKnown(table.name) {
-            complain(meta.main.root, "it names a table that is none of ours")
+            complain(meta.main.root, "unknown table name")
         }
     }
 
     /// The list of free pages; none of them may be in use.
     mutating func walkFree() throws(DiskFailure) {
         guard meta.free.hasNumbers else {
-            return complain(meta.free.root, "the list of free pages is not of our kind")
+            return complain(meta.free.root, "the free list has unexpected flags")
         }
         try walk(meta.free, .all)
     }
@@ -91,23 +91,23 @@ struct PageWalk {
 
     private mutating func walk(_ tree: PageTree, _ reach: Reach) throws(DiskFailure) {
         guard !tree.isEmpty else {
-            if tree.entries != 0 { complain(0, "a tree with records has no pages") }
+            if tree.entries != 0 { complain(0, "a non-empty tree has no pages") }
             return
         }
         guard (1...PageWalk.maximumDepth).contains(tree.depth) else {
-            return complain(tree.root, "its tree is said to be \(tree.depth) pages deep")
+            return complain(tree.root, "invalid tree depth \(tree.depth)")
         }
         var visit = Visit(tree: tree, reach: reach)
         try walk(tree.root, depth: 1, Bounds(), &visit)
         guard faults.isEmpty, reach == .all else { return }
         if visit.entries != tree.entries {
             complain(
-                tree.root, "its tree has \(visit.entries) records, and should have \(tree.entries)")
+                tree.root, "record count is \(visit.entries), expected \(tree.entries)")
         }
         if [visit.branches, visit.leaves, visit.overflows]
             != [tree.branches, tree.leaves, tree.overflows]
         {
-            complain(tree.root, "its tree has not as many pages as it should have")
+            complain(tree.root, "wrong page count for the tree")
         }
     }
 
@@ -141,12 +141,12 @@ struct PageWalk {
         }
         let isLeaf = depth == visit.tree.depth
         guard let page = TreePage(try read(number, meta.pageBytes), number), page.isLeaf == isLeaf
-        else { return complain(number, "it is not the page that should be there") }
+        else { return complain(number, "unexpected page header") }
         guard let nodes = page.nodes() else {
-            return complain(number, "its records do not fit into it")
+            return complain(number, "records exceed the page bounds")
         }
         guard isOrdered(nodes, in: page, bounds, visit.tree) else {
-            return complain(number, "its keys are out of order")
+            return complain(number, "keys are out of order")
         }
         if isLeaf {
             visit.leaves += 1
@@ -222,7 +222,7 @@ struct PageWalk {
             case .child: break
             case .tree(let tree):
                 guard visit.tree == meta.main, tree.flags == 0 else {
-                    return complain(number, "a tree is where none should be")
+                    return complain(number, "unexpected subtree")
                 }
                 tables.append(NamedTree(name: Array(page.bytes[node.key]), tree: tree))
             case .value(let place):
@@ -246,25 +246,25 @@ struct PageWalk {
         let length = isWanted ? TreePage.head + size : TreePage.head
         let needed = LongValue.pages(size, of: meta.pageBytes)
         guard first <= meta.lastPage, UInt64(needed) <= meta.lastPage - first + 1 else {
-            complain(page, "a long value of it is nowhere in this state")
+            complain(page, "overflow page out of range")
             return nil
         }
         let bytes = try read(first, length)
         let head = LongValue.pages(at: bytes.span, first)
         guard bytes.count == length, let pages = head, pages >= needed else {
-            complain(first, "it is not the long value that should be there")
+            complain(first, "unexpected overflow page header")
             return nil
         }
         guard UInt64(pages) <= meta.lastPage - first + 1,
             (first..<first + UInt64(pages)).allSatisfy({ take($0) })
         else {
-            complain(page, "a long value of it is in pages of others")
+            complain(page, "overflow pages overlap other pages")
             return nil
         }
         visit.overflows += UInt64(pages)
         // All of it must be in the file, too.
         guard try !read(first + UInt64(needed - 1), 1).isEmpty else {
-            complain(first, "the file ends in its long value")
+            complain(first, "the file ends inside an overflow value")
             return nil
         }
         return isWanted ? Array(bytes.dropFirst(TreePage.head)) : nil
@@ -274,13 +274,13 @@ struct PageWalk {
     private mutating func look(atFree value: Bytes, _ page: UInt64) {
         let room = value.count / 8 - 1
         guard value.count % 8 == 0, room >= 0, value.little(at: 0) <= UInt64(room) else {
-            return complain(page, "a list of free pages does not fit into it")
+            return complain(page, "malformed free list record")
         }
         var last = UInt64.max
         for index in 0..<Int(value.little(UInt64.self, at: 0)) {
             let number: UInt64 = value.little(at: 8 + 8 * index)
             guard number < last, take(number, inUse: false) else {
-                return complain(page, "it says that page \(number) is free, which is not so")
+                return complain(page, "page \(number) is wrongly listed as free")
             }
             last = number
         }
@@ -320,7 +320,7 @@ extension PageWalk {
         _ tree: PageTree, from key: [UInt8], limit: Int
     ) throws(DiskFailure) -> Int {
         guard !tree.isEmpty, (1...PageWalk.maximumDepth).contains(tree.depth) else {
-            if !tree.isEmpty { complain(tree.root, "its tree is said to be \(tree.depth) deep") }
+            if !tree.isEmpty { complain(tree.root, "invalid tree depth \(tree.depth)") }
             return 0
         }
         var visit = Visit(tree: tree, reach: .all, from: key, limit: limit)

@@ -1,21 +1,22 @@
 internal import Base
 internal import MVCC
 
-/// Searches leaves of a tree for a handful of keys at once; `Signposts` say which.
+/// Looks up a batch of keys in the leaf pages of an LMDB tree; `Signposts` finds the leaves.
 ///
-/// Among millions of keys one search waits for the memory a dozen times, one after the other. Here all searches
-/// take one step in turns, and each asks for what its next step needs (Chen et al., "Improving Hash Join
-/// Performance through Prefetching", 2004: group prefetching). It only ever says where a key is: what it does
-/// not find, as on a page that is not what it should be, LMDB is asked for. The layout is that of `TreePage`.
+/// Among millions of keys, one lookup takes a dozen dependent cache misses. Here the lookups
+/// advance one step at a time in turn, and each prefetches what its next step needs (group
+/// prefetching: Chen et al., "Improving Hash Join Performance through Prefetching", 2004). Only
+/// hits are trusted: for a key that is not found, for example on a malformed page, the caller falls
+/// back to LMDB. See `TreePage` for the layout.
 struct Scout: ~Escapable {
-    /// A number for each key.
+    /// One integer per key of the batch.
     typealias Handful = KeyHandful.Each<Int>
 
-    /// A page above the leaves. Its first node has no key.
+    /// A branch page. Its first node has no key.
     struct Branch: ~Escapable {
         fileprivate let scout: Scout
         fileprivate let page: Int
-        /// Of its nodes; 0 when it is no page.
+        /// The number of nodes; 0 if the page is invalid.
         let count: Int
 
         @_lifetime(copy scout)
@@ -28,13 +29,13 @@ struct Scout: ~Escapable {
         @_lifetime(copy self)
         func key(_ index: Int) -> Bytes { scout.key(index, on: page) }
 
-        /// The number of a page. LMDB has 16 bits more for it, which begin to count at 16 TiB.
+        /// The child's page number. LMDB has 16 more bits, which are needed only from 16 TiB on.
         func child(_ index: Int) -> UInt32 { scout.file.little(at: scout.node(index, on: page)) }
     }
 
-    /// A search by halves, for the first node of a page that is behind the key.
+    /// A binary search for the first node of a page whose key is greater than the search key.
     private struct Search {
-        /// Where it begins in the file; 0 when the search is lost.
+        /// The page's offset in the file; 0 if the search has failed.
         var page = 0
         var low = 0
         var high = 0
@@ -46,7 +47,7 @@ struct Scout: ~Escapable {
     private let pageBytes: Int
     private let tree: PageTree
 
-    /// Of a leaf, its head and where its nodes are, as a rule.
+    /// The typical size of a leaf's header and node offsets.
     private static let indexBytes = 64
 
     @_lifetime(copy file)
@@ -60,10 +61,10 @@ struct Scout: ~Escapable {
     var branchLevels: Int { min(max(0, tree.depth - 1), PageWalk.maximumDepth) }
     var pageCount: Int { file.count >> pageBytes.trailingZeroBitCount }
 
-    /// Where the nodes of these keys begin, if they are there; else those of others, or 0. Asks the memory for
-    /// their records, or for all of their pages.
+    /// Returns the node offset of each key, and prefetches its record or its whole page. For a key
+    /// that does not exist, the offset is another key's or 0.
     ///
-    /// - Parameter signposts: new ones, or those of this tree.
+    /// - Parameter signposts: an empty index, or the index of this tree.
     func find(
         _ keys: borrowing KeyHandful, pages isWhole: Bool, by signposts: inout Signposts
     ) -> Handful {
@@ -83,14 +84,14 @@ struct Scout: ~Escapable {
         return nodes
     }
 
-    /// What a node holds, if it is of this key and that lies on its page.
+    /// The node's stored value, if the node has this key and the value is inline.
     @_lifetime(copy self)
     func stored(_ key: Bytes, at node: Int) -> Bytes? {
         guard node > 0 else { return nil }
         let page = node & ~(pageBytes - 1)
         let start = node + 8 + key.count
         let end = start + Int(file.little(UInt32.self, at: node))
-        // P_LEAF; a node without flags, and with a key as long.
+        // P_LEAF, and a node without flags whose key has the same length.
         guard end <= page + pageBytes, file.little(UInt16.self, at: page + 10) == 2,
             file.little(UInt32.self, at: node + 4) == key.count << 16,
             file.extracting(node + 8..<start).compared(to: key) == 0
@@ -104,14 +105,14 @@ struct Scout: ~Escapable {
         return Branch(self, page: start(of: number))
     }
 
-    /// Of the node of a branch that leads to this key.
+    /// The index of the branch node that leads to this key.
     func place(of key: Bytes, on branch: Int) -> Int {
         var search = begin(on: start(of: branch))
         while search.low < search.high { step(&search, key) }
         return max(0, search.low - 1)
     }
 
-    /// Each to the end of its page.
+    /// Runs all searches to completion, interleaved.
     private func search(_ searches: inout KeyHandful.Each<Search>, for keys: borrowing KeyHandful) {
         for index in 0..<keys.count { searches[index] = begin(on: searches[index].page) }
         var isOn = true
@@ -124,7 +125,7 @@ struct Scout: ~Escapable {
         }
     }
 
-    /// The first node is behind no key that comes to its page.
+    /// Starts at node 1: no key that is routed to this page sorts before node 0.
     private func begin(on page: Int) -> Search {
         let count = nodeCount(of: page)
         guard count > 0 else { return Search() }
@@ -142,7 +143,7 @@ struct Scout: ~Escapable {
         prefetchKey(search)
     }
 
-    /// It may lie on two lines of the cache.
+    /// The key may span two cache lines.
     @inline(__always)
     private func prefetchKey(_ search: Search) {
         file.prefetch(at: node(search.middle, on: search.page), count: 128)
@@ -151,7 +152,7 @@ struct Scout: ~Escapable {
     private func prefetchRecord(_ node: Int) {
         let size =
             Int(file.little(UInt32.self, at: node)) + Int(file.little(UInt16.self, at: node + 6))
-        // A longer one lies elsewhere.
+        // Longer values are on overflow pages.
         if size < pageBytes / 2 { file.prefetch(at: node, count: size + 64) }
     }
 

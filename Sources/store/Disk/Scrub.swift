@@ -33,7 +33,7 @@ extension Engine {
         while number < all.count {
             guard try pages.check(number, from: key, limit: limit - found.bytes) else {
                 found.damaged += 1
-                found.words = "the state's file is damaged: \(pages.words)"
+                found.words = "the database file is corrupt: \(pages.words)"
                 return found
             }
             guard var cursor = transaction.cursor(all[number]) else { break }
@@ -79,7 +79,7 @@ extension Engine {
         }
 
         var words: String {
-            let rest = walk?.faults ?? ["its first two pages are not those that were read"]
+            let rest = walk?.faults ?? ["the meta pages do not match the open transaction"]
             return (faults + rest).joined(separator: "; ")
         }
     }
@@ -131,7 +131,7 @@ package final class SegmentScrub: @unchecked Sendable {
         found.checked = check.groups
         if case .damaged(let offset) = check.wants {
             found.damaged = 1
-            found.words = "log segment \(segment) is damaged at byte \(offset)"
+            found.words = "WAL segment \(segment) is corrupt at byte \(offset)"
         }
         return (found, check.place)
     }

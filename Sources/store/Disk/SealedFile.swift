@@ -50,17 +50,17 @@ extension SealFault: CustomStringConvertible {
     /// What follows "'FILE': " for people.
     package var description: String {
         switch self {
-        case .needsKey: "it is encrypted. Name the file with its key: --decrypt"
+        case .needsKey: "it is encrypted. Pass its key file with --decrypt"
         case .isPlain:
-            "it is not encrypted, though a key was given, so anybody may have made it. If you trust it, "
-                + "go without the key"
-        case .otherKey: "it is encrypted with another key"
+            "a key was given, but the file is not encrypted, so it cannot be authenticated. If you "
+                + "trust it, omit the key"
+        case .otherKey: "it is encrypted with a different key"
         case .newerFormat(let format):
-            "a newer program encrypted it (format \(format)); install the newer program"
-        case .badHead: "it is encrypted, and its first bytes are damaged (byte 0)"
-        case .altered(let offset): "it was altered, damaged or cut off (byte \(offset))"
-        case .cut(let offset): "it is cut off (byte \(offset))"
-        case .excess(let offset): "something was added to it (byte \(offset))"
+            "it was encrypted by a newer version (format \(format)); install that version"
+        case .badHead: "its encryption header is corrupt (byte 0)"
+        case .altered(let offset): "it was modified, corrupted or truncated (byte \(offset))"
+        case .cut(let offset): "it is truncated (byte \(offset))"
+        case .excess(let offset): "it has trailing data (byte \(offset))"
         }
     }
 }

@@ -2,18 +2,19 @@ internal import Base
 internal import Glibc
 package import WAL
 
-/// The files of a journal, in one directory: `segment-<number>` and a few `spare-<number>`.
+/// Writes and fsyncs the WAL's files, all in one directory: `segment-<number>` and a few
+/// `spare-<number>`. The system call is `fdatasync`; see `FileCalls`.
 ///
-/// Belongs to one thread at a time; only `spares` may be used from another meanwhile.
+/// Not thread-safe, except that another thread may use `spares`.
 package final class SegmentFiles: @unchecked Sendable {
     package let spares: Spares
     private let folder: Folder
     private let calls: FileCalls
-    /// The segments that were there when the directory was opened, oldest first.
+    /// The segments that existed when the directory was opened, oldest first.
     package let numbers: [UInt64]
-    /// Why nothing can be written any more.
+    /// The fatal error after which no write is accepted.
     package private(set) var failure: DiskFailure?
-    /// The file that was written last.
+    /// The most recently written file.
     private var current: Open?
 
     private final class Open {
@@ -37,9 +38,8 @@ package final class SegmentFiles: @unchecked Sendable {
         spares = try Spares(path, names, segmentBytes: segmentBytes, calls: calls)
     }
 
-    /// All bytes of a segment, for `WAL.recover`. The newest one is made durable and read from
-    /// the disk, not from memory: a sync that failed earlier may have left bytes there that the disk
-    /// never got.
+    /// Maps a segment for `WAL.recover`. The newest one is synced and evicted from the page cache
+    /// first, because an earlier failed sync may have left data there that never reached the disk.
     package func load(_ number: UInt64) throws(DiskFailure) -> MappedFile {
         let isNewest = number == numbers.last
         let file = try Descriptor(
@@ -51,8 +51,8 @@ package final class SegmentFiles: @unchecked Sendable {
         return try MappedFile(file, count: Int(try file.status.st_size))
     }
 
-    /// Does what the journal wants, in order. After `noSpace` the same list may be tried again from
-    /// its start; after any other failure every call fails.
+    /// Performs the WAL's writes and syncs in order. After `noSpace` the same list may be retried
+    /// from its start; after any other failure every call fails.
     package func perform(_ writes: [WAL.Write]) throws(DiskFailure) {
         if let failure { throw failure }
         do throws(DiskFailure) {
@@ -75,7 +75,7 @@ package final class SegmentFiles: @unchecked Sendable {
     }
 
     private func prepare(_ number: UInt64, bytes: Int) throws(DiskFailure) {
-        precondition(bytes == spares.segmentBytes, "the journal has another segment size")
+        precondition(bytes == spares.segmentBytes, "the WAL has another segment size")
         current = nil
         let spare = try spares.take()
         try folder.rename(spare, to: SegmentFiles.name(number))

@@ -2,22 +2,23 @@ internal import Base
 internal import CLMDB
 internal import MVCC
 
-/// The records of `Table.events`, many on one sheet: a value of LMDB's, under the key of the first.
+/// Many records of `Table.events` packed into one LMDB value, stored under the first record's key.
 ///
-/// Picture a diary on loose sheets. Who writes fills one after the other, and each is filed once, when it is
-/// full; who looks for a day takes out the sheet that begins before it. A checkpoint has hundreds of
-/// thousands of events, and for LMDB each record costs as much as a hundred bytes more on a sheet.
+/// Blocks are filled in order and each is written once, when full. A lookup reads the last block
+/// that starts at or before the key. A checkpoint has hundreds of thousands of events, and a
+/// separate LMDB record for each would cost as much as a hundred more bytes in a block.
 ///
-/// What earlier programs wrote lies as it was in a table of its own, and is older than every sheet.
+/// Events written by older releases stay unpacked in their own table, and predate every block.
 struct Sheet: ~Escapable {
-    /// Records, length of key 2, key, value, checksum 4; where each begins, 4; how many they are, 4.
+    /// Layout: the records (key length 2, key, value, checksum 4), their offsets (4 each), their
+    /// count (4).
     private let bytes: Bytes
     private let end: Int
     let count: Int
 
     static let table = Table.events
 
-    /// A damaged one has records that fail their checksums, or none.
+    /// A corrupt block yields no records, or records that fail their checksums.
     @_lifetime(copy bytes)
     init(_ bytes: Bytes) {
         self.bytes = bytes
@@ -30,7 +31,7 @@ struct Sheet: ~Escapable {
         index < count ? min(Int(bytes.little(UInt32.self, at: end + 4 * index)), end) : end
     }
 
-    /// All of it, as it may be put on another sheet.
+    /// The whole encoded record, for copying to another block.
     @_lifetime(copy self)
     func record(_ index: Int) -> Bytes {
         let start = start(of: index)
@@ -53,7 +54,7 @@ struct Sheet: ~Escapable {
         return record.extracting(2..<min(record.count, 2 + Int(record.little(UInt16.self, at: 0))))
     }
 
-    /// Of the first record that is not below `key`.
+    /// The index of the first record whose key is not less than `key`.
     func index(of key: Bytes) -> Int {
         var low = 0
         var high = count
@@ -84,7 +85,7 @@ extension Trie {
         return cursor
     }
 
-    /// False when the visitor has had enough.
+    /// Returns false if the visitor stopped the scan.
     func scanSheets(from: Bytes, to: Bytes?, descending: Bool, _ visit: Visit) -> Bool {
         guard var cursor = sheet(for: from) else { return true }
         if descending {
@@ -126,11 +127,11 @@ extension Trie {
 
 // MARK: - Writing
 
-/// Writes on sheets. One at a time lies on the desk, and is filed when another is wanted.
+/// Writes event blocks. It buffers one block at a time, and flushes it when another is needed.
 struct SheetDesk {
     private let transaction: Transaction
     private let sheets: MDB_dbi
-    /// Of an earlier program, and the last key there.
+    /// The unpacked table of older releases, and its last key.
     private let plain: MDB_dbi
     private let lastPlain: [UInt8]
     private var draft: Draft?
@@ -146,7 +147,7 @@ struct SheetDesk {
     }
 
     mutating func put(_ key: Bytes, _ value: Bytes) {
-        // Nearly all come in order.
+        // Nearly all events arrive in order.
         if draft?.append(key, value) == true { return }
         guard isOnSheets(key) else {
             _ = transaction.put(plain, key, value)
@@ -168,7 +169,7 @@ struct SheetDesk {
         if draft.isFiled || !draft.isEmpty { self.draft = draft }
     }
 
-    /// Removes the sheets that lie between two keys as a whole.
+    /// Removes the blocks that lie entirely between two keys.
     mutating func drop(from: Bytes, to: Bytes) {
         file()
         var place = from.array
@@ -178,7 +179,7 @@ struct SheetDesk {
         }
     }
 
-    /// The first such sheet, and whether it is as it was written.
+    /// The first such block, and whether its checksum is valid.
     private func sheet(from: Bytes, to: Bytes) -> (label: [UInt8], isGood: Bool)? {
         guard var cursor = transaction.cursor(sheets) else { return nil }
         cursor.seek(from)
@@ -190,7 +191,7 @@ struct SheetDesk {
         return isWithin ? (cursor.key.array, cursor.verifies) : nil
     }
 
-    /// To be called before anything is read.
+    /// Writes the buffered block. Call this before any read.
     mutating func file() {
         if var draft = draft.take() { file(&draft) }
     }
@@ -206,8 +207,8 @@ struct SheetDesk {
         transaction.put(sheets, label.span, draft.bytes.span, if: isLast ? .last : .none)
     }
 
-    /// The sheet on which `key` is, or would be. A damaged one stays as it is: whoever looks for damage is to
-    /// find it.
+    /// The block that holds, or would hold, `key`. A corrupt block is left untouched so that a
+    /// scrub finds it.
     private mutating func take(for key: Bytes) -> Draft {
         if var draft = draft.take() {
             if draft.holds(key) { return draft }
@@ -224,17 +225,17 @@ struct SheetDesk {
     }
 }
 
-/// A sheet that is being written on.
+/// A block that is being built or modified.
 private struct Draft {
-    /// Where it is filed, and where the next one is; nil when none is.
+    /// The LMDB keys of this block and of the next one, if any.
     private(set) var label: [UInt8]
     var next: [UInt8]?
     private(set) var isFiled: Bool
     private(set) var isChanged = false
     private(set) var bytes: [UInt8] = []
-    /// Where each record is in `bytes`, in order of their keys.
+    /// The range of each record in `bytes`, in key order.
     private var places: [Range<Int>] = []
-    /// The records lie in this order, and nothing between them.
+    /// Whether `bytes` holds the records in key order and without gaps.
     private var isTidy = true
 
     init(label: [UInt8], next: [UInt8]? = nil) {
@@ -257,14 +258,15 @@ private struct Draft {
         return key.compared(to: next.span) < 0
     }
 
-    /// A record that comes behind the others belongs on another sheet.
+    /// Whether a record that sorts after all others must start a new block.
     func isFull(before key: Bytes, _ value: Bytes) -> Bool {
         guard let last = places.last, compare(last, key) < 0 else { return false }
         return isFull(with: key, value)
     }
 
-    /// A sheet ends with the first page at which no more than an eighth of it is blank. One page fits wherever one
-    /// is free; for several in a row LMDB goes through all that are, and a large state has hundreds of thousands.
+    /// A block ends at the first page boundary at which at most an eighth of it is unused. A single
+    /// page fits into any free page; for a run of pages LMDB searches the whole free list, which
+    /// can have hundreds of thousands of entries.
     private func isFull(with key: Bytes, _ value: Bytes) -> Bool {
         let size = bytes.count + 4 * (places.count + 2)
         let pages = LongValue.pages(size, of: Cursor.pageBytes)
@@ -273,7 +275,7 @@ private struct Draft {
         return wanted > Disk.Limits.sheetPages || 8 * size >= 7 * pages * Cursor.pageBytes
     }
 
-    /// Puts a record behind the others; false when it belongs elsewhere.
+    /// Appends a record. Returns false if it does not belong at the end of this block.
     mutating func append(_ key: Bytes, _ value: Bytes) -> Bool {
         guard let last = places.last, compare(last, key) < 0, !isFull(with: key, value),
             next.map({ key.compared(to: $0.span) < 0 }) ?? true
@@ -291,7 +293,7 @@ private struct Draft {
         bytes.append(record)
     }
 
-    /// Writes a record behind the others, wherever it belongs.
+    /// Appends a record regardless of its order.
     private mutating func add(_ key: Bytes, _ value: Bytes) {
         let start = bytes.count
         bytes.append(addingCapacity: key.count + value.count + 6) { out in
@@ -326,7 +328,7 @@ private struct Draft {
         isChanged = true
     }
 
-    /// Makes `bytes` what `Sheet` reads; nothing more is written on this one.
+    /// Encodes `bytes` as a `Sheet`. No writes may follow.
     mutating func seal() {
         if !isTidy {
             var tidy = Draft(label: label, next: next)
@@ -339,7 +341,7 @@ private struct Draft {
         }
     }
 
-    /// A blank one behind this, in the same memory.
+    /// Starts the next block, reusing the buffers.
     mutating func turn(to label: Bytes) {
         self.label = label.array
         (isFiled, isChanged, isTidy) = (false, false, true)

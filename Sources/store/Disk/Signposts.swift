@@ -1,29 +1,30 @@
 internal import Base
 internal import MVCC
 
-/// The branches of one tree as it was committed, as far as searches came by them: an index in memory.
+/// An in-memory index of the branch pages of one committed tree, built as lookups reach them.
 ///
-/// On a page the keys lie in any order, each behind its own pointer, and pages lie all over the map. A post
-/// says once what all keys of its page begin with, and has an arm for each with the next eight bytes, side
-/// by side (Graefe, "Modern B-Tree Techniques", 3.5: poor man's normalized keys). That is 16 bytes for a leaf.
+/// On an LMDB page the keys are unordered and reached through offsets, and the pages are scattered
+/// over the map. This index stores the common prefix of a page's keys once, and the next eight
+/// bytes of each key contiguously (poor man's normalized keys: Graefe, "Modern B-Tree Techniques",
+/// 3.5). It takes 16 bytes per leaf.
 struct Signposts {
     private struct Arm {
         var head: UInt64 = 0
-        /// The number of the page that it points to, and of the post there; 0 while there is none.
+        /// The child's page number, and its position in `posts` (0 until it is indexed).
         var page: UInt32
         var post: UInt32 = 0
     }
 
     private struct Post {
-        /// One for each node. The head of the first means nothing.
+        /// One entry per node. The first entry's `head` is unused.
         var arms = 0..<0
-        /// What all keys begin with, in `stems`.
+        /// The keys' common prefix, as a range of `stems`.
         var stem = 0..<0
-        /// No key goes on behind its head.
+        /// Whether every key ends within its eight-byte `head`.
         var isExact = true
     }
 
-    /// A search by halves, for the first arm of a post whose head is not below the key's.
+    /// A binary search for the first entry of a page whose `head` is not less than the key's.
     private struct Search {
         var head: UInt64 = 0
         var low = 1
@@ -37,10 +38,11 @@ struct Signposts {
     private var posts: [Post] = []
     private var stems: [UInt8] = []
 
-    /// The numbers of the leaves on which these keys are, or would be; any numbers if a branch is damaged.
+    /// The leaf page that holds, or would hold, each key. Arbitrary numbers if a branch is corrupt.
     mutating func leaves(of keys: borrowing KeyHandful, by scout: borrowing Scout) -> Scout.Handful
     {
-        // No sound tree has more, but one that goes in circles would have no end of them.
+        // A valid tree has no more entries than pages, but a corrupt one with a cycle would add
+        // them forever.
         if arms.isEmpty || arms.count > scout.pageCount {
             (arms, posts, stems) = ([Arm(page: scout.root)], [Post()], [])
         }
@@ -50,7 +52,7 @@ struct Signposts {
         return taken
     }
 
-    /// From one arm to the next, all in turns: each asks for what its next step needs.
+    /// Descends one level for all keys, interleaved, prefetching for each next step.
     private mutating func descend(
         _ taken: inout Scout.Handful, for keys: borrowing KeyHandful, by scout: borrowing Scout
     ) {
@@ -98,7 +100,7 @@ struct Signposts {
 
     private func post(behind arm: Int) -> Post { posts[Int(arms[arm].post)] }
 
-    /// A key that begins otherwise is before all or behind all, and has no head.
+    /// A key without the common prefix sorts before or after all entries and needs no `head`.
     private func begin(at post: Post, _ key: Bytes) -> Search {
         let start = key.extracting(first: post.stem.count)
         let order = start.compared(to: stems.span.extracting(post.stem))
@@ -131,8 +133,8 @@ struct Signposts {
 }
 
 extension UInt64 {
-    /// All ones if it is below `other`, else zero (Warren, "Hacker's Delight", 2-12). Of a comparison the compiler
-    /// makes a branch, and which way a search goes cannot be predicted.
+    /// All ones if less than `other`, else zero (Warren, "Hacker's Delight", 2-12). A comparison
+    /// would compile to an unpredictable branch.
     fileprivate func mask(ifBelow other: UInt64) -> Int {
         let borrow = ~self & other | (~self | other) & (self &- other)
         return Int(Int64(bitPattern: borrow) >> 63)

@@ -8,12 +8,12 @@ package struct StatePages {
     /// Pages that were met, and are in use.
     package private(set) var count = 0
 
-    /// How much of the file is looked at.
+    /// Which pages are checked.
     package enum Reach: Sendable {
         case all
-        /// What leads to the leaves, if that is quick.
+        /// Only the branch pages, up to a limit.
         case branches
-        /// Everything if the file is small, else as `branches`.
+        /// All pages if the file is small, otherwise as for `branches`.
         case allIfSmall
     }
 
@@ -94,13 +94,13 @@ struct PageFile {
 
     private mutating func complain() {
         guard newest != nil else {
-            faults = ["neither of its first two pages is that of a state"]
+            faults = ["both meta pages are invalid"]
             return
         }
         // What is there in part may be on either.
         guard earlier == nil else { return }
         guard let first = metas[0], let second = metas[1] else {
-            faults = ["page \(metas[0] == nil ? 0 : 1): it is not that of a state"]
+            faults = ["page \(metas[0] == nil ? 0 : 1): invalid meta page"]
             return
         }
         // Transactions use the two in turn.
@@ -108,7 +108,7 @@ struct PageFile {
         let isNew = one == 0 && other == 0
         let isInTurn = one % 2 == 0 && other % 2 == 1 && max(one, other) - min(one, other) == 1
         guard isNew || isInTurn, first.pageBytes == second.pageBytes else {
-            faults = ["pages 0 and 1: they do not follow one another"]
+            faults = ["pages 0 and 1: the meta pages are inconsistent"]
             return
         }
     }

@@ -72,7 +72,7 @@ package final class StateRestore: @unchecked Sendable {
         var progress: SnapshotProgress
     }
 
-    /// What an earlier restore left, if it can be read and says how much it is.
+    /// The partial state of an interrupted restore, if it is readable and records its progress.
     private static func remains(in folder: borrowing Folder, mapBytes: Int) -> Remains? {
         guard folder.holds(Engine.newName),
             let engine = try? Engine(file: Engine.newName, in: folder, mapBytes: mapBytes),

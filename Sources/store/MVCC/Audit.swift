@@ -25,12 +25,12 @@ package struct Audit {
             guard let record, Meta.isWellFormed(record) else { return nil }
             return Meta(record)
         }
-        if meta == nil { complain("the record that says where the state stands is missing or bad") }
+        if meta == nil { complain("the metadata record is missing or malformed") }
         for table in Table.allCases {
             var (records, keys) = (0, 0)
             check(table) { key, value in
                 records += 1
-                guard Layout.isStored(table, key, value) else { return "a record makes no sense" }
+                guard Layout.isStored(table, key, value) else { return "malformed record" }
                 if table == .current, Layout.Header(value).isLive { keys += 1 }
                 return nil
             }
@@ -45,7 +45,7 @@ package struct Audit {
         }
         guard faultCount == 0 else { return }
         if keys != meta.keyCount {
-            complain("\(keys) keys are there, and \(meta.keyCount) should be")
+            complain("key count is \(keys), expected \(meta.keyCount)")
         }
     }
 
@@ -73,14 +73,14 @@ package struct Audit {
         case .history: history(key, value, meta)
         case .events: event(key, value, meta)
         case .attachments: attachment(key, value)
-        case .leases: LeaseID(bytes: key) == .none ? "a lease has no name" : nil
+        case .leases: LeaseID(bytes: key) == .none ? "a lease has id 0" : nil
         case .meta, .sessions, .tree, .treeEvents, .access, .facts, .census: nil
         }
     }
 
     private func current(_ header: Layout.Header, _ key: Bytes, _ meta: Meta) -> String? {
         guard header.facts.mod <= meta.revision else {
-            return "a key is of revision \(header.facts.mod.rawValue), later than the state"
+            return "a key has future revision \(header.facts.mod.rawValue)"
         }
         guard hasEvent(header.order, key, meta) else {
             return "the write at revision \(header.facts.mod.rawValue) has no event"
@@ -89,7 +89,7 @@ package struct Audit {
         guard lease != .none, header.isLive else { return nil }
         let place = Layout.attachment(lease, header.order)
         guard holds(.attachments, place), holds(.leases, Layout.lease(lease)) else {
-            return "a key bears lease \(lease), which is not there"
+            return "a key is attached to lease \(lease), which does not exist"
         }
         return nil
     }
@@ -99,7 +99,7 @@ package struct Audit {
         let version = Layout.Superseded(value)
         guard place.head(at: 0) == Hash64.of(version.key),
             Layout.Order(endOf: place) == version.header.order
-        else { return "an earlier version is in the wrong place" }
+        else { return "a superseded version is stored under the wrong key" }
         guard hasEvent(version.header.order, version.key, meta) else {
             return "the write at revision \(version.header.facts.mod.rawValue) has no event"
         }
@@ -125,14 +125,14 @@ package struct Audit {
         guard !event.replaced.isEmpty else { return nil }
         let earlier = Layout.Header(event.replaced).order
         guard earlier < order, hasEvent(earlier, event.key, meta) else {
-            return "what the event of revision \(revision) replaced has no event"
+            return "the version replaced at revision \(revision) has no event"
         }
         guard Layout.isLandmark(place: place) else { return nil }
         let hash = Hash64.of(event.key)
         let isFiled = [order.era, nil].contains {
             holds(.history, Layout.landmark(hash, order, in: $0))
         }
-        return isFiled ? nil : "the event of revision \(revision) is not filed under its key"
+        return isFiled ? nil : "the event of revision \(revision) has no index entry"
     }
 
     private func attachment(_ place: Bytes, _ key: Bytes) -> String? {
@@ -143,7 +143,7 @@ package struct Audit {
             let header = Layout.Header(record)
             return header.order == order && header.facts.lease == lease
         }
-        return bears ? nil : "lease \(lease) has a key that does not bear it"
+        return bears ? nil : "lease \(lease) lists a key that is not attached to it"
     }
 
     private func holds(_ table: Table, _ key: [UInt8]) -> Bool {

@@ -1,31 +1,31 @@
 internal import Base
 
-/// How many keys there are, by district, so that nobody has to be counted twice.
+/// Key counts by bucket, so that counting a range need not scan it.
 ///
-/// Picture a town whose streets are cut into districts of a few hundred houses, with a board at each
-/// border post that says how many people live behind it. Who wants to know how many live between two
-/// houses adds up the boards and walks only through the two districts at the ends. A district that
-/// grows too large is cut in two; one that has become too small is joined with the one before it.
+/// The key space is divided into contiguous buckets of a few hundred keys. Counting a range sums
+/// the buckets inside it and scans only the two at its ends. A bucket that grows too large is
+/// split; one that becomes too small is merged into its predecessor.
 ///
-/// A border post is a `fence`: the least key that may live in its district. Where the fences stand
-/// follows from the log alone, like all that is kept with the state.
+/// A bucket's `fence` is its inclusive lower bound. Like all replicated state, the fences depend
+/// only on the log.
 struct Census: Sendable {
-    /// Keys above which a district is cut in two.
+    /// A bucket with more keys than this is split.
     static let largest = 512
-    /// Keys below which a district is joined with the one before, if both together are not many more.
+    /// A bucket with fewer keys than this is merged into its predecessor, if the result is small
+    /// enough.
     static let smallest = 64
 
-    /// What a checkpoint does to the table.
+    /// A change that a checkpoint writes to the table.
     struct Change: Sendable {
         var fence: [UInt8]
-        /// Nil: the fence is gone.
+        /// Nil if the bucket was removed.
         var count: Int?
     }
 
-    /// The first is empty: all keys live behind it.
+    /// The lower bounds of the buckets. The first is empty, which sorts before every key.
     private var fences: [[UInt8]] = [[]]
     private var counts: [Int] = [0]
-    /// The eight bytes of each fence behind `skip`, which all but the first begin with.
+    /// Eight bytes of each fence, after the `skip` bytes that all fences but the first share.
     private var heads: [UInt64] = [0]
     private var skip = 0
     private var changed: [Bool] = [true]
@@ -33,8 +33,7 @@ struct Census: Sendable {
 
     init() {}
 
-    /// From the table; what it counted may be less than there is, if an earlier version of the program
-    /// wrote the state.
+    /// Loads the counts. They may be too low if an older release wrote the state.
     init(tables: any Tables) {
         var census = Census()
         census.changed[0] = false
@@ -57,7 +56,7 @@ struct Census: Sendable {
     var total: Int { counts.reduce(0, +) }
     var districtCount: Int { fences.count }
 
-    /// The district of a key.
+    /// The bucket that holds a key.
     func district(of key: Bytes) -> Int {
         guard fences.count > 1 else { return 0 }
         let first = fences[1]
@@ -76,7 +75,7 @@ struct Census: Sendable {
         return low - 1
     }
 
-    /// The first place from `start` on at which `isThere`, when it is so from there on.
+    /// Binary search for the first index from `start` on that satisfies `isThere`.
     private func partition(from start: Int, _ isThere: (Int) -> Bool) -> Int {
         var low = start
         var high = fences.count
@@ -87,7 +86,7 @@ struct Census: Sendable {
         return low
     }
 
-    /// A key came into being, or ceased; true when its district wants to be cut.
+    /// Records that a key was created or deleted. Returns true if its bucket should be split.
     mutating func note(_ key: Bytes, _ difference: Int) -> Bool {
         let district = district(of: key)
         counts[district] += difference
@@ -113,7 +112,7 @@ struct Census: Sendable {
 
     func count(_ district: Int) -> Int { counts[district] }
 
-    /// The keys that may live in a district.
+    /// The key range of a bucket.
     func range(_ district: Int) -> KeyRange {
         let next = district + 1
         return KeyRange(
@@ -121,7 +120,7 @@ struct Census: Sendable {
             extent: next < fences.count ? .below(fences[next]) : .toEnd)
     }
 
-    /// Cuts a district: `left` of its keys are below `fence`.
+    /// Splits a bucket; `left` of its keys are below `fence`.
     mutating func cut(_ district: Int, at fence: [UInt8], left: Int) {
         let right = counts[district] - left
         precondition(left >= 0 && right >= 0, "a district is cut inside")
@@ -153,7 +152,8 @@ struct Census: Sendable {
         left.span.sharedPrefix(with: right.span)
     }
 
-    /// How many keys live in the districts that lie wholly in a range, and what is left at its ends.
+    /// The buckets that lie entirely within a range, their key count, and the remainders at both
+    /// ends.
     func cover(_ range: KeyRange) -> (count: Int, districts: Range<Int>, ends: [KeyRange]) {
         let lower = range.lower
         var ends: [KeyRange] = []
@@ -175,7 +175,7 @@ struct Census: Sendable {
         return (counts[first..<end].reduce(0, +), first..<end, ends)
     }
 
-    /// What changed since this was last asked.
+    /// The changes since the previous call.
     mutating func takeChanges() -> [Change] {
         var changes = gone.map { Change(fence: $0, count: nil) }
         gone.removeAll()
@@ -199,7 +199,7 @@ extension Census.Change {
 
 // Counting.
 extension MVCC {
-    /// How many keys there are in a range now.
+    /// The current number of keys in a range.
     func count(_ range: KeyRange) -> Int {
         guard !range.isSingle else {
             return layers.visit(range.lower.span, at: .newest) { _, _ in 1 } ?? 0
@@ -219,7 +219,7 @@ extension MVCC {
         return count + layers.pending.growth(in: whole)
     }
 
-    /// Cuts the district of a key, if it has grown too large. Nothing may be pending.
+    /// Splits the bucket of a key if it is too large. No writes may be pending.
     mutating func cutDistrict(of key: Bytes) { cut(census.district(of: key)) }
 
     private mutating func cut(_ district: Int) {
@@ -240,7 +240,7 @@ extension MVCC {
         cut(district)
     }
 
-    /// The districts as they stand in the tables, or counted anew when those lack some.
+    /// Loads the buckets from the tables, and recounts if they are incomplete.
     mutating func readCensus() {
         census = Census(tables: layers.tables)
         guard census.total != keyCount else { return }
@@ -259,12 +259,12 @@ extension MVCC {
     }
 }
 
-// How closely writes lie.
+// Write density.
 extension MVCC {
-    /// Whether what was written since the last checkpoint began is small, and lies so thinly among the keys
-    /// that a checkpoint would write a page for nearly each.
+    /// Whether the writes since the last checkpoint began are few and so scattered that a
+    /// checkpoint would write almost one page for each.
     ///
-    /// The keys that it lies among are those of the districts that were written to; of many, some are looked at.
+    /// Density is measured against the keys in the buckets written to, or in a sample of them.
     package var isSparse: Bool {
         let writes = layers.active.versions.count
         guard layers.active.byteCount < writes * Limits.smallWrite else { return false }
@@ -279,7 +279,7 @@ extension MVCC {
 }
 
 extension Census {
-    /// A write is final; true when the key's district wants to be cut.
+    /// Records a committed write. Returns true if the key's bucket should be split.
     mutating func note(_ write: Write, key: Bytes) -> Bool {
         let difference = (write.facts.version == 1 ? 1 : 0) - (write.kind == .delete ? 1 : 0)
         return difference != 0 && note(key, difference)
@@ -292,7 +292,7 @@ extension Overlay {
         return next(&cursor).map { range.contains(versions.key(of: $0)) } ?? false
     }
 
-    /// By how much the keys in a range are more with this overlay than without it.
+    /// The net number of keys that this overlay adds to a range.
     fileprivate func growth(in range: KeyRange) -> Int {
         var growth = 0
         var cursor = cursor(from: range.lower.span)

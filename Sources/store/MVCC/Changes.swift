@@ -1,12 +1,11 @@
 package import Base
 
-/// What changed in a state since a revision, as records of the state as it is now.
+/// The changes to a state since a revision, as records of the current state.
 ///
-/// Picture a ledger that was copied once. To bring the copy up to date it takes the lines written
-/// since, and the loose sheets beside it anew: of the keys, every event after that revision and the
-/// version that it made; of all other tables, all of it. Older lines did not change, but for those
-/// that compaction removed; the copy removes them by itself, from where it had come to. So it works as
-/// long as no event after the revision is compacted.
+/// For keys, these are the events after that revision and the versions that they created. All other
+/// tables are included in full. Older versions change only through compaction, which the copy
+/// repeats by itself from where it had stopped. This works as long as no event after the revision
+/// has been compacted.
 extension SnapshotCodec {
     /// Whether all that was written after `since` is still there, when what was before `compacted` may
     /// be gone.

@@ -90,7 +90,7 @@ package struct Checkpoint: Sendable {
         landmarks.file(in: tables)
     }
 
-    /// Asks for what the tables had of the keys of the next handful of versions. Each lies on another page of
+    /// Asks for what the tables had of the keys of the next batch of versions. Each lies on another page of
     /// the map, and the processor looks several of those up at once only if nothing comes between.
     private func prefetch(
         _ replaced: [Bookmark], behind number: UInt32, in tables: some WritableTables

@@ -33,6 +33,9 @@ package enum Failure: Swift.Error, Equatable, Sendable {
 
 extension Failure: CustomStringConvertible {
     /// One line that says what is wrong and what to do.
+    ///
+    /// Do not reword these: client sessions store the error of a failed write, message included, in
+    /// the replicated state. Members with different wording would compute different digests.
     package var description: String {
         switch self {
         case .keyEmpty: "the key is empty; give 1 to \(Limits.key) bytes"

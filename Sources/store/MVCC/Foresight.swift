@@ -1,14 +1,14 @@
 package import Base
 
-/// Keys that will soon be looked up, one after the other.
+/// A batch of keys to prefetch into the CPU cache before they are looked up.
 ///
-/// Each waits for the memory four times: for its slot, its entry, its version and its value; and more often in the
-/// tables. What is known before is asked for together, step by step, and then comes in the time of one. It is a
-/// hint: keys may be missing, or never be looked up.
+/// A lookup takes four dependent cache misses (slot, entry, version, value), and more in the
+/// tables. Prefetching each step for the whole batch overlaps them. This is only a hint: the keys
+/// need not exist or be looked up.
 package struct Foresight {
     package static let limit = Versions.Handful.count
     fileprivate var hashes = Versions.Handful(repeating: 0)
-    /// If the tables want to hear of them.
+    /// Copies of the keys, if the tables are large enough to benefit from prefetching.
     fileprivate var keys: KeyHandful?
     package private(set) var count = 0
 
@@ -21,9 +21,9 @@ package struct Foresight {
     }
 }
 
-/// Copies of at most `Foresight.limit` keys. Public, to be inlined where the tables are.
+/// Copies of at most `Foresight.limit` keys. Public so that it can be inlined into `Disk`.
 public struct KeyHandful {
-    /// One for each key.
+    /// An array with one element per key.
     public typealias Each<Element> = InlineArray<16, Element>
 
     @usableFromInline var bytes: [UInt8] = []
@@ -66,13 +66,13 @@ extension MVCC {
         foresight.append(key, hash: hash)
     }
 
-    /// - Parameter values: they are wanted, too, and not only what is known of them.
+    /// - Parameter values: whether to prefetch the values as well as the metadata.
     package func prefetch(_ foresight: Foresight, values: Bool) {
         var missing: UInt32 = 1 << foresight.count - 1
         layers.active.versions.prefetch(foresight, &missing, values: values)
         guard missing != 0 else { return }
         layers.frozen.versions.prefetch(foresight, &missing, values: values)
-        // One alone waits no less for being asked for.
+        // Prefetching a single key gains nothing.
         guard missing.nonzeroBitCount > 1, var keys = foresight.keys else { return }
         keys.keep { missing & 1 << $0 != 0 }
         layers.tables.prefetch(keys, toWrite: false)
@@ -80,7 +80,7 @@ extension MVCC {
 }
 
 extension Versions {
-    /// - Parameter missing: a bit for each key that no layer had so far.
+    /// - Parameter missing: one bit for each key not yet found in any layer.
     fileprivate func prefetch(_ foresight: Foresight, _ missing: inout UInt32, values: Bool) {
         var numbers = Handful(repeating: Version.none)
         var count = 0

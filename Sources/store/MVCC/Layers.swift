@@ -1,8 +1,8 @@
 internal import Base
 
-/// The state as four sheets of glass, one above the other: what a transaction is about to write, what
-/// was written since the last checkpoint began, what that checkpoint is writing, and the tables. Who
-/// looks down sees of each key the uppermost mark.
+/// The four layers of the state, from the top: a transaction's pending writes, the writes since the
+/// last checkpoint began, the writes of that checkpoint, and the tables. A read returns the topmost
+/// version of a key.
 struct Layers {
     private let inPlace = InPlace()
     var pending = Overlay()

@@ -1,11 +1,11 @@
 internal import Base
 
-/// Leases by name, and by when they end.
+/// Leases, indexed by id and by expiry time.
 ///
-/// Picture a drawer of cards, and beside it a row of trays, one for each thirtieth of a second in which
-/// a lease ends. A card lies in one tray and knows its place there, so that renewing it is taking it
-/// out and laying it on top of another; the trays themselves stand in a heap with the next on top. A
-/// million leases that end together are one tray: it is emptied from the top, and nothing is sorted.
+/// Leases that expire in the same tick (about a thirtieth of a second) share a bucket, and the
+/// buckets form a min-heap. Each lease knows its position in its bucket, so a renewal just moves it
+/// to the end of another. A million leases that expire together are one bucket, which is drained
+/// from its end without sorting.
 struct Leases: Sendable {
     struct Lease: Sendable {
         var id: LeaseID
@@ -26,7 +26,7 @@ struct Leases: Sendable {
     private struct Slot: Sendable {
         var lease: Lease
         var tray: Int32
-        /// In the tray; -1 when the slot is free.
+        /// In the bucket; -1 when the slot is free.
         var place: Int32
         /// In `changed`.
         var isChanged: Bool
@@ -45,7 +45,7 @@ struct Leases: Sendable {
     private var trays: [Tray] = []
     private var freeTrays: [Int32] = []
     private var trayIndex: [QuickKey: Int32] = [:]
-    /// Trays, the first to end on top.
+    /// Buckets, the first to end on top.
     private var heap: [Int32] = []
     /// Slots that were written since the last checkpoint began.
     private var changed: [Int32] = []
@@ -168,10 +168,10 @@ extension Leases {
 
 // By time.
 extension Leases {
-    /// When the next tray has ended as a whole.
+    /// When the next bucket has ended as a whole.
     var nextExpiry: Instant? { heap.first.map { end(of: $0) } }
 
-    /// Those whose tray has ended at `instant`, tray by tray, passing by the first `skipped`. Removing
+    /// Those whose bucket has ended at `instant`, bucket by bucket, passing by the first `skipped`. Removing
     /// them in this order moves no others.
     func expired(at instant: Instant, limit: Int, skipping skipped: Int = 0) -> [LeaseID] {
         var found: [LeaseID] = []
@@ -216,7 +216,7 @@ extension Leases {
         return tray
     }
 
-    /// Takes a card out of its tray; the topmost takes its place.
+    /// Removes a lease from its bucket; the last one takes its position.
     private mutating func take(_ slot: Int32) {
         let tray = Int(slots[Int(slot)].tray)
         let place = Int(slots[Int(slot)].place)
@@ -241,9 +241,9 @@ extension Leases {
     }
 }
 
-// The heap of trays.
+// The heap of buckets.
 extension Leases {
-    /// Visits trays, the first to end first, until `visit` returns false. Looks at no more of the heap
+    /// Visits buckets, the first to end first, until `visit` returns false. Looks at no more of the heap
     /// than it must.
     private func visitInOrder(_ visit: (Int32) -> Bool) {
         var near = heap.isEmpty ? [] : [0]

@@ -38,7 +38,7 @@ package enum Limits {
     package static let keysPerWrite = 4
     /// Bytes of memory for each write from which on it fills most of a page by itself.
     package static let smallWrite = 2_048
-    /// Districts that are looked at to see how sparse writes are: at least so many, and fewer than twice.
+    /// Key count buckets that are looked at to see how sparse writes are: at least so many, and fewer than twice.
     package static let sampledDistricts = 256
     /// Bytes of the opaque `membership`; the caller keeps below it.
     package static let membership = 1 << 20

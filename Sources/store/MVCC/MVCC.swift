@@ -1,20 +1,24 @@
-/// The keys, at every revision that is not compacted; leases; who watches what.
+/// The multi-version key-value state: keys at every uncompacted revision, leases and watchers.
 ///
-/// Picture a ledger that is written in pencil on sheets of glass over a printed book. A write never
-/// rubs anything out: it adds a line with the next revision's number. Now and then the upper sheet is
-/// taken away to be printed (`freeze`), a clean one takes its place, and when the new book is there
-/// the old sheet is dropped (`thaw`). Reading as of an earlier revision means to overlook what was
-/// written later. Compaction tears out what was overwritten before some revision, and nothing else.
+/// A write adds a version at the next revision and never modifies an older one. A read at an
+/// earlier revision ignores later versions. Compaction removes only versions that were superseded
+/// before a given revision.
+///
+/// Writes go to an in-memory overlay above the on-disk `Tables`. For a checkpoint, `freeze` sets
+/// the overlay aside and starts an empty one; once the checkpoint is durable, `thaw` drops the
+/// frozen overlay. Start at `Reading`, `Writing`, `Transacting` and `Checkpoint`. `Tree/` holds the
+/// directory tree behind the v2 API.
 ///
 /// Invariants:
-/// - What is applied depends on the state and the command alone, never on when checkpoints or removals
-///   happened: two members that applied the same log answer every question alike, and their digests
-///   are equal.
-/// - A failing call changes nothing.
-/// - No two writes share revision and place in it (`Layout.Order`). The events of one revision follow
-///   one another.
-/// - The tables hold what was applied up to `Mark` and nothing later; overlays hold only what is later.
-/// - A tombstone is kept until compaction passes it, so that older versions stay hidden below it.
+/// - The result of a command depends only on the state and the command, never on the timing of
+///   checkpoints or of the removal of compacted data. Members that applied the same log return the
+///   same results and have equal digests.
+/// - A call that fails changes no key or lease.
+/// - Each write has a unique revision and sub-revision (`Layout.Order`). The events of a revision
+///   are contiguous.
+/// - The tables hold exactly what was applied up to their `Mark`; the overlays hold only later
+///   writes.
+/// - A tombstone is kept until compaction passes it, so that it keeps hiding older versions.
 ///
 /// Imports: `Base`. Never: Raft, Wire, files, clocks, iteration of a `Dictionary` or `Set`.
 package import Base
@@ -25,7 +29,7 @@ package struct MVCC {
     /// Where the state stands.
     package internal(set) var meta: Meta
     var records = Records()
-    /// What is known of the directory tree besides its nodes, and when the next of them ends.
+    /// The directory tree's metadata, and the next expiry time of a node.
     package internal(set) var treeBook: Tree.Book
     var nextTreeEnd = Instant.never
     var census = Census()
@@ -141,7 +145,7 @@ extension MVCC {
 
 // What did not change.
 extension MVCC {
-    /// The district in which a key is counted, and how many keys that has.
+    /// The range of the `Census` bucket that holds a key, and the number of keys in it.
     package func district(of key: Bytes) -> (range: KeyRange, count: Int) {
         let district = census.district(of: key)
         return (census.range(district), census.count(district))

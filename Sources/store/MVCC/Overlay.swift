@@ -45,7 +45,7 @@ struct Overlay: Sendable {
         return cursor.ahead[cursor.next - 1]
     }
 
-    /// Visits the newest version of each key in their order, a handful at a time.
+    /// Visits the newest version of each key in their order, a batch at a time.
     func handfuls(_ visit: (Swift.Span<UInt32>) -> Void) {
         var cursor = cursor(from: Bytes())
         while true {

@@ -1,19 +1,18 @@
 internal import Base
 
-/// Earlier versions of keys, as the tables have them.
+/// Lookup of superseded versions in the tables.
 ///
-/// Picture a diary in which each line also says what it replaced. Who wants to know how something stood last
-/// spring begins with its newest line and goes back from one to the next. On the way there are
-/// landmarks, filed by year and name: he begins at the first one behind that spring.
+/// Each event holds the version that it replaced, so the writes of a key form a chain from newest
+/// to oldest. A checkpoint therefore only appends superseded versions to `events`, and compaction
+/// removes them from its start. An event also points to the key's next write, if that was in the
+/// same checkpoint.
 ///
-/// An event holds the version of its key that it replaced. So a checkpoint writes at the end of `events` and
-/// nowhere else what is no longer current, and compaction takes it away from the beginning. It also says
-/// when the key was written next, if the same checkpoint had that. One event in eight is a landmark in
-/// `history`; which ones, their order alone decides. They are filed by eras: what a checkpoint adds lies side
-/// by side, however long the history is.
+/// To shorten the walk, one event in eight, chosen by a hash of its order, has an index entry in
+/// `history`. A lookup starts at the first entry after the revision that it wants. Entries are
+/// grouped by era, so those of one checkpoint are adjacent however long the history is.
 ///
-/// Earlier programs filed each replaced version in `history`, by its key. What they left is older than all
-/// that events hold, and is still found.
+/// Older releases stored every superseded version in `history`, by key. Those versions predate all
+/// that events hold, and are still found.
 extension Tables {
     /// The last version of `key` before `bound`, if a later one replaced it.
     func visitReplaced<R>(
@@ -81,7 +80,7 @@ extension Tables {
 
     /// When `key` was first written at `bound` or later; nil when it was not.
     ///
-    /// It is looked for from both ends: a key that is written seldom has no landmark for many eras, and one
+    /// It is looked for from both ends: a key that is written seldom has no index entry for many eras, and one
     /// that is written all the time has many writes to go back.
     private func firstWrite(of key: Bytes, from bound: Layout.Order) -> Layout.Order? {
         guard var order = newest(key), order >= bound else { return nil }
@@ -111,7 +110,8 @@ extension Tables {
         return earlier
     }
 
-    /// The first landmark of `key` in an era at `bound` or later; of earlier programs there are some without.
+    /// The first index entry of `key` in an era, at `bound` or later. Entries of older releases
+    /// have no era.
     private func landmark(
         of key: Bytes, from bound: Layout.Order, in era: UInt32?
     ) -> Layout.Order? {
@@ -129,12 +129,13 @@ extension Tables {
     }
 }
 
-/// Those of events that were written, until they are filed together: each page of `history` is then written once.
+/// Collects the `history` index entries of new events and writes them sorted, so that each page is
+/// written once.
 struct Landmarks {
     private typealias Landmark = (hash: UInt64, order: Layout.Order)
     private var list: [Landmark] = []
 
-    /// Writes an event, as `Layout.Event` has it, and notes it if it is one.
+    /// Writes an event encoded as `Layout.Event`, and queues its index entry if it needs one.
     mutating func put(event: Bytes, at order: Layout.Order, into tables: some WritableTables) {
         let place = Layout.event(order)
         tables.put(.events, place.span, event)
@@ -159,7 +160,7 @@ extension WritableTables {
         landmarks.file(in: self)
     }
 
-    /// Removes the landmark that the event at `order` is, of a key with this hash.
+    /// Removes the index entry of the event at `order`, whose key has this hash.
     func deleteLandmark(_ hash: UInt64, _ order: Layout.Order) {
         for era in [order.era, nil] {
             let landmark = Layout.landmark(hash, order, in: era)
@@ -245,12 +246,12 @@ extension Layout {
         }
     }
 
-    /// Whether the event at `order` is filed in `history`, where a search for earlier versions begins. By
-    /// chance, for no key's writes may keep between them.
+    /// Whether the event at `place` has an index entry in `history`. The choice is pseudo-random,
+    /// so that no pattern of writes can avoid the index.
     static func isLandmark(place: Bytes) -> Bool { Hash64.of(place) & 7 == 0 }
 
-    /// Key of a landmark in `history`: era 4, hash of the key 8, order. Earlier programs knew no eras, and filed it
-    /// behind all versions under this hash.
+    /// The key of an index entry in `history`: era 4, hash of the key 8, order. Older releases had
+    /// no eras and stored the entry after all versions with this hash.
     static func landmark(_ hash: UInt64, _ order: Order, in era: UInt32?) -> [UInt8] {
         var key: [UInt8] = []
         key.reserveCapacity(24)

@@ -1,6 +1,6 @@
 internal import Base
 
-/// What seldom happens to keys and their history; see `Marks`.
+/// Rarely taken MVCC code paths, which the simulator counts; see `Marks`.
 package enum Rare: String, Situation {
     case keyReborn = "a deleted key is put again"
     case nothingToKeep = "a value or lease is to be kept of a key that does not exist"

@@ -101,7 +101,7 @@ extension MVCC {
         }
     }
 
-    /// Visits the keys from the last to the first: district by district, each read upwards and handed
+    /// Visits the keys from the last to the first: bucket by bucket, each read upwards and handed
     /// out backwards.
     private func walkDown(
         _ range: KeyRange, at view: Revision, _ visit: (Bytes, Facts, Bytes) -> Bool
@@ -154,7 +154,7 @@ extension MVCC {
     }
 }
 
-/// Lets through what a query asks for, and knows when it has had enough.
+/// Applies a range query's filter and limits to the pairs of a scan.
 private struct Sieve {
     let query: RangeQuery
     let goesOnCounting: Bool
@@ -169,7 +169,7 @@ private struct Sieve {
         self.goesOnCounting = goesOnCounting
     }
 
-    /// Whether the walk goes on.
+    /// Returns whether the scan should continue.
     mutating func take(
         _ key: Bytes, _ facts: Facts, _ value: Bytes, _ visit: (Bytes, Bytes, Facts) -> Bool
     ) -> Bool {

@@ -5,7 +5,7 @@ package import Base
 ///
 /// Writes are final at once: a command that may fail looks first and writes afterwards.
 struct Records: Sendable {
-    /// By table, what was written; nil: removed.
+    /// Uncheckpointed writes by table; nil marks a deletion.
     struct Sheet: Sendable {
         private var tables: [SortedRuns<[UInt8]?>] = Table.records.map { _ in SortedRuns() }
         private(set) var byteCount = 0
@@ -90,7 +90,7 @@ extension MVCC {
     }
 }
 
-/// The two sheets as one, walked in step with the tables below.
+/// The two overlays as one, walked in step with the tables below.
 private struct RecordMerge: ~Escapable {
     typealias Runs = SortedRuns<[UInt8]?>
 
@@ -123,7 +123,7 @@ private struct RecordMerge: ~Escapable {
         return true
     }
 
-    /// Whether the sheets know of `key`; then what the tables say of it is old.
+    /// Whether the overlays know of `key`; then what the tables say of it is old.
     func covers(_ key: Bytes) -> Bool { active[key] != nil || frozen[key] != nil }
 
     private mutating func next(before key: Bytes?) -> Runs.Pair? {

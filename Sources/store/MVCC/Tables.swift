@@ -7,7 +7,7 @@ public enum Table: UInt8, CaseIterable, Sendable {
     /// key → its newest version. A deleted key stays, as a tombstone, until compaction passes it.
     case current = 1
     /// (hash of key, revision, place in the revision) → a version that was superseded, with its key, as
-    /// earlier programs and snapshots have it; and landmarks, see `Past.swift`.
+    /// earlier programs and snapshots have it; and index entries, see `History.swift`.
     case history = 2
     /// (revision, place in the revision) → what kind of write, its key, and the version that it replaced.
     case events = 3
@@ -26,7 +26,7 @@ public enum Table: UInt8, CaseIterable, Sendable {
     case access = 9
     /// Of the cluster: its version, alarms.
     case facts = 10
-    /// 1 and a fence → how many keys are in the district behind it; see `Census`.
+    /// 1 and a fence → how many keys are in the bucket behind it; see `Census`.
     case census = 11
 }
 

@@ -57,7 +57,7 @@ struct Versions: Sendable {
         values.prefetch(version.value, count: Int(version.valueCount))
     }
 
-    /// As many as the memory is asked for at a time.
+    /// The key or version numbers of one prefetch batch.
     typealias Handful = KeyHandful.Each<UInt32>
 
     /// Asks for the newest versions of the first `count` of these keys, and puts their numbers in place of the

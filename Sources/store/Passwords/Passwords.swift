@@ -1,13 +1,11 @@
-/// What may be kept of a password, so that it can be checked and not be found out.
+/// Password hashing, and the encryption of backups with a secret.
 ///
-/// Picture a lock that takes a tenth of a second to turn, for the owner and for the thief alike, and a
-/// different lock for every door: the owner does not mind, and the thief who carried all doors away
-/// has to try his keys on each, one by one. That is scrypt (RFC 7914) with a salt of its own for
-/// every password; what is kept (the `Verifier`) names its cost, so that the cost can rise later.
+/// Passwords are hashed with scrypt (RFC 7914) and a random salt per password. At the default cost,
+/// one hash takes about 0.1 s and 32 MiB, which slows down guessing. A `Verifier` stores its cost
+/// parameters, so the cost can be raised later. `Seal` derives its encryption key in the same way.
 ///
-/// The same lock guards what is sealed with a secret: see `Seal`.
-///
-/// Imports: `CTLS`, `Base`. Never: the loop's thread (deriving blocks on purpose), files, the network.
+/// Imports: `CTLS`, `Base`. Never: the event loop's thread (hashing is slow by design), files, the
+/// network.
 
 /// What is kept of one password.
 ///

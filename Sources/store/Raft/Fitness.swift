@@ -1,51 +1,51 @@
 internal import Base
 
-/// Whether a member may take part in elections.
+/// Whether a member may take part in elections after losing log entries or suspecting its data.
 ///
-/// Picture a witness whose diary was damaged. What is left of it is true, but what it acknowledged on
-/// the missing pages nobody knows. Until a leader has dictated all that counted when it came back, it
-/// must not lead, nor be the one to say that a candidate lacks nothing: both might lack, like itself, a
-/// line that only counted because of the missing pages.
+/// A member whose WAL was damaged may have lost entries that it acknowledged. Until it has caught
+/// up with the leader's commit index it must not lead, and its vote does not prove that a
+/// candidate's log is complete: both could lack an entry that was committed on the strength of the
+/// lost acknowledgement.
 ///
-/// An election asks for two things of its voters. That there is one leader a term: any majority shows
-/// it, and a recovering member's vote is as good as any, since votes are kept beside the log and are
-/// whole. And that the leader holds all that was committed: it does if those of its voters that are
-/// sound meet every majority that may have committed something. Of an odd number of voters only a
-/// majority does; of an even number half of them do, so that the vote of one recovering member is
-/// enough to complete the majority. Of two voters, the sound one is elected by the recovering one; of
-/// three, when one is gone and one recovers, nobody is elected until a second sound one is there. A
-/// candidate of an earlier version cannot tell such votes apart and gets none.
+/// An election must guarantee two things. First, one leader per term: any majority guarantees that,
+/// and a recovering member's vote counts, because votes are stored outside the WAL and are intact.
+/// Second, that the leader has every committed entry: that holds if its healthy voters intersect
+/// every majority. With an odd number of voters this takes a majority; with an even number it takes
+/// half, so one recovering member's vote can complete the majority. Of two voters, the recovering
+/// one can elect the healthy one. Of three, with one down and one recovering, no leader is elected
+/// until a second healthy voter is back. A candidate running an older version cannot distinguish
+/// such votes and is granted none.
 ///
-/// The rule is that of "Protocol-Aware Recovery for Consensus-Based Storage" (CTRL). The leader is
-/// asked for its commit index by a read round (section 6.4), so that the answer is younger than the
-/// question, and comes from a leader that has committed in its own term and so knows of everything
-/// that counts. With the question the leader learns that what this member acknowledged in an
-/// earlier `life` of its log is void.
+/// The rule comes from "Protocol-Aware Recovery for Consensus-Based Storage" (CTRL). The member
+/// obtains the commit index with a ReadIndex request (section 6.4), so the index is newer than the
+/// request and comes from a leader that has committed in its own term. The request also tells the
+/// leader to discard what this member acknowledged in an earlier `life` of its log.
 struct Fitness: Equatable {
     enum Log: Equatable {
         case whole
-        /// Entries at its end may be missing. → `catchingUp` when a leader tells how far to go.
+        /// Entries may be missing from the end. → `catchingUp` when the leader reports its commit
+        /// index.
         case lost
-        /// → `whole` when everything up to there is committed and durable here.
+        /// → `whole` when this index is committed and durable on this member.
         case catchingUp(to: LogIndex)
     }
 
     var log = Log.whole
-    /// What was applied is doubted.
+    /// The applied state is suspected to be corrupt.
     var isSuspended = false
 
-    /// It may stand and lead, and its vote witnesses what was committed.
+    /// The member may campaign and lead, and its vote vouches for the committed entries.
     var isSound: Bool { log == .whole && !isSuspended }
 
-    /// The id of our own question among the reads of others.
+    /// The read id reserved for the request for the commit index.
     static let question = UInt64.max
 }
 
 extension Raft {
-    /// The log lacks entries that may have been acknowledged.
+    /// Whether the log may lack entries that this member acknowledged.
     package var isRecovering: Bool { fitness.log != .whole }
 
-    /// Asks the leader how far it has committed, unless that is known or asked already.
+    /// Requests the leader's commit index, unless it is already known or requested.
     mutating func askForFloor(into effects: inout [Effect]) {
         guard fitness.log == .lost, role == .follower, leader != nil else { return }
         guard !reads.queued.contains(Fitness.question),
@@ -71,8 +71,8 @@ extension Raft {
         fitness.log = .whole
     }
 
-    /// A leader tells how far our log agrees with its own by what we acknowledged. When we may have
-    /// lost some of that, only what we acknowledged since counts.
+    /// Limits the leader's commit index during recovery. The leader derives it from our
+    /// acknowledgements, and only those sent since the loss are reliable.
     func believed(_ commit: LogIndex) -> LogIndex {
         isRecovering ? min(commit, acknowledgement.target) : commit
     }
@@ -90,8 +90,8 @@ extension Raft {
         precondition(!isSuspended || !fitness.isSound, "who is suspended is not sound")
     }
 
-    /// Whether a member speaks from the newest life of its log that we know of. What it acknowledged
-    /// in an earlier one is forgotten as soon as it speaks from a later one.
+    /// Whether a message is from the latest known `life` of the member's log. A later one resets
+    /// the member's progress.
     mutating func isCurrent(
         _ life: UInt64, of place: Int, into effects: inout [Effect]
     ) -> Bool {

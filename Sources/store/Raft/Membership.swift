@@ -1,13 +1,13 @@
 /// Who belongs to the cluster. The newest one in the log is in force, committed or not.
 ///
 /// While `isJoint`, two sets of voters are in force and everything needs a majority of each
-/// (section 4.3): the coming voters are those seated as voters, the outgoing ones are marked.
+/// (section 4.3): the coming voters are those with `Seat.voter`, the outgoing ones are marked.
 package struct Membership: Equatable, Sendable {
     package enum Seat: UInt8, Equatable, Sendable {
-        /// Leaves when the joint membership ends.
+        /// Removed when the joint membership ends.
         case none
         case voter
-        /// Receives the log, counts for nothing.
+        /// Receives the log, but does not vote or count towards a quorum.
         case learner
     }
 

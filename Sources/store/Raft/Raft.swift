@@ -1,26 +1,25 @@
-/// Agreement on one log among the members of a cluster.
+/// The Raft consensus algorithm, as a state machine without IO.
 ///
-/// Picture a village council that keeps one minute book. In each term at most one of them holds the
-/// pen. What the writer dictates, the others copy into books of their own, and a line counts once a
-/// majority has it in ink. Whoever wants the pen must first show that nothing that counts is missing
-/// from their book; whoever holds it lays it down when a majority no longer answers.
+/// It follows Diego Ongaro's dissertation "Consensus: Bridging Theory and Practice"; section
+/// numbers throughout the target refer to it. It includes pre-vote, check-quorum, ReadIndex reads,
+/// leadership transfer, learners and joint consensus. `step` takes an `Event` and the current time
+/// and appends the `Effect`s that the caller must perform. A message that depends on a durable
+/// write is held back until the caller reports that write as persisted.
 ///
-/// The room is Diego Ongaro's dissertation "Consensus: Bridging Theory and Practice" (the section
-/// numbers everywhere are his) as one value. It is given events and answers with effects; it reads
-/// no clock and sends nothing. What depends on something being durable is held back here, until the
-/// shell reports that it is.
+/// Invariants:
+/// - There is at most one leader per term. A member's term and vote are durable before it grants
+///   the vote or acknowledges entries in that term.
+/// - The term and the commit index never decrease, and committed entries are never truncated.
+/// - If two logs have an entry with the same index and term, they are identical up to that entry.
+/// - A follower acknowledges only durable entries, and a leader counts only its own durable entries
+///   towards a quorum.
+/// - Only entries of the leader's own term are committed by counting replicas (section 3.6.2).
+/// - The latest membership in the log applies, whether or not it is committed.
 ///
-/// What always holds:
-/// - one leader a term; a vote and a term are durable before anyone hears of them;
-/// - terms and the commit index never fall, nor is anything at or below the latter taken back;
-/// - two logs with an entry of the same index and term are equal up to there;
-/// - a follower answers for what is durable, and a leader counts itself only as far;
-/// - only entries of the leader's own term are committed by counting (section 3.6.2);
-/// - the newest membership in the log is in force, committed or not.
-///
-/// To find the way: `Election` and `Vote` make a leader, `Leader` and `Replication` are its day,
-/// `Commit` its aim; `Follower` copies; `ReadIndex`, `Transfer`, `MembershipChange` and `Snapshot`
-/// are one concern each. `Log`, `Memberships`, `Durability` and `Progress` hold what they work on.
+/// Files: `Election` and `Vote` elect a leader; `Leader`, `Replication` and `Commit` replicate and
+/// commit entries; `Follower` appends them. `ReadIndex`, `Transfer`, `MembershipChange` and
+/// `Snapshot` each implement one feature. `Log`, `Memberships`, `Durability` and `Progress` hold
+/// the state.
 ///
 /// Imports: `Base`. Never: Wire, MVCC, clocks, files, sockets, threads.
 package import Base
@@ -52,7 +51,7 @@ package struct Raft: Equatable {
     /// When the leader of this term was last heard; never: not yet.
     var leaderHeard: Instant?
 
-    /// Whether votes may be given.
+    /// Whether this member may campaign, and how its vote counts.
     var fitness: Fitness
     /// Which life of the log this is: grows whenever entries that were written may be lost.
     let life: UInt64
@@ -60,7 +59,7 @@ package struct Raft: Equatable {
     var ballot = Ballot()
     var acknowledgement = Acknowledgement()
     var leadership = Leadership()
-    /// What has been told in effects so far.
+    /// The state as last reported in effects.
     private var told: Told
 
     /// - Parameters:
@@ -223,7 +222,7 @@ extension Raft {
     }
 }
 
-// MARK: - What changed in a step, told once
+// MARK: - Reporting state changes
 
 extension Raft {
     private struct Told: Equatable {

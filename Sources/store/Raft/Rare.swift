@@ -1,6 +1,6 @@
 internal import Base
 
-/// What seldom happens to the log and its leaders; see `Marks`.
+/// Rarely taken Raft code paths, which the simulator counts; see `Marks`.
 package enum Rare: String, Situation {
     case askedToStandInVain = "one that leads, or has no vote, is asked to stand"
     case preVoteLost = "a member learns by a pre-vote that it would not be elected"

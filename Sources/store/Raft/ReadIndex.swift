@@ -7,7 +7,7 @@ internal import Base
 /// the leader. A number is never used for two crossings, and one is good for one term only, so that
 /// a late answer confirms nothing that came after it.
 struct Reads: Equatable {
-    /// Who asked.
+    /// The origin of a read: this member or a follower.
     enum Asker: Equatable {
         case here(UInt64)
         case member(MemberID, UInt64)

@@ -38,7 +38,7 @@ package struct BackupCheck: Equatable, Sendable {
         totals = reader.totals
         guard label.kind != .increment || last == label.mark else {
             throw Salvage.Failure(
-                "cannot use backup '\(path)': its label promises entries up to \(label.mark.index), "
+                "cannot use backup '\(path)': its header lists entries up to \(label.mark.index), "
                     + "but they end at \(last.index)")
         }
     }
@@ -50,8 +50,8 @@ package struct BackupCheck: Equatable, Sendable {
             records += try SnapshotCodec.check(chunk: box.span)
         } catch {
             throw Salvage.Failure(
-                "cannot use backup '\(path)': a box that ends at byte \(reader.offset) holds a "
-                    + "record that makes no sense")
+                "cannot use backup '\(path)': the block that ends at byte \(reader.offset) "
+                    + "contains a malformed record")
         }
     }
 
@@ -64,7 +64,7 @@ package struct BackupCheck: Equatable, Sendable {
             else {
                 throw Salvage.Failure(
                     "cannot use backup '\(path)': entry \(record.index), before byte "
-                        + "\(reader.offset), makes no sense after entry \(last.index)")
+                        + "\(reader.offset), is not valid after entry \(last.index)")
             }
             last = Archive.Mark(index: record.index, term: record.term)
             records += 1

@@ -6,17 +6,17 @@ internal import Raft
 internal import Store
 internal import WAL
 
-/// A stopped member's data directory, looked at from the lock to the last record; nothing is changed.
+/// A read-only verification of a stopped member's data directory.
 ///
-/// The log's chain of checksums is followed from its first byte to its last; the state's pages and
-/// records are looked at one by one; and what the log holds beyond the state is carried out in memory,
-/// as the member will when it starts.
+/// It checks the identity, the term and vote, the WAL's whole checksum chain, and every page and
+/// record of the database. It then replays the remaining WAL entries in memory, as the member will
+/// at startup.
 package struct Checkup {
-    /// One thing that was looked at.
+    /// The result of one check.
     package struct Part: Equatable, Sendable {
         package var name: String
         package var isSound: Bool
-        /// What was found there.
+        /// What the check found.
         package var words: String
     }
 
@@ -25,11 +25,11 @@ package struct Checkup {
 
     package var isSound: Bool { parts.allSatisfy(\.isSound) }
 
-    /// Fails only when the directory cannot be looked at.
+    /// Runs the checks. Throws only if the directory cannot be opened.
     package init(_ path: String) throws(Salvage.Failure) {
         self.path = path
         guard DataDirectory.occupation(of: path) == .member else {
-            throw Salvage.Failure("there is no member's data in '\(path)'. Check the path")
+            throw Salvage.Failure("no member data found in '\(path)'. Check the path")
         }
         let inspection: Inspection
         do throws(DirectoryRefusal) { inspection = try Inspection(path) } catch {
@@ -46,12 +46,12 @@ package struct Checkup {
         parts.append(Part(name: name, isSound: isSound, words: words))
     }
 
-    // MARK: Whose it is
+    // MARK: Identity, term and vote
 
     private mutating func identity(_ inspection: Inspection) -> WAL.Identity? {
         do throws(DirectoryRefusal) {
             guard let found = try inspection.identity() else {
-                note("identity", false, "there is no identity file")
+                note("identity", false, "the identity file is missing")
                 return nil
             }
             note(
@@ -70,13 +70,13 @@ package struct Checkup {
         do throws(DirectoryRefusal) {
             let (content, copies) = try inspection.slots(identity)
             guard let content else {
-                note("vote", false, "no copy of the member's vote and term can be read")
+                note("vote", false, "no copy of the member's term and vote is readable")
                 return nil
             }
-            // A crash may spoil the two copies of the slot that was being written.
+            // A crash can tear both copies of the slot that was being written.
             note(
                 "vote", copies >= 2,
-                "term \(content.term), \(copies) of 4 copies can be read")
+                "term \(content.term), \(copies) of 4 copies readable")
             return content
         } catch {
             note("vote", false, error.description)
@@ -84,7 +84,7 @@ package struct Checkup {
         }
     }
 
-    // MARK: Log
+    // MARK: WAL
 
     private mutating func log(
         _ inspection: Inspection, _ identity: WAL.Identity, _ slots: DualSlots.Content?
@@ -101,22 +101,23 @@ package struct Checkup {
         }
         switch recovery {
         case .ready(let journal, let records, let cut):
-            let tail = cut == nil ? "" : "; a write at its end was cut short, which is no damage"
+            let tail =
+                cut == nil ? "" : "; the last write is incomplete, which is normal after a crash"
             note(
                 "log", true,
-                "\(journal.segments.count) segments, entries \(journal.firstIndex) to "
-                    + "\(journal.lastIndex)\(tail)")
+                Salvage.counted(journal.segments.count, "segment")
+                    + ", entries \(journal.firstIndex) to \(journal.lastIndex)\(tail)")
             return records
         case .damaged(let damage): note("log", false, damage.description)
         case .foreign(let owner):
             note("log", false, "it belongs to member \(Salvage.hex(owner.member))")
         case .newerFormat(let format):
-            note("log", false, "a newer program wrote it (format \(format)): use that one")
+            note("log", false, "written by a newer version (format \(format)); use that version")
         }
         return nil
     }
 
-    // MARK: State
+    // MARK: Database
 
     private mutating func state(_ inspection: Inspection) -> Engine? {
         do throws(DiskFailure) {
@@ -125,7 +126,7 @@ package struct Checkup {
                 note("pages", false, pages.faults.joined(separator: "; "))
                 return nil
             }
-            note("pages", true, "\(pages.count) pages of the state are in order")
+            note("pages", true, "\(pages.count) database pages are valid")
             return try inspection.state()
         } catch {
             note("pages", false, error.description)
@@ -138,7 +139,7 @@ package struct Checkup {
             let tables = try engine.tables()
             let scrubbed = try engine.scrub(from: [], limit: .max)
             guard scrubbed.damaged == 0 else {
-                note("records", false, "\(scrubbed.words); \(scrubbed.damaged) in all do so")
+                note("records", false, "\(scrubbed.words); \(scrubbed.damaged) corrupt in total")
                 return nil
             }
             let audit = Audit(of: tables, limit: Salvage.Limits.findings)
@@ -147,10 +148,13 @@ package struct Checkup {
                 note(
                     "records", false,
                     audit.faults.joined(separator: "; ")
-                        + (more > 0 ? "; and \(more) more faults" : ""))
+                        + (more > 0 ? "; and \(more) more" : ""))
                 return nil
             }
-            note("records", true, "\(audit.records) records, \(audit.keys) keys")
+            note(
+                "records", true,
+                Salvage.counted(audit.records, "record") + ", " + Salvage.counted(audit.keys, "key")
+            )
             return tables
         } catch {
             note("records", false, error.description)
@@ -158,37 +162,37 @@ package struct Checkup {
         }
     }
 
-    // MARK: Both
+    // MARK: Replay
 
-    /// Carries out what the log holds beyond the state.
+    /// Applies the WAL entries that are newer than the database.
     private mutating func compare(
         _ records: [WAL.Record]?, _ tables: LMDBTables, _ identity: WAL.Identity
     ) {
         guard Replay.isSound(tables) else {
-            return note("together", false, "the state does not say who the members are")
+            return note("together", false, "the database has no valid member list")
         }
         var state = Replay(cluster: identity.cluster, tables: tables)
         let mark = state.mark
         guard let records else {
             return note(
                 "together", false,
-                "the state holds entry \(mark.index); what came later is in the log alone")
+                "the database ends at entry \(mark.index); later entries are only in the WAL")
         }
         guard let rest = Replay.following(mark, in: records) else {
             return note(
                 "together", false,
-                "the state ends with entry \(mark.index), and the log begins later")
+                "entries are missing between the database (entry \(mark.index)) and the WAL")
         }
         for record in rest {
             guard Replay.isSound(record) else {
-                return note("together", false, "entry \(record.index) makes no sense")
+                return note("together", false, "entry \(record.index) is malformed")
             }
             state.apply(record)
         }
         note(
             "together", true,
-            "state at entry \(mark.index) and \(rest.count) later ones in the log: revision "
-                + "\(state.revision.rawValue), \(state.keyCount) keys, digest "
+            "database at entry \(mark.index), \(rest.count) more in the WAL: revision "
+                + "\(state.revision.rawValue), \(Salvage.counted(state.keyCount, "key")), digest "
                 + Salvage.hex(state.digest))
     }
 }

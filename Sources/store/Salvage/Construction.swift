@@ -6,10 +6,10 @@ internal import Raft
 internal import Store
 internal import WAL
 
-/// A data directory in the making, beside the place that it will have.
+/// Builds a data directory at `<path>.new`.
 ///
-/// First the records of a state, then the log since, then who the members are. Nothing is there under
-/// its own name until `finish`.
+/// Add the state records first, then the later log entries, then the membership. Nothing exists at
+/// `path` until `finish`.
 final class Construction {
     private let path: String
     private let directory: DataDirectory
@@ -18,11 +18,12 @@ final class Construction {
     private var tables: LMDBTables?
     private var state: Replay?
     private let cluster: UInt64
-    /// The state that is durable, and the log since: to go back to a place between two commands.
+    /// The last committed state and the entries applied since, for rolling back to a point between
+    /// two commands.
     private var base: Replay?
     private var since: [Archive.LogRecord] = []
 
-    /// - Parameter cluster: the one that the data are of.
+    /// - Parameter cluster: the id of the cluster that the data comes from.
     init(_ path: String, of cluster: UInt64) throws(Salvage.Failure) {
         self.path = path
         self.cluster = cluster
@@ -32,24 +33,24 @@ final class Construction {
         }
     }
 
-    /// An empty directory; remains of an attempt that was cut short go.
+    /// Creates an empty directory, removing the leftovers of an interrupted attempt.
     private static func site(_ path: String) throws(Salvage.Failure) -> DataDirectory {
         if DataDirectory.occupation(of: path) == .other {
             throw Salvage.Failure(
-                "cannot use '\(path)', where the new directory would be made: something else is "
-                    + "there. Move it away")
+                "cannot create the temporary directory '\(path)': the path is already in use. "
+                    + "Move it away")
         }
         do throws(DirectoryRefusal) {
             try DataDirectory(path, reserve: 0).discard()
             return try DataDirectory(path)
         } catch {
-            // What is another process's cannot be opened; what is ours was empty.
+            // A directory that another process has locked cannot be opened; our own is empty.
             (try? DataDirectory(path, reserve: 0))?.discard()
             throw Salvage.Failure(error.description)
         }
     }
 
-    /// Forgets everything.
+    /// Deletes the unfinished directory.
     func abandon() {
         state = nil
         base = nil
@@ -69,7 +70,7 @@ final class Construction {
         }
     }
 
-    /// The records have all come, and are the state that they should be.
+    /// Finishes the import of records and checks the state against the backup header.
     func begin(
         _ mark: Mark, digest: UInt64, revision: Int64, from source: String
     ) throws(Salvage.Failure) {
@@ -80,12 +81,12 @@ final class Construction {
         restore = nil
         let tables = try Salvage.disk { () throws(DiskFailure) in try engine.tables() }
         guard Replay.isSound(tables) else {
-            throw Salvage.Failure("cannot use \(source): it does not say who the members were")
+            throw Salvage.Failure("cannot use \(source): it has no valid member list")
         }
         let found = Replay(cluster: cluster, tables: tables)
         guard found.mark == mark, found.digest == digest, found.revision.rawValue == revision else {
             throw Salvage.Failure(
-                "cannot use \(source): the state in it is not the one that its label promises")
+                "cannot use \(source): its contents do not match its header")
         }
         self.engine = engine
         self.tables = tables
@@ -97,7 +98,7 @@ final class Construction {
 
     // MARK: Changes
 
-    /// What follows are changes of the state as it is now, or was at some time before.
+    /// Prepares for a changes backup taken against the current state or an earlier one.
     func beginChanges() throws(Salvage.Failure) {
         try commit()
         let engine = engine!
@@ -122,19 +123,19 @@ final class Construction {
         if let fault { throw Salvage.Failure(.chunk(fault), source) }
     }
 
-    /// All changes have come, and led to the state that they should.
+    /// Finishes a changes backup and checks the state against its header.
     func endChanges(
         _ mark: Mark, digest: UInt64, revision: Int64, from source: String
     ) throws(Salvage.Failure) {
         let tables = tables!
         try Salvage.disk { () throws(DiskFailure) in try tables.renew() }
         guard Replay.isSound(tables) else {
-            throw Salvage.Failure("cannot use \(source): it does not say who the members were")
+            throw Salvage.Failure("cannot use \(source): it has no valid member list")
         }
         let found = Replay(cluster: cluster, tables: tables)
         guard found.mark == mark, found.digest == digest, found.revision.rawValue == revision else {
             throw Salvage.Failure(
-                "cannot use \(source): its changes do not lead to the state that its label promises"
+                "cannot use \(source): the restored state does not match its header"
             )
         }
         state = found
@@ -142,25 +143,24 @@ final class Construction {
         since = []
     }
 
-    /// Writes again what one revision wrote.
+    /// Repeats the writes of one revision.
     func rewrite(
         _ writes: [Rewrite], leases: [LeaseID: Int64], from source: String
     ) throws(Salvage.Failure) {
         do throws(MVCC::Failure) {
             try state!.rewrite(writes) { leases[$0] ?? Salvage.Limits.lostLease }
         } catch {
-            throw Salvage.Failure("cannot use \(source): it holds a write that makes no sense")
+            throw Salvage.Failure("cannot use \(source): it contains an invalid write")
         }
         if state!.overlayBytes >= Salvage.Limits.overlayBytes { try commit() }
     }
 
-    /// What sessions have done is in the state only in part.
+    /// Ends all client sessions, because only some of their writes were restored.
     func endAllSessions() { state!.endAllSessions() }
 
     // MARK: Log
 
-    /// Carries out the entry that follows, but nothing that would lead beyond `limit`; false when
-    /// the limit was reached.
+    /// Applies the next entry, up to revision `limit`. Returns false if it stopped at the limit.
     func apply(
         _ record: Archive.LogRecord, upTo limit: Revision?
     ) throws(Salvage.Failure) -> Bool {
@@ -174,7 +174,7 @@ final class Construction {
         return true
     }
 
-    /// An entry led too far: to before it, then as many of its commands as do not.
+    /// Rolls back an entry that passed the limit, then applies those of its commands that do not.
     private func goBack(
         before record: Archive.LogRecord, upTo limit: Revision
     ) throws(Salvage.Failure) {
@@ -195,7 +195,7 @@ final class Construction {
     private func commit() throws(Salvage.Failure) {
         let checkpoint = state!.freeze()
         let (engine, tables) = (engine!, tables!)
-        // The copy goes first, so that what it shares need not be copied.
+        // Release the copy first to avoid copy-on-write.
         base = nil
         try Salvage.disk { () throws(DiskFailure) in
             try engine.commit(checkpoint)
@@ -206,14 +206,14 @@ final class Construction {
         since = []
     }
 
-    // MARK: The new life
+    // MARK: New identity
 
-    /// Gives the directory to a member of a new cluster, and its place.
+    /// Assigns the directory to a member of a new cluster and moves it into place.
     ///
     /// - Parameters:
-    ///   - foundedAs: the cluster that the member's flags would found.
-    ///   - skipped: revisions to skip; 0 for none.
-    ///   - clear: makes the place free, at the last moment.
+    ///   - foundedAs: the cluster id that the member's flags would bootstrap.
+    ///   - skipped: the number of revisions to skip; 0 for none.
+    ///   - clear: frees the destination just before the move.
     func finish(
         _ founding: Founding, foundedAs: UInt64, skipping skipped: Int64,
         clearing clear: () throws(DiskFailure) -> Void = {}
@@ -264,7 +264,7 @@ extension Salvage.Failure {
         switch failure {
         case .disk(let failure): self.init(failure.description)
         case .chunk:
-            self.init("cannot use \(source): it holds a record that makes no sense")
+            self.init("cannot use \(source): it contains a malformed record")
         }
     }
 }

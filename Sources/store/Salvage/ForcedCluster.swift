@@ -41,20 +41,20 @@ package struct ForcedCluster {
     package init(_ path: String) throws(Salvage.Failure) {
         self.path = path
         guard DataDirectory.occupation(of: path) == .member else {
-            throw Salvage.Failure("there is no member's data in '\(path)'. Check the path")
+            throw Salvage.Failure("no member data found in '\(path)'. Check the path")
         }
         let checkup = try Checkup(path)
         guard checkup.isSound else {
             let parts = checkup.parts.filter { !$0.isSound }.map(\.name).joined(separator: ", ")
             throw Salvage.Failure(
-                "the data in '\(path)' are damaged (\(parts)): look at them with 'martlet store "
-                    + "verify'. Force another member, or restore a backup")
+                "the data in '\(path)' is corrupt (\(parts)). Run 'martlet store verify' for "
+                    + "details. Use another member, or restore a backup")
         }
         let slots: DualSlots
         do throws(DirectoryRefusal) {
             directory = try DataDirectory(path, reserve: 0)
             guard let found = try directory.identity() else {
-                throw .damaged(path: path, what: "it has no identity")
+                throw .damaged(path: path, what: "the identity file is missing")
             }
             identity = found
             slots = try DualSlots(directory.slotsPath, identity: found)
@@ -69,7 +69,7 @@ package struct ForcedCluster {
         let id = identity.member
         guard let own = state.members.first(where: { $0.id.rawValue == id }) else {
             throw Salvage.Failure(
-                "cannot use '\(path)': its member was never part of its cluster, or was removed")
+                "cannot use '\(path)': the member never joined its cluster, or was removed")
         }
         name = own.name
         peerAddress = own.peerAddress
@@ -92,7 +92,7 @@ package struct ForcedCluster {
         guard case .ready(_, let records, _) = recovery,
             let log = Replay.following(mark, in: records)
         else {
-            throw Salvage.Failure("the log in '\(directory.logPath)' is damaged")
+            throw Salvage.Failure("the WAL in '\(directory.logPath)' is corrupt")
         }
         return log
     }
@@ -127,14 +127,14 @@ package struct ForcedCluster {
         let snapshot = try Salvage.disk { () throws(DiskFailure) in try engine.snapshot() }
         let state = Replay(cluster: identity.cluster, tables: snapshot.tables)
         while let records = snapshot.next(limit: MVCC::Limits.snapshotChunk) {
-            try construction.add(records.span, from: "the state in '\(path)'")
+            try construction.add(records.span, from: "the database in '\(path)'")
         }
         guard !snapshot.isDamaged else {
-            throw Salvage.Failure("the state in '\(path)' is damaged")
+            throw Salvage.Failure("the database in '\(path)' is corrupt")
         }
         try construction.begin(
             state.mark, digest: state.digest, revision: state.revision.rawValue,
-            from: "the state in '\(path)'")
+            from: "the database in '\(path)'")
     }
 
     private func freePath() throws(Salvage.Failure) -> String {
@@ -142,6 +142,6 @@ package struct ForcedCluster {
             let candidate = "\(path).before-force" + (number == 1 ? "" : "-\(number)")
             if DataDirectory.occupation(of: candidate) == .none { return candidate }
         }
-        throw Salvage.Failure("too many old directories lie beside '\(path)'. Remove some")
+        throw Salvage.Failure("too many '\(path).before-force' directories. Remove some")
     }
 }

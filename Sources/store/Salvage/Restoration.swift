@@ -38,7 +38,7 @@ package struct Restoration {
     private let limit: Limit
     private let key: BackupKey?
 
-    /// Looks at the labels: whether the backups follow one another and reach as far as is wanted.
+    /// Looks at the headers: whether the backups follow one another and reach as far as is wanted.
     ///
     /// - Parameter key: what all of them are encrypted with; nil when none is.
     package init(
@@ -59,26 +59,27 @@ package struct Restoration {
     private func checkOrder() throws(Salvage.Failure) {
         guard let first = labels.first, first.kind == .full else {
             throw Salvage.Failure(
-                "the first backup must be a full one"
-                    + (backups.first.map { ", but '\($0)' is an increment" } ?? ""))
+                "the first backup must be a full backup"
+                    + (backups.first.map { ", but '\($0)' is incremental" } ?? ""))
         }
         for place in labels.indices.dropFirst() {
             let (label, before) = (labels[place], labels[place - 1])
             guard label.kind != .full else {
                 throw Salvage.Failure(
-                    "'\(backups[place])' is a full backup: only the first may be one")
+                    "'\(backups[place])' is a full backup, but all after the first must be incremental"
+                )
             }
             guard label.cluster == first.cluster else {
                 throw Salvage.Failure(
-                    "'\(backups[place])' is of cluster \(hex(label.cluster)), the others are of "
+                    "'\(backups[place])' is from cluster \(hex(label.cluster)), the others from "
                         + hex(first.cluster))
             }
             guard label.from.index <= before.mark.index, label.mark.index >= before.mark.index
             else {
                 throw Salvage.Failure(
-                    "'\(backups[place])' goes on from entry \(label.from.index), but "
-                        + "'\(backups[place - 1])' ends with \(before.mark.index): an increment is "
-                        + "missing between them, or they are in the wrong order")
+                    "'\(backups[place])' continues from entry \(label.from.index), but "
+                        + "'\(backups[place - 1])' ends at \(before.mark.index): an incremental "
+                        + "backup is missing between them, or they are in the wrong order")
             }
         }
     }
@@ -90,21 +91,21 @@ package struct Restoration {
         case .revision(let revision):
             guard revision >= first.revision else {
                 throw Salvage.Failure(
-                    "'\(backups[0])' is of revision \(first.revision), later than \(revision): take "
+                    "'\(backups[0])' is at revision \(first.revision), later than \(revision). Use "
                         + "an earlier full backup")
             }
             guard revision <= last.revision else {
                 throw Salvage.Failure(
-                    "the backups end with revision \(last.revision), before \(revision)")
+                    "the backups end at revision \(last.revision), before \(revision)")
             }
         case .time(let seconds):
             guard seconds >= first.wallTime / 1_000_000_000 else {
                 throw Salvage.Failure(
-                    "'\(backups[0])' is of a later time than the one asked for: take an earlier "
+                    "'\(backups[0])' was taken after the requested time. Use an earlier "
                         + "full backup")
             }
             guard seconds <= last.wallTime / 1_000_000_000 else {
-                throw Salvage.Failure("the backups end before the time that is asked for")
+                throw Salvage.Failure("the backups end before the requested time")
             }
         }
     }
@@ -114,17 +115,17 @@ package struct Restoration {
         case .none: break
         case .other:
             throw Salvage.Failure(
-                "cannot restore into '\(directory)': it is not empty. Name a new directory")
+                "cannot restore into '\(directory)': it is not empty. Specify a new directory")
         case .member:
             do throws(DirectoryRefusal) {
                 _ = try DataDirectory(directory, reserve: 0)
             } catch {
                 throw Salvage.Failure(
-                    "cannot restore over a living member: " + error.description
+                    "cannot restore over a running member: " + error.description
                         + " Then move its directory away, or restore into a new one")
             }
             throw Salvage.Failure(
-                "cannot restore into '\(directory)': it holds a member's data. Move it away, or "
+                "cannot restore into '\(directory)': it contains member data. Move it away, or "
                     + "restore into a new directory")
         }
     }
@@ -211,10 +212,10 @@ package struct Restoration {
         return true
     }
 
-    /// How much of some changes is wanted.
+    /// How much of a changes backup to restore.
     private enum Reach {
         case none, all
-        /// The keys alone, up to this revision.
+        /// Only the keys, up to this revision.
         case part(Int64)
     }
 
@@ -232,9 +233,9 @@ package struct Restoration {
         case .time(let seconds):
             if seconds >= label.wallTime / 1_000_000_000 { return .all }
             throw Salvage.Failure(
-                "cannot restore up to that time: the increment that was taken at "
-                    + "\(label.wallTime / 1_000_000_000) s since 1970 tells what changed since the one "
-                    + "before it, and not when. Name a time that is not between the two, or a revision: "
+                "cannot restore to that time: the incremental backup taken at Unix time "
+                    + "\(label.wallTime / 1_000_000_000) records what changed since the previous "
+                    + "backup, but not when. Specify a time that is not between the two, or use "
                     + "--to-revision \(reached) to \(label.revision)")
         }
     }
@@ -261,7 +262,7 @@ package struct Restoration {
         }
         if !writes.isEmpty { try construction.rewrite(writes, leases: leases, from: source) }
         guard construction.replay.revision.rawValue == limit else {
-            throw Salvage.Failure("cannot use \(source): it does not lead to revision \(limit)")
+            throw Salvage.Failure("cannot use \(source): it does not reach revision \(limit)")
         }
         construction.endAllSessions()
         return false
@@ -287,7 +288,7 @@ package struct Restoration {
                 guard record.index == construction.replay.mark.index + 1, Replay.isSound(record)
                 else {
                     throw Salvage.Failure(
-                        "cannot use backup '\(reader.path)': entry \(record.index) makes no sense")
+                        "cannot use backup '\(reader.path)': entry \(record.index) is malformed")
                 }
                 guard try apply(record, construction) else { return false }
             }
@@ -298,8 +299,8 @@ package struct Restoration {
             state.digest == label.digest
         else {
             throw Salvage.Failure(
-                "cannot use backup '\(reader.path)': its log does not lead to the state that its "
-                    + "label promises. Use the program of the version that wrote it")
+                "cannot use backup '\(reader.path)': the restored state does not match its "
+                    + "header. Restore with the version that wrote it")
         }
         return true
     }
@@ -325,7 +326,7 @@ extension Salvage {
         do throws(SnapshotCodec.Fault) {
             return try SnapshotCodec.rewrites(in: box.span, leases: &leases)
         } catch {
-            throw Failure("cannot use \(source): it holds a record that makes no sense")
+            throw Failure("cannot use \(source): it contains a malformed record")
         }
     }
 

@@ -1,26 +1,32 @@
-/// What is done to data while no member runs on them.
+/// Offline operations on a data directory: verify, restore and force a new cluster.
 ///
-/// Picture the workshop behind an archive, where books are brought that were in the water. Nobody
-/// reads there for pleasure: a book is checked leaf by leaf (`Checkup`), a lost one is bound anew
-/// from its copies and the pages written since (`Restoration`), and when all but one of a set are
-/// gone, that one gets a new cover and begins a set of its own.
+/// `Checkup` verifies a stopped member's directory, and `BackupCheck` a backup file. `Restoration`
+/// builds a directory from a full backup and incremental ones. `ForcedCluster` turns a surviving
+/// member into the first member of a new cluster after quorum is lost.
 ///
-/// - Checking changes nothing, not even a lock file.
-/// - What is made is made beside what is there, in a directory of its own that gets its name when it
-///   is whole and durable. Nothing is ever overwritten: what a forced new cluster replaces is moved
-///   aside and kept.
-/// - The log is carried out by `Store`, as a member would: the same code, the same state.
-/// - A cluster that is made here has an id that no other has, so that its members never talk to
-///   those of the old one; members made from the same backups in the same way have the same.
+/// Invariants:
+/// - Verification changes nothing, not even a lock file.
+/// - A new directory is built next to its destination and renamed once it is complete and durable.
+///   Nothing is overwritten: the directory that a forced cluster replaces is moved aside and kept.
+/// - Log entries are applied by `Store`, with the same code and result as on a running member.
+/// - A cluster created here has a new id, so its members never talk to those of the old one.
+///   Members restored from the same backups with the same options get the same cluster id.
 ///
-/// Imports: Archive, WAL, MVCC, Raft, Store, Disk, Units. Never: sockets, the event loop, words
-/// for terminals other than reasons.
+/// Imports: `Archive`, `WAL`, `MVCC`, `Raft`, `Store`, `Disk`, `Base`. Never: sockets, the event
+/// loop, terminal output.
 package enum Salvage {
-    /// Why a deed was not done. Nothing was changed.
+    /// Why an operation failed. Nothing was changed.
     package struct Failure: Error, Equatable, CustomStringConvertible {
-        /// For people: what failed, on what, why, and what to do.
+        /// What failed, on what, why, and what to do.
         package var description: String
 
         package init(_ description: String) { self.description = description }
+    }
+}
+
+extension Salvage {
+    /// A count with its noun, such as "1 key" or "2 keys".
+    static func counted(_ count: Int, _ singular: String, _ plural: String? = nil) -> String {
+        "\(count) \(count == 1 ? singular : plural ?? singular + "s")"
     }
 }

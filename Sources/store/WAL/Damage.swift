@@ -33,8 +33,8 @@ extension WAL.Damage: CustomStringConvertible {
             groups.count == 1
             ? "group \(groups.lowerBound) is lost"
             : "groups \(groups.lowerBound) to \(groups.upperBound) are lost"
-        return "log segment \(segment) is damaged at byte \(offset): \(reason.words); \(lost), "
-            + "entries after index \(lastIndex) are in doubt"
+        return "WAL segment \(segment) is corrupt at byte \(offset): \(reason.words); \(lost), "
+            + "entries after index \(lastIndex) may be lost"
     }
 }
 
@@ -50,13 +50,13 @@ extension WAL.Damage.Reason {
 
     fileprivate var words: String {
         switch self {
-        case .badGroup: "a group fails its checksum although newer data follows"
-        case .badRecord: "a group holds records that make no sense"
-        case .badHeader: "its header is not readable"
+        case .badGroup: "checksum mismatch in a record group that is followed by newer data"
+        case .badRecord: "a record group contains malformed records"
+        case .badHeader: "invalid segment header"
         case .segmentMissing: "the file is missing"
-        case .segmentTwice: "there are two files for it"
-        case .fileShort: "the file is shorter than the segment"
-        case .groupsMissing: "groups that were known to be durable are missing"
+        case .segmentTwice: "the segment has two files"
+        case .fileShort: "the file is truncated"
+        case .groupsMissing: "record groups that were synced to disk are missing"
         }
     }
 }

@@ -1,6 +1,6 @@
 internal import Base
 
-/// What seldom happens to a log's files; see `Marks`.
+/// Rarely taken WAL code paths, which the simulator counts; see `Marks`.
 package enum Rare: String, Situation {
     case appendSplit =
         "records are too many for the rest of a segment, and are written as several groups"

@@ -1,27 +1,30 @@
-/// Where the bytes of the log go, and what they say after a crash.
+/// The write-ahead log: its on-disk format, segment rotation and crash recovery, without IO.
 ///
-/// Picture a ship's log kept in numbered notebooks. Each watch writes one paragraph, signs it, and
-/// copies the signature of the paragraph before into its first line; nothing is ever crossed out: a
-/// correction is a later paragraph that says "from line 40 on, read this". Full notebooks that
-/// nobody needs are bleached and used again under a new number.
+/// The log is a sequence of numbered, fixed-size segment files, which are recycled once a
+/// checkpoint covers them. Records are written in groups; each group has a checksum that is chained
+/// to that of the previous group. `append`, `restart` and `release` return the `Write`s to perform,
+/// including the syncs. The caller performs them: in production that is
+/// `Disk/WALSegmentSync.swift`. `recover` reads the segments back.
 ///
-/// - One `append` is one group: one write and one sync. The next group is written only after the
-///   sync of the one before returned. So a group that verifies proves that all before it were
-///   durable, and at most one group, the newest, can be torn by a crash.
-/// - Nothing is overwritten: a record whose index is not above the last one replaces, logically,
-///   everything from its index on.
-/// - A bad group is a torn tail, and is cut, only if no valid group or segment follows and it is
-///   newer than the known durable one. Otherwise it is damage: told, never truncated.
-/// - A log that is damaged is not written to. It is mended by one that begins beside it (`Salvage`), and
-///   goes when that has everything.
-/// - Groups are numbered without gaps (`lastGroup`). The number only grows, unlike the last index,
-///   which falls when a suffix is replaced; so "known durable" is told as a group number.
+/// Invariants:
+/// - One `append` is one group (several if it exceeds a segment): one write and one sync. A group
+///   is written only after the previous sync has returned. A valid group therefore proves that all
+///   earlier ones were durable, and a crash can tear only the newest.
+/// - Records are never overwritten. A record whose index is not above the last one logically
+///   replaces everything from its index on.
+/// - An invalid group is a torn tail, and is truncated, only if no valid group or segment follows
+///   it and it is newer than the last group known to be durable. Otherwise it is corruption, which
+///   is reported and never truncated.
+/// - A damaged log is never written to. A new log is started next to it (`Salvage`), and the
+///   damaged one is deleted once the new one has caught up.
+/// - Groups are numbered without gaps (`lastGroup`). Unlike the last index, which decreases when a
+///   suffix is replaced, this number only grows, so the known durable position is a group number.
 ///
-/// Imports: Units. Never: file descriptors, clocks, threads.
+/// Imports: `Base`. Never: file descriptors, clocks, threads.
 
 internal import Base
 
-/// The decisions about one member's log; see above.
+/// The state of one member's write-ahead log; see above.
 package struct WAL: Equatable, Sendable {
     /// Whose log it is.
     package struct Identity: Equatable, Hashable, Sendable {

@@ -85,11 +85,27 @@ enum Fault: Int, CaseIterable {
 }
 
 extension Fault {
-    /// How it comes about in a dense world, and in one of how many worlds it does.
+    /// The name in traces and for `--without`. The case names seed the random generators, so they
+    /// cannot change; they are accepted as aliases.
+    var name: String {
+        switch self {
+        case .badMoment: "crashDuringWrite"
+        case .usurpation: "leaderIsolation"
+        case .clog: "linkStall"
+        case .lateness: "delay"
+        case .ghost: "staleMessage"
+        case .rebirth: "learnerWipe"
+        default: "\(self)"
+        }
+    }
+
+    func isNamed(_ text: String) -> Bool { text == name || text == "\(self)" }
+
+    /// When a fault occurs in a dense run. It is enabled in one of `oneIn` runs.
     enum Habit {
-        /// By itself: so many seconds are between two in the whole cluster.
+        /// On a timer, with this many seconds between occurrences across the cluster.
         case comes(every: ClosedRange<Int>, oneIn: UInt64)
-        /// To things that are done: with one of these odds in a million.
+        /// Per operation, with one of these probabilities in parts per million.
         case befalls([UInt64], oneIn: UInt64)
     }
 

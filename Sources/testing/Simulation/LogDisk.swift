@@ -256,13 +256,14 @@ struct LogDisk {
 
     // MARK: Damage
 
-    /// What may become of a sector that was durable.
+    /// Ways in which a durable sector can be corrupted.
     enum Spoiling {
-        /// Some bits turn over.
+        /// Some bits are flipped.
         case rot
-        /// It holds what it held before: a write never came.
+        /// A lost write: the sector has its previous contents.
         case stale
-        /// The write went elsewhere, and there is what it was to overwrite here.
+        /// A misdirected write: the data went to another sector, and this one has its previous
+        /// contents.
         case misdirected
     }
 

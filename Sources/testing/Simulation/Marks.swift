@@ -4,11 +4,11 @@ import Raft
 import Store
 import WAL
 
-// What the worlds have made of all that may happen.
+// Coverage marks reached by the simulated runs.
 extension Simulation {
-    /// A rare situation, and how often it came about in this process.
+    /// A coverage mark, and how often this process has reached it.
     package struct Mark: Equatable, Sendable {
-        /// The room that meets it, and what it is called there.
+        /// The target and the case, such as "raft.electionLost".
         package var name: String
         package var words: String
         package var count: Int
@@ -20,17 +20,17 @@ extension Simulation {
     /// The rarest first.
     package static var marks: [Mark] {
         let all =
-            marks(Raft::Rare.self, "raft") + marks(WAL::Rare.self, "journal")
+            marks(Raft::Rare.self, "raft") + marks(WAL::Rare.self, "wal")
             + marks(MVCC::Rare.self, "mvcc") + marks(Store::Rare.self, "store")
         return all.enumerated().sorted {
             ($0.element.count, $0.offset) < ($1.element.count, $1.offset)
         }.map(\.element)
     }
 
-    private static func marks<Rare: Situation>(_ rare: Rare.Type, _ room: String) -> [Mark] {
-        rare.allCases.map { situation in
+    private static func marks<Kind: Situation>(_ kind: Kind.Type, _ target: String) -> [Mark] {
+        kind.allCases.map { situation in
             Mark(
-                name: "\(room).\(situation)", words: situation.rawValue,
+                name: "\(target).\(situation)", words: situation.rawValue,
                 count: Marks.count(of: situation))
         }
     }

@@ -3,7 +3,7 @@ import Raft
 import Store
 import Wire
 
-/// What members say to each other, in the words of the Raft transcripts: `1 → 2: matched 4 term 1`.
+/// Formats peer messages for traces, as in the Raft transcripts: `1 → 2: matched 4 term 1`.
 enum Narration {
     static func mail(_ bytes: [UInt8]) -> String {
         guard let message = try? PeerMessage(decoding: bytes.span), let body = message.body else {

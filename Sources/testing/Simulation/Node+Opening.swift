@@ -6,7 +6,7 @@ import WAL
 
 // How a member begins, from what its disk holds: as `Opened` of martlet-store does it.
 extension Node {
-    /// Why a member does not start.
+    /// Why a member fails to start.
     enum Refusal: Error {
         /// What it lacks cannot be had from others, or they cannot be asked.
         case damaged(String)
@@ -18,13 +18,13 @@ extension Node {
         case mistaken(String)
     }
 
-    /// What goes wrong while it reads.
+    /// Faults injected while a member starts.
     struct Trouble {
-        /// One segment is read as this.
+        /// Reading this segment returns these bytes.
         var misread: (segment: UInt64, bytes: [UInt8])?
-        /// Power fails once a damaged log was looked through.
+        /// Power fails after a damaged WAL has been scanned.
         var isCutShort = false
-        /// Damage to the state is noticed at once.
+        /// Database corruption is detected at startup.
         var findsRot = false
     }
 
@@ -55,7 +55,7 @@ extension Node {
         _ trouble: Trouble, _ chance: inout Chance
     ) throws(Refusal) -> Recovered {
         guard let slots = slots.value else {
-            throw .damaged("the member's vote and term cannot be read")
+            throw .damaged("the member's term and vote are unreadable")
         }
         let tables = engine.isDoubted ? engine.standIn : engine.durable
         let recovery = WAL.recover(
@@ -73,12 +73,12 @@ extension Node {
         case .damaged(let damage):
             guard isHurt else { throw .mistaken("\(damage)") }
             recovered = try mend(damage, slots, tables, trouble, &chance)
-        case .foreign, .newerFormat: throw .damaged("its log is taken for another's: \(recovery)")
+        case .foreign, .newerFormat: throw .damaged("its WAL is reported as foreign: \(recovery)")
         }
         guard engine.isDoubted else { return recovered }
         guard recovered.hasOtherVoters(than: identity.member),
             recovered.records.first?.index ?? 0 <= MVCC(tables: tables).mark.index + 1
-        else { throw .damaged("nobody can give it another state") }
+        else { throw .damaged("no peer can replace its database") }
         return recovered
     }
 
@@ -99,7 +99,7 @@ extension Node {
                 (Recovered(journal, records, slots, tables), writes, false)
             }
         guard isWhole || recovered.hasOtherVoters(than: identity.member) else {
-            throw .damaged("\(damage), and there is nobody else")
+            throw .damaged("\(damage), and there is no peer to repair from")
         }
         if trouble.isCutShort {
             log.crash(during: writes, &chance)

@@ -1,28 +1,28 @@
 import Wire
 
-/// How a client has its writes carried out once: it gives each a number, and asks again with the same
-/// number until it knows what came of it.
+/// A client's session for exactly-once writes. Each write gets a sequence number and is retried
+/// with that number until its outcome is known.
 struct Notebook {
     struct Entry {
         let sequence: Int64
         let request: Request
-        /// The operation that is under way for it.
+        /// The operation in flight for this write.
         var attempt: Int?
     }
 
-    /// Nil while there is none.
+    /// The session id, if there is a session.
     var session: Int64?
-    /// The operation that opens it, until it is known to be open.
+    /// The operation that is opening the session.
     var opening: Int?
     var isOpen = false
     private(set) var entries: [Entry] = []
-    /// The one that was known last.
+    /// The most recently completed write.
     private var done: Entry?
     private var last: Int64 = 0
 
     var isFull: Bool { entries.count >= 4 }
 
-    /// Of an entry that nobody works on.
+    /// The index of a write with no operation in flight.
     var idle: Int? { entries.firstIndex { $0.attempt == nil } }
 
     mutating func add(_ request: Request) {
@@ -36,26 +36,26 @@ struct Notebook {
             acknowledgedBelow: entries[0].sequence, request: entries[place].request)
     }
 
-    /// A copy of a request that is long answered, late on its way.
+    /// A delayed duplicate of a completed write.
     var straggler: Once? {
         done.map { Once(session: session!, sequence: $0.sequence, request: $0.request) }
     }
 
-    /// Everything below the oldest open entry is known.
+    /// A keep-alive that acknowledges everything before the oldest pending write.
     var renewal: Once {
         Once(session: session!, acknowledgedBelow: entries.first?.sequence ?? last + 1)
     }
 
     mutating func attempt(_ place: Int, by operation: Int) { entries[place].attempt = operation }
 
-    /// What came of an operation; `isFinal` when asking again would tell nothing new.
+    /// Ends an attempt. `isFinal` means that a retry would return the same result.
     mutating func settle(_ operation: Int, isFinal: Bool) {
         guard let place = entries.firstIndex(where: { $0.attempt == operation }) else { return }
         if isFinal { done = entries.remove(at: place) } else { entries[place].attempt = nil }
     }
 }
 
-/// The locks that a client believes to hold.
+/// The locks that a client believes it holds.
 struct Holdings {
     struct Hold {
         var name: [UInt8]

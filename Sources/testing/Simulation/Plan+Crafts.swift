@@ -1,26 +1,26 @@
 import Base
 
-/// What clients do besides single requests: things that take several steps, or several clients.
+/// Client workloads beyond single requests, which take several steps or several clients.
 enum Craft: String, CaseIterable {
-    /// Has writes carried out once, asking again until it knows.
+    /// Exactly-once writes, retried until the outcome is known.
     case once
-    /// Stands in line for locks and elections, and writes under their protection.
+    /// Locks and elections, and writes fenced by them.
     case locks
-    /// Changes the directory tree, looks at it and watches it.
+    /// Writes, reads and watches on the directory tree.
     case tree
-    /// Keeps many leases alive at once.
+    /// Batched lease keep-alives.
     case renewals
-    /// Sifts what watches tell, and asks them how far they are.
+    /// Watch filters and progress requests.
     case filters
-    /// Writes many keys at once.
+    /// Transactions that write many keys.
     case bulk
 }
 
 extension Plan {
-    /// Which crafts there are in a world, and how often a client turns to them. Each is drawn from a
-    /// stream of its own, so that another craft shifts none.
+    /// Which scenarios a run includes, and how often. Each has its own random generator, so adding
+    /// one does not affect the others.
     struct Crafts {
-        /// Percent of all steps.
+        /// The percentage of client steps that run a scenario.
         var share: UInt64
         /// In the order of `Craft`.
         private var weights: [UInt64]
@@ -31,7 +31,7 @@ extension Plan {
             share = chance.pick([0, 15, 30, 60])
             weights = Craft.allCases.map { craft in
                 var chance = Chance(seed: seed, name: "plan.crafts.\(craft.rawValue)")
-                // Many keys take the checkers long.
+                // Bulk writes are slow to check.
                 let isThere = craft == .bulk ? chance.once(in: 10) : chance.coin()
                 return isThere ? chance.draw(1...4) : 0
             }
@@ -43,7 +43,7 @@ extension Plan {
             share > 0 && weights[Craft.allCases.firstIndex(of: craft)!] > 0
         }
 
-        /// Nil when it is the turn of a single request.
+        /// The next scenario, or nil for a single request.
         func next(_ chance: inout Chance) -> Craft? {
             guard share > 0, chance.below(100) < share else { return nil }
             var draw = chance.below(total)

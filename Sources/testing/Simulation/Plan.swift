@@ -67,7 +67,7 @@ package struct Plan {
         network = Network.Rates(&chance)
         disk = Plan.disk(&chance)
         faults = FaultRates(weather, options.seed)
-        for fault in Fault.allCases where options.without.contains("\(fault)") {
+        for fault in Fault.allCases where options.without.contains(where: fault.isNamed) {
             faults.omit(fault)
         }
         work = WorkRates(&chance)

@@ -36,8 +36,8 @@ package struct Recorded: Equatable, Sendable {
 
     /// One line for people.
     package var text: String {
-        "\(operations) operations, \(unknown) of unknown outcome (\(placed) happened), \(revisions) "
-            + "revisions, \(tellings) answers to watches: "
-            + (violation.map { "broken: \($0.text)" } ?? "all promises were kept")
+        "\(operations) operations, \(unknown) of unknown outcome (\(placed) applied), \(revisions) "
+            + "revisions, \(tellings) watch responses: "
+            + (violation.map { "violation: \($0.text)" } ?? "all checks passed")
     }
 }

@@ -75,11 +75,11 @@ struct RecordedCheck {
     private mutating func sort(_ operation: Operation, _ reply: Reply) throws(Violation) {
         guard reply.revision <= ledger.last else {
             throw Violation(
-                "\(name(operation.id)) was told of revision \(reply.revision), which was never "
-                    + "made: \(ledger.last) is the last")
+                "\(name(operation.id)) returned revision \(reply.revision), which never "
+                    + "existed: the latest is \(ledger.last)")
         }
         guard reply.revision >= 1 else {
-            throw Violation("\(name(operation.id)) was told of revision \(reply.revision)")
+            throw Violation("\(name(operation.id)) returned revision \(reply.revision)")
         }
         guard operation.request.isCommand else { return }
         guard reply.tellsOfWrites else {
@@ -110,11 +110,11 @@ struct RecordedCheck {
         try grantWhatIsUsed(by: id, at: revision)
         let due = carryOut(id)
         guard case .success(let due) = due, due == reply else {
-            throw Violation("\(name(id)) answered \(reply), but \(due) is due")
+            throw Violation("\(name(id)) answered \(reply), expected \(due)")
         }
         guard ledger.agrees(model.events(at: revision), at: revision) else {
             throw Violation(
-                "\(name(id)) made revision \(revision), but watches were told of "
+                "\(name(id)) made revision \(revision), but watches received "
                     + "\(ledger[revision]) there")
         }
     }
@@ -147,7 +147,7 @@ struct RecordedCheck {
         guard case .answered(let reply) = self[id].outcome else { return }
         let due = carryOut(id)
         guard case .success(let due) = due, due == reply, model.revision == revision else {
-            throw Violation("\(name(id)) answered \(reply), but \(due) is due")
+            throw Violation("\(name(id)) answered \(reply), expected \(due)")
         }
     }
 

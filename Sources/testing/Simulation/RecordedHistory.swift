@@ -49,7 +49,7 @@ struct RecordedHistory {
         let method = Wire::Method(rawValue: number)
         let asked = try line.bytes("request")
         guard let request = Request(method, asked.span) else {
-            throw RecordedFault("there is no request of method \(number) in it")
+            throw RecordedFault("invalid request for method \(number)")
         }
         var operation = Operation(
             id: operations.count + 1, client: Int(clamping: try line.needed("client")),
@@ -58,7 +58,7 @@ struct RecordedHistory {
         case "ok":
             let answered = try line.bytes("reply")
             guard let reply = Reply(method, answered.span) else {
-                throw RecordedFault("there is no answer of method \(number) in it")
+                throw RecordedFault("invalid response for method \(number)")
             }
             operation.completed = try line.moment("end")
             operation.outcome = .answered(reply)
@@ -89,7 +89,7 @@ struct RecordedHistory {
                 : .told(try WatchResponse(decoding: body.span))
             tellings.append(Telling(watch: watch, at: at, what: what))
         } catch {
-            throw RecordedFault("there is no message of a watch in it")
+            throw RecordedFault("invalid watch message")
         }
     }
 }

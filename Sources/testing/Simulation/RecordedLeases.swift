@@ -67,13 +67,13 @@ struct RecordedLeases {
     /// Its keys were deleted at a revision that was seen by `now` at the latest.
     mutating func ended(_ id: Int64, at revision: Int64, seen now: Moment) throws(Violation) {
         guard let entry = table[id] else {
-            throw Violation("lease \(id) ended although nobody was granted it")
+            throw Violation("lease \(id) ended but was never granted")
         }
         if !mayBeRevoked(id, by: now), let last = entry.renewals.max(),
             now < last + .seconds(entry.ttl)
         {
             throw Violation(
-                "lease \(id) of \(entry.ttl) s was asked for or kept alive at \(last) and had "
+                "lease \(id) of \(entry.ttl) s was requested or renewed at \(last) and had "
                     + "ended at \(now), before \(last + .seconds(entry.ttl))")
         }
         table[id]!.end = revision
@@ -98,7 +98,7 @@ struct RecordedLeases {
             let entry = table[id], let granted = entry.granted, granted < operation.invoked,
             !mayBeRevoked(id, by: now), let due = life(id, entry, at: now), now < due
         else { return }
-        throw Violation("\(name) was told at \(now) that lease \(id) has ended, before \(due)")
+        throw Violation("\(name) reported at \(now) that lease \(id) has ended, before \(due)")
     }
 
     private func checkLiving(
@@ -107,7 +107,7 @@ struct RecordedLeases {
         if case .revoke = operation.request { return }
         for id in operation.request.usedLeases {
             guard let entry = table[id] else {
-                throw Violation("\(name) uses lease \(id), which nobody was granted")
+                throw Violation("\(name) uses lease \(id), which was never granted")
             }
             if let end = entry.end, revision >= end {
                 throw Violation(
@@ -125,7 +125,7 @@ struct RecordedLeases {
         var listed: Set<Int64> = []
         for id in response.ids {
             guard let entry = table[id], entry.invoked <= now else {
-                throw Violation("\(name) lists lease \(id), which nobody was granted")
+                throw Violation("\(name) lists lease \(id), which was never granted")
             }
             if let dead = entry.dead, dead < invoked {
                 throw Violation("\(name) lists lease \(id), which had ended by \(dead)")
@@ -141,7 +141,7 @@ struct RecordedLeases {
             guard let granted = entry.granted, granted < invoked, !mayBeRevoked(id, by: now),
                 let due = life(id, entry, at: invoked), now < due
             else { continue }
-            throw Violation("\(name) does not list lease \(id), which lives until \(due)")
+            throw Violation("\(name) does not list lease \(id), which is alive until \(due)")
         }
     }
 }

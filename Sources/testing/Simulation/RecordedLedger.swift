@@ -33,7 +33,7 @@ struct RecordedLedger {
         }
         for revision in stride(from: Int64(2), through: last, by: 1) {
             guard let events = known[revision] else {
-                throw Violation("no watch of all keys was told of revision \(revision)")
+                throw Violation("no watch of all keys received revision \(revision)")
             }
             happened.append(events)
         }

@@ -9,23 +9,23 @@ struct RecordedLine {
 
     init(_ text: ArraySlice<UInt8>) throws(RecordedFault) {
         var reader = Reader(rest: text)
-        guard reader.take("{") else { throw RecordedFault("it does not begin with '{'") }
+        guard reader.take("{") else { throw RecordedFault("expected '{'") }
         while !reader.take("}") {
             if !(numbers.isEmpty && words.isEmpty), !reader.take(",") {
-                throw RecordedFault("a comma is missing")
+                throw RecordedFault("expected ','")
             }
             guard let name = reader.word(), reader.take(":") else {
-                throw RecordedFault("a name is missing")
+                throw RecordedFault("expected a field name")
             }
             if let number = reader.number() {
                 numbers[name] = number
             } else if let word = reader.word() {
                 words[name] = word
             } else {
-                throw RecordedFault("'\(name)' is neither a whole number nor a plain string")
+                throw RecordedFault("'\(name)' is neither an integer nor a plain string")
             }
         }
-        guard reader.isAtEnd else { throw RecordedFault("something follows the object") }
+        guard reader.isAtEnd else { throw RecordedFault("trailing data after the object") }
     }
 
     func number(_ name: String) -> UInt64? { numbers[name] }
@@ -44,7 +44,9 @@ struct RecordedLine {
     func bytes(_ name: String) throws(RecordedFault) -> [UInt8] {
         guard let word = words[name] else { throw RecordedFault("'\(name)' is missing") }
         let digits = Array(word.utf8)
-        guard digits.count.isMultiple(of: 2) else { throw RecordedFault("'\(name)' is cut off") }
+        guard digits.count.isMultiple(of: 2) else {
+            throw RecordedFault("'\(name)' has an odd number of digits")
+        }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(digits.count / 2)
         for place in stride(from: 0, to: digits.count, by: 2) {

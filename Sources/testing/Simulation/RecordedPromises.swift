@@ -24,8 +24,8 @@ extension RecordedCheck {
         }
         guard case .success(let due) = due, due == reply else {
             throw Violation(
-                "\(name(operation.id)), asked \(operation.request), answered \(reply), but \(due) "
-                    + "is due")
+                "\(name(operation.id)), asked \(operation.request), answered \(reply), "
+                    + "expected \(due)")
         }
     }
 
@@ -38,7 +38,7 @@ extension RecordedCheck {
         let due = model.keys(of: request.id, at: response.header?.revision ?? 0)
         guard response.keys == due else {
             throw Violation(
-                "\(name(id)) says that lease \(request.id) has \(response.keys.count) keys; it has "
+                "\(name(id)) reports that lease \(request.id) has \(response.keys.count) keys, expected "
                     + "\(due.count)")
         }
     }
@@ -55,13 +55,13 @@ extension RecordedCheck {
             }
             guard !isTrue else { return }
             throw Violation(
-                "\(name(operation.id)) was told that revision \(request.revision) is compacted, "
-                    + "but nobody asked for that")
+                "\(name(operation.id)) reported that revision \(request.revision) is compacted, "
+                    + "but no client requested that")
         case .futureRevision
         where !request.serializable && request.revision <= ledger.last
             && ledger.seen(request.revision) < operation.invoked:
             throw Violation(
-                "\(name(operation.id)) was told that revision \(request.revision) is in the "
+                "\(name(operation.id)) reported that revision \(request.revision) is in the "
                     + "future, but it had been seen before")
         default: return
         }
@@ -116,12 +116,12 @@ extension RecordedCheck {
             record?.forgetPart()
             guard record?.next == request.startRevision else {
                 throw Violation(
-                    "it goes on at revision \(request.startRevision), where "
-                        + "\(record?.next ?? 0) is next")
+                    "it resumes at revision \(request.startRevision), expected "
+                        + "\(record?.next ?? 0)")
             }
         case .told(let answer): try record?.receive(answer, model)
         case .through(let revision):
-            guard let record, record.next > 0 else { throw Violation("it never began") }
+            guard let record, record.next > 0 else { throw Violation("it was never created") }
             try record.checkComplete(through: revision, model)
         }
     }

@@ -22,7 +22,7 @@ extension RecordedCheck {
             self[id].invoked <= seen && wouldMake(id, revision)
         }
         guard let first = candidates.first else {
-            throw early ?? Violation("revision \(revision), \(events), was made by nobody")
+            throw early ?? Violation("revision \(revision), \(events), was made by no request")
         }
         matching.add(revision, candidates)
         placed += 1
@@ -49,7 +49,7 @@ extension RecordedCheck {
                 "\(name(twice)) made revision \(made[twice]!), and revision \(revision) shows it "
                     + "again")
         }
-        throw Violation("revision \(revision), \(ledger[revision]), was made by nobody")
+        throw Violation("revision \(revision), \(ledger[revision]), was made by no request")
     }
 
     /// Whether a command, carried out next, makes just what a revision shows.
@@ -94,7 +94,7 @@ extension RecordedCheck {
         else { return }
         made[id] = revision
         guard case .success(let due) = outcome, due == reply else {
-            throw Violation("\(name(id)) answered \(reply), but \(outcome) is due")
+            throw Violation("\(name(id)) answered \(reply), expected \(outcome)")
         }
     }
 
@@ -108,7 +108,7 @@ extension RecordedCheck {
             return
         }
         guard self[id].invoked <= ledger.seen(revision) else {
-            throw Violation("revision \(revision) shows lease \(lease) before it was asked for")
+            throw Violation("revision \(revision) shows lease \(lease) before it was requested")
         }
         placed += 1
         _ = carryOut(id)

@@ -45,16 +45,16 @@ package struct Replay {
                 "member '\(member)' (\(version)): \(events) events in \(turns) turns over "
                 + "\(Moment(nanoseconds: span.nanoseconds)) s"
             switch outcome {
-            case .same: return "\(what), from its start: all decided again as they were"
+            case .same: return "\(what), replayed from startup: identical results"
             case .differs(let turn, let after):
                 return "\(what): turn \(turn), at +\(Moment(nanoseconds: after.nanoseconds)) s, "
-                    + "decides otherwise now"
+                    + "diverges from the recording"
             case .sameUntilGap(let turn):
-                return "\(what), from its start: decided again as they were up to turn \(turn), "
-                    + "before something that is not recorded, such as a password"
+                return "\(what), replayed from startup: identical results up to turn \(turn), "
+                    + "where an input such as a password was not recorded"
             case .checked:
-                return "\(what); what came before is lost, so they were not done again. Terms, "
-                    + "indices and digests agree"
+                return "\(what); not replayed, because the recording does not go back to startup. "
+                    + "Terms, indexes and digests are consistent"
             case .broken(let why): return "\(what): \(why)"
             }
         }
@@ -107,9 +107,9 @@ package struct Replay {
         for event in events {
             guard case .turn(_, let applied, let term, let digest) = event.what else { continue }
             if let last {
-                if term < last.term { return "the term falls from \(last.term) to \(term)" }
+                if term < last.term { return "the term decreases from \(last.term) to \(term)" }
                 if applied < last.applied {
-                    return "the applied index falls from \(last.applied) to \(applied)"
+                    return "the applied index decreases from \(last.applied) to \(applied)"
                 }
                 if applied == last.applied, digest != last.digest {
                     return "the state changes at index \(applied) without an entry"
@@ -141,7 +141,7 @@ package struct Replay {
 
     private mutating func doAgain(since start: Instant) {
         guard begin() else {
-            report.outcome = .broken("its start does not fit together")
+            report.outcome = .broken("the recorded startup state is inconsistent")
             return
         }
         var turn = 0
@@ -308,7 +308,7 @@ extension RecordedEvent {
                 + "\(body.count) bytes"
         case .secret(let session, let stream, let method, let length):
             "request of \(RecordedEvent.name(session)) call \(stream): \(RecordedEvent.name(method)), "
-                + "\(length) bytes that are secret"
+                + "\(length) bytes, redacted"
         case .snapshotRead(let transfer, let records, let last):
             "snapshot \(String(transfer, radix: 16)) read: \(records.count) bytes"
                 + (last ? ", the last" : "")
@@ -333,7 +333,7 @@ extension RecordedEvent {
 
     private static func describe(_ bytes: [UInt8]) -> String {
         guard let message = try? PeerMessage(decoding: bytes.span), let body = message.body else {
-            return "message that is none, \(bytes.count) bytes"
+            return "malformed message, \(bytes.count) bytes"
         }
         return "message of \(String(message.from, radix: 16)) term \(message.term): "
             + "\("\(body)".prefix(160))"

@@ -72,8 +72,8 @@ package struct Shrink {
     }
 
     private mutating func omitFaults() {
-        for fault in Simulation.faults where !smallest.without.contains(fault) {
-            attempt { $0.without.append(fault) }
+        for fault in Fault.allCases where !smallest.without.contains(where: fault.isNamed) {
+            attempt { $0.without.append(fault.name) }
         }
     }
 

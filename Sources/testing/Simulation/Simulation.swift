@@ -1,23 +1,27 @@
-package import Base
-/// A world in which nothing is left to chance, and everything goes wrong.
+/// Deterministic simulation testing of a store cluster.
 ///
-/// Picture a model railway with a box of accidents. The engines are real: every member runs the very
-/// `Store` that production runs. Rails, signals and weather are made of one number, the seed: when
-/// messages arrive and which are lost, when power fails and which sectors of an unsynced write survive,
-/// what clients ask and when they hang up. Observers stand at every crossing and compare what they see
-/// with what was promised. When something is wrong, the seed brings the same accident back.
+/// Each member runs the production `Store` state machine, with its Raft, WAL and MVCC. The network,
+/// disks, clocks and clients are models: `martlet-store`, `Disk` and LMDB are not exercised. One
+/// seed determines message delays and losses, power failures and which sectors of an unsynced write
+/// survive them, and the clients' requests and disconnects. Checkers compare what they observe with
+/// the store's guarantees, and the seed reproduces any failure. `Simulation.run` is the entry
+/// point, and `World` holds the event loop.
+///
+/// `Recorded` checks client histories from real clusters, and `Replay` replays flight recordings.
 ///
 /// Invariants:
-/// - The same seed and options make the same run, to the byte of its trace, in debug and in release.
-/// - Each part draws from a stream of chance of its own, so that a draw here never shifts one there.
-/// - The checkers know the protocol (`Wire`) and the promises, not how the store keeps them.
-/// - A fault is never worse than what the store's promises cover; what is broken can be healed. Some
-///   worlds are beyond repair: there the cluster may stop, but what it says must be right.
+/// - The same seed and options produce the same trace, byte for byte, in debug and release builds.
+/// - Each component has its own random generator, so a draw in one never shifts those in another.
+/// - The checkers know the protocol (`Wire`) and the guarantees, not how the store implements them.
+/// - Faults stay within what the store is designed to survive, except in "beyond repair" runs.
+///   There the cluster may become unavailable, but must never return a wrong answer.
 ///
-/// To make it harsher: another `Fault` and its habit; another way to lose bytes in `LogDisk`; another
-/// `Craft` of clients; another promise in `Checkers`.
+/// To extend it, add a `Fault`, a way to lose data in `LogDisk`, a client `Craft`, or a checker in
+/// `Checkers`.
 ///
-/// Imports: `Store` and its cores, `Wire`, `Base`. Never: `EventLoop`, files, sockets, clocks, threads.
+/// Imports: `Store`, `Raft`, `MVCC`, `WAL`, `Wire`, `Base`. Never: `EventLoop`, files, sockets,
+/// clocks, threads.
+package import Base
 import Store
 
 package struct Simulation {
@@ -94,7 +98,12 @@ package struct Simulation {
     /// How many members and clients a world may have.
     package static let members = Limits.members
     package static let clients = Limits.clients
-    package static let faults = Fault.allCases.map { "\($0)" }
+    package static let faults = Fault.allCases.map(\.name)
+
+    /// Whether `name` is the name or an alias of a fault.
+    package static func isFault(_ name: String) -> Bool {
+        Fault.allCases.contains { $0.isNamed(name) }
+    }
 
     package static func run(_ options: Options) -> Report {
         let world = World(options)

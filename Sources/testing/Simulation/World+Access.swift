@@ -85,14 +85,14 @@ extension World {
     func checkSight(_ caller: Caller, _ claims: [Claim], since entry: Int) throws(Violation) {
         guard let user = caller.user else { return }
         guard ledger.mayHave(refused: false, user, claims, since: entry) else {
-            throw Violation("\(user) is shown what it may not see: \(claims)")
+            throw Violation("\(user) received data that it may not see: \(claims)")
         }
     }
 
     /// A caller was told that it may not see something.
     func checkBlindness(_ caller: Caller, _ claims: [Claim]) throws(Violation) {
         guard ledger.mayHave(refused: true, caller.user, claims, since: 0) else {
-            throw Violation("\(caller.user ?? "nobody") may see \(claims), and is refused")
+            throw Violation("\(caller.user ?? "nobody") may see \(claims), but was refused")
         }
     }
 }

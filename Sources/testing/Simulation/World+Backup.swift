@@ -21,14 +21,14 @@ extension World {
             do throws(SnapshotCodec.Fault) {
                 try SnapshotCodec.restore(chunk: box.span, into: tables)
             } catch {
-                throw Violation("a part of a backup of \(node.identity.name) is none: \(error)")
+                throw Violation("a backup of \(node.identity.name) has an invalid part: \(error)")
             }
         }
         var state = Store::Replay(cluster: World.cluster, tables: tables)
         guard state.mark == Mark(index: head.index, term: head.term), state.digest == head.digest,
             state.revision.rawValue == head.revision
         else {
-            throw Violation("a backup of \(node.identity.name) is not the state that it promises")
+            throw Violation("a backup of \(node.identity.name) does not match its header")
         }
         let founder = founder(of: World.cluster + 1, &state, tables, head)
         do throws(Node.Refusal) {
@@ -116,7 +116,7 @@ extension World {
         let request = PutRequest(key: Array("restored".utf8), value: [1])
         let answer = try alone(founder, .put, request.encoded) { _ in }
         guard let reply = Reply(.put, answer.span), reply.revision > ledger.model.revision else {
-            throw Violation("a restored cluster answers a write as of the past")
+            throw Violation("a restored cluster gives a write an old revision")
         }
     }
 

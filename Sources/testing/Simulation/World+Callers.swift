@@ -15,7 +15,7 @@ extension World {
     func think(caller index: Int) {
         let caller = callers[index]
         trace.note(.think, now, (UInt64(index), UInt64(caller.open.count))) {
-            "client \(index) thinks"
+            "client \(index) picks its next step"
         }
         if caller.session == nil {
             connect(caller, to: caller.chance.draw(0...nodes.count - 1))
@@ -309,7 +309,7 @@ extension World {
         case (.administration, .response), (.administration, .error):
             caller.end(stream)
             administered(type == .error ? error(body) : WireError())
-        default: throw Violation("a \(type) came on stream \(stream), where none belongs")
+        default: throw Violation("a \(type) came on stream \(stream), where none is expected")
         }
     }
 

@@ -148,7 +148,8 @@ extension World {
     /// From now on every watch that was asked owes a mark, unless it has ended.
     func marked(_ streams: [UInt32], _ body: [UInt8], _ caller: Caller) throws(Violation) {
         guard let answer = try? WatchProgressResponse(decoding: body.span) else {
-            throw Violation("client \(caller.index) asked for marks, and the answer does not parse")
+            throw Violation(
+                "client \(caller.index) got a watch progress response that does not parse")
         }
         var owed = 0
         for stream in streams {
@@ -158,7 +159,8 @@ extension World {
         }
         guard answer.watches >= owed else {
             throw Violation(
-                "client \(caller.index) is promised marks on \(answer.watches) watches of \(owed)")
+                "client \(caller.index) got a progress watch count of \(answer.watches), expected \(owed)"
+            )
         }
     }
 

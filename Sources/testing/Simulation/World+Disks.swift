@@ -303,7 +303,7 @@ extension Node.Outcome {
         switch self {
         case .done(let events):
             events.isEmpty ? "done" : events.map(\.summary).joined(separator: ", ")
-        case .noSpace: "finds no room"
+        case .noSpace: "runs out of space"
         case .broken: "fails"
         }
     }

@@ -90,7 +90,7 @@ extension World {
         guard !node.isRetired, !node.isFrozen else { return }
         node.settings.supportedVersion = old.isEmpty ? .first : .newest
         trace.note(.fault, now, (UInt64(node.index), old.isEmpty ? 1 : 0)) {
-            "  \(node.index + 1): \(old.isEmpty ? "tries an older program" : "has a newer program")"
+            "  \(node.index + 1): \(old.isEmpty ? "tries a downgrade" : "is upgraded")"
         }
         crash(node)
         schedule.add(

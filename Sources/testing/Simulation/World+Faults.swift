@@ -22,7 +22,7 @@ extension World {
 
     func strike(_ fault: Fault) {
         guard !isHealed else { return }
-        trace.note(.fault, now, (UInt64(nodes.count), UInt64(fault.rawValue))) { "> \(fault)" }
+        trace.note(.fault, now, (UInt64(nodes.count), UInt64(fault.rawValue))) { "> \(fault.name)" }
         from(fault) {
             perform(fault)
             plan(fault)

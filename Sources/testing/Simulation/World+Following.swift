@@ -77,7 +77,7 @@ extension World {
         switch caller.followings[place]!.record {
         case .tree(var record):
             guard case .tree(let answer)? = Reply(.tree, body.span) else {
-                throw Violation("an event of the tree does not parse")
+                throw Violation("a tree event does not parse")
             }
             try record.receive(answer, isLast: isLast, ledger.tree)
             let request = TreeRequest(
@@ -87,7 +87,7 @@ extension World {
             caller.followings[place]!.record = .tree(record)
         case .election(var record):
             guard !isLast, let answer = try? ElectionLeaderResponse(decoding: body.span) else {
-                throw Violation("word of an election does not parse, or ends it")
+                throw Violation("an election event does not parse, or ends the stream")
             }
             try record.receive(answer, ledger.model)
             try checkSight(
@@ -116,7 +116,7 @@ extension World {
                 try checkBlindness(caller, [.line(record.name, .read)])
             }
         case .versionTooLow, .noLeader, .overloaded, .deadlineExceeded: return
-        default: throw Violation("client \(caller.index) stops following for \(error)")
+        default: throw Violation("client \(caller.index) lost its stream with \(error)")
         }
     }
 

@@ -144,7 +144,7 @@ extension World {
     /// Why the world has not come to rest yet; nil when it has.
     private var unrest: String? {
         guard probe.isCommitted else { return "no write was committed" }
-        guard let ids = leaderMembers else { return "nobody leads" }
+        guard let ids = leaderMembers else { return "there is no leader" }
         for id in ids where !isLost(id) {
             guard Int(id.rawValue) <= nodes.count else { return "m\(id.rawValue) never joined" }
             let node = nodes[Int(id.rawValue) - 1]
@@ -161,7 +161,7 @@ extension World {
                 return "\(node.identity.name) has more to apply"
             }
         }
-        if lingers, ledger.leases.living(ttl: 6) > 0 { return "short leases live" }
+        if lingers, ledger.leases.living(ttl: 6) > 0 { return "short leases have not expired" }
         for caller in callers {
             for stream in caller.open {
                 if case .operation(let id, _)? = caller[stream] {
@@ -169,10 +169,10 @@ extension World {
                 }
             }
             if let place = laggard(caller) {
-                return "client \(caller.index) was not told all that it follows at \(place)"
+                return "client \(caller.index) has undelivered events on stream \(place)"
             }
             if let place = lag(caller) {
-                return "watch \(place) of client \(caller.index) has not been told all"
+                return "watch \(place) of client \(caller.index) has undelivered events"
             }
         }
         return nil
@@ -206,7 +206,7 @@ extension World {
         }
         try restore()
         trace.note(.end, now, (ledger.model.revision.magnitude, UInt64(ledger.count))) {
-            "all is well at revision \(ledger.model.revision), entry \(ledger.count)"
+            "converged at revision \(ledger.model.revision), entry \(ledger.count)"
         }
         sumUp()
     }
@@ -229,14 +229,14 @@ extension World {
         let reply = try ask(node, alone: .range(request))
         guard case .success(reply) = pairs else {
             throw Violation(
-                "\(node.identity.name) has other pairs than it should: \(reply) instead of "
+                "\(node.identity.name) has the wrong pairs: \(reply) instead of "
                     + "\(pairs)")
         }
         let look = TreeRequest(path: [0x2F], recursive: true, serializable: true)
         guard case .tree(let tree) = try ask(node, alone: .tree(look)),
             let due = ledger.tree.look(look, at: ledger.tree.index),
             tree.isSame(as: due, after: ledger.tree.since(ledger.tree.index, now))
-        else { throw Violation("\(node.identity.name) has another tree than it should") }
+        else { throw Violation("\(node.identity.name) has the wrong tree") }
     }
 
     /// What a member answers from what it has.

@@ -37,7 +37,7 @@ extension World {
         planTurn(node)
     }
 
-    /// The node if it is in this life and awake; frozen ones get the happening later.
+    /// The node if it is in this life and awake; frozen ones get the event later.
     func awake(_ index: Int, _ life: UInt64, _ happening: Happening) -> Node? {
         let node = nodes[index]
         guard node.isUp, node.life == life else { return nil }
@@ -68,7 +68,7 @@ extension World {
         step(node, .tick)
         node.idleTicks += 1
         guard node.idleTicks < Limits.idleTicks else {
-            throw Violation("m\(index + 1) asks for ticks in the past over and over")
+            throw Violation("m\(index + 1) repeatedly requests ticks in the past")
         }
     }
 
@@ -188,7 +188,7 @@ extension World {
     func restart(_ index: Int) throws(Violation) {
         guard !nodes[index].isUp, !nodes[index].isRetired else { return }
         guard !isTooOld(nodes[index]) else {
-            return takeBack(nodes[index], "refuses a state of a later version")
+            return takeBack(nodes[index], "refuses data of a newer version")
         }
         try start(index)
     }

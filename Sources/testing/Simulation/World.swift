@@ -3,14 +3,14 @@ import Raft
 import Store
 import Wire
 
-/// Something that is going to happen.
+/// A scheduled simulation event.
 enum Happening {
     case tick(node: Int, life: UInt64, number: UInt64)
     case turn(node: Int, life: UInt64)
     case logDone(node: Int, life: UInt64, work: UInt64)
     case stateDone(node: Int, life: UInt64)
     case scrubDone(node: Int, life: UInt64)
-    /// Jobs that found no room are tried again.
+    /// Retries the jobs that failed on a full disk.
     case retry(node: Int, life: UInt64)
     case endDiskFault(node: Int, Fault)
     case message(from: Int, to: Int, connection: UInt32, bytes: [UInt8])
@@ -22,14 +22,14 @@ enum Happening {
     case giveUp(session: Int, stream: UInt32)
     case fault(Fault)
     case restart(node: Int)
-    /// A member ends, and is started again.
+    /// Stops a member and restarts it.
     case stop(node: Int, life: UInt64)
-    /// A frozen member goes on.
+    /// Resumes a frozen member.
     case thaw(node: Int, life: UInt64)
     case mend(pairs: [(from: Int, to: Int)])
-    /// Faults end; everything is put right.
+    /// Stops injecting faults and repairs everything.
     case heal
-    /// Looks whether the healed world has come to rest.
+    /// Checks whether the healed cluster has converged.
     case inspect
 }
 
@@ -123,7 +123,7 @@ final class World {
             now = time
             tally.events += 1
             guard tally.events < Limits.events else {
-                throw Violation("the world runs in circles: \(tally.events) events by \(now)")
+                throw Violation("the simulation is livelocked: \(tally.events) events by \(now)")
             }
             try happen(happening)
             if let planted { try look(for: planted) }
@@ -185,7 +185,7 @@ final class World {
     }
 }
 
-/// What a run saw, for people and for tests that want to know that rare things do happen.
+/// Counters of one run, for reports and for tests that check that rare events occur.
 package struct Tally: Equatable, Sendable {
     package var events: UInt64 = 0
     package var entries = 0
@@ -203,22 +203,22 @@ package struct Tally: Equatable, Sendable {
     package var replacements = 0
     package var refusedDowngrades = 0
     package var restorations = 0
-    /// Logs that were carried out again on the states beside them.
+    /// WALs that were replayed on top of their databases.
     package var replays = 0
     package var damages = 0
     package var scrubFinds = 0
-    /// Writes that were asked for again and not made again.
+    /// Retried writes that were deduplicated.
     package var repeated = 0
     package var locksHeld = 0
-    /// Indexes of the tree.
+    /// Changes to the directory tree.
     package var treeChanges: UInt64 = 0
-    /// For want of a right, and for a quota.
+    /// Requests rejected for lack of permission, and for exceeding a quota.
     package var denials = 0
     package var overQuota = 0
 
     package init() {}
 
-    /// Both together.
+    /// Adds the counters of another run.
     package static func += (left: inout Tally, right: Tally) {
         left.events += right.events
         left.entries += right.entries

@@ -3,8 +3,8 @@ import EventLoop
 import RPC
 import Wire
 
-/// Speaks etcd's API (etcdserverpb, rpc.proto) by gRPC, and costs little itself: headers are made once,
-/// and answers that say nothing new are counted and not read.
+/// A minimal client for etcd's gRPC API (etcdserverpb, rpc.proto). To keep its own cost low, it
+/// encodes headers once and does not decode unary responses.
 final class EtcdSpeaker: Speaker {
     private enum Method: String, CaseIterable {
         case put = "KV/Put"
@@ -17,10 +17,11 @@ final class EtcdSpeaker: Speaker {
 
     private let http: HTTP2
     private let headers: [Method: [UInt8]]
-    /// Streams that stay open for many questions.
+    /// The long-lived streams for watches and keep-alives.
     private var watches: UInt32?
     private var pulse: UInt32?
-    /// Answers to signs of life come in order; their calls are counted from the other end.
+    /// Keep-alive responses arrive in order. Their request ids count down to avoid clashing with
+    /// stream ids.
     private var nextPulse = UInt32.max
     private var answeredPulse = UInt32.max
     var onReady: () -> Void = {}
@@ -98,14 +99,14 @@ final class EtcdSpeaker: Speaker {
         return stream
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
     private func heard(_ stream: UInt32, _ message: Bytes) {
         guard stream == watches else {
             answeredPulse -= 1
-            // A lease that is gone has no time left.
+            // The response for an expired lease has no TTL.
             let lives = Fields.last(3, in: message) != nil
-            return onAnswer(answeredPulse + 1, lives ? nil : "a lease is gone")
+            return onAnswer(answeredPulse + 1, lives ? nil : "lease not found")
         }
         // WatchResponse: created 3, events 11.
         if Fields.eachValue(ofEvents: 11, in: message, onEvent) { return }
@@ -114,12 +115,12 @@ final class EtcdSpeaker: Speaker {
 
     private func ended(_ stream: UInt32, _ isAnswered: Bool) {
         guard stream != watches, stream != pulse else {
-            return onLost("the server ended a stream of answers")
+            return onLost("the server closed a response stream")
         }
-        onAnswer(stream, isAnswered ? nil : "the server answered with an error")
+        onAnswer(stream, isAnswered ? nil : "the server returned an error")
     }
 
-    // MARK: Bytes
+    // MARK: Encoding
 
     private static func put(_ key: [UInt8], _ value: [UInt8], to out: inout [UInt8]) {
         Hot.appendBytesField(field: 1, key.span, to: &out)
@@ -139,7 +140,8 @@ final class EtcdSpeaker: Speaker {
         Hot.appendBytesField(field: 2, operation.span, to: &out)
     }
 
-    /// HPACK (RFC 7541) without its table: POST and the scheme by their numbers, the rest spelled out.
+    /// HPACK (RFC 7541) without a dynamic table: the method and scheme are indexed, the rest are
+    /// literals.
     private static func headers(_ path: String, to server: String, _ isSecure: Bool) -> [UInt8] {
         var block: [UInt8] = [0x83, isSecure ? 0x87 : 0x86]
         func spell(_ name: [UInt8], _ value: String) {

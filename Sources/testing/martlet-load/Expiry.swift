@@ -69,7 +69,7 @@ final class Expiry {
 
     private func call<Request: WireMessage>(_ method: Method, _ request: Request) {
         guard connection?.open(method, { request.encode(into: &$0) }) != nil else {
-            return fail("a call could not be made")
+            return fail("cannot send a request")
         }
     }
 
@@ -83,7 +83,7 @@ final class Expiry {
 
     private func took(_ header: FrameHeader, _ body: Bytes) {
         guard header.type == .response else {
-            return fail((try? WireError(decoding: body))?.message ?? "a call failed")
+            return fail((try? WireError(decoding: body))?.message ?? "request failed")
         }
         switch header.method {
         case .leaseGrant:
@@ -120,7 +120,7 @@ final class Expiry {
     private func look(_ body: Bytes) {
         longestStatus = max(longestStatus, loop.now.since(statusSent))
         guard let status = try? StatusResponse(decoding: body) else {
-            return fail("a status does not parse")
+            return fail("cannot decode the status response")
         }
         if status.leases < plan.leases, firstGone == .zero { firstGone = loop.now }
         guard status.leases > 0 else {

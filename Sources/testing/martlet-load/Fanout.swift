@@ -51,7 +51,7 @@ final class Fanout {
             if !self.isOver { self.fail("connection lost: \(reason)") }
         }
         speaker.onAnswer = { _, fault in
-            if let fault { return self.fail("a call ended with an error: \(fault)") }
+            if let fault { return self.fail("request failed: \(fault)") }
             self.acknowledged += 1
             self.finishIfDone()
         }
@@ -77,7 +77,7 @@ final class Fanout {
     private func watch(on speaker: any Speaker) {
         guard asked < plan.watchers else { return }
         asked += 1
-        if !speaker.watch(Fanout.key) { fail("a watch could not be opened") }
+        if !speaker.watch(Fanout.key) { fail("cannot create a watch") }
     }
 
     private func watching(on speaker: any Speaker) {
@@ -131,7 +131,7 @@ final class Fanout {
         value.append(little: due.nanoseconds)
         value += [UInt8](repeating: 0x76, count: max(0, plan.valueSize - 8))
         guard writer?.ask(.put(key: Fanout.key, value: value)) != nil else {
-            return fail("a put could not be made")
+            return fail("cannot send a put")
         }
         puts += 1
     }

@@ -64,7 +64,7 @@ struct Figures {
         let client = Double(usage.own) / each
         let synced = syncs.map { round3(1000 * Double($0) / Double(max(1, load.answered))) }
         let syncsField = synced.map { "\"syncs_per_1000\":\($0)," } ?? ""
-        let syncsWords = synced.map { ", \($0) syncs/1,000" } ?? ""
+        let syncsWords = synced.map { ", \($0) fsyncs per 1,000 ops" } ?? ""
         (p50, p99) = (points[0], points[1])
         json =
             "{\"codec\":\"\(plan.language)\",\"shape\":\"\(plan.shape.rawValue)\",\"connections\":\(plan.connections),"
@@ -78,10 +78,10 @@ struct Figures {
             + "\"foreign_cores\":\(round3(foreign))}"
         words =
             "\(shape): \(Int(rate)) ops/s, p50 \(round3(points[0])) ms, p99 \(round3(points[1])) ms, "
-            + "p99.9 \(round3(points[2])) ms, longest without an answer \(round3(gap)) ms, "
+            + "p99.9 \(round3(points[2])) ms, longest gap between responses \(round3(gap)) ms, "
             + "errors \(load.errors)\(syncsWords)"
             + (counted ? ", server \(round3(server)) us/op" : "")
-            + ", client \(round3(client)) us/op, others used \(round3(foreign)) cores"
+            + ", client \(round3(client)) us/op, other processes used \(round3(foreign)) cores"
     }
 }
 

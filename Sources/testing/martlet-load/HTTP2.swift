@@ -17,7 +17,7 @@ final class HTTP2 {
         var message: [UInt8]?
     }
 
-    /// What waits for room.
+    /// A message that is waiting for the flow-control window.
     private struct Parcel {
         let stream: UInt32
         let bytes: [UInt8]
@@ -59,7 +59,7 @@ final class HTTP2 {
         self.stream = stream
         line = security.map { Line(stream, .caller, $0) }
         stream.onRead = { [unowned self] in receive($0) }
-        stream.onEnd = { [unowned self] _ in onLost("the server ended the connection") }
+        stream.onEnd = { [unowned self] _ in onLost("the server closed the connection") }
         stream.send { out in
             out += Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
             HTTP2.head(.settings, 0, length: 6, to: &out)
@@ -165,7 +165,7 @@ final class HTTP2 {
                 HTTP2.head(.ping, 0, flags: HTTP2.acknowledged, length: body.count, to: &out)
                 out.append(body)
             }
-        case .goAway: onLost("the server wants no more calls on this connection")
+        case .goAway: onLost("the server sent GOAWAY")
         case .window:
             let more = Int(HTTP2.word(body, at: 0) & 0x7FFF_FFFF)
             if number == 0 { room += more } else { exchanges[number]?.room += more }

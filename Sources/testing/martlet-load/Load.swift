@@ -4,35 +4,35 @@ import RPC
 import TLS
 import Wire
 
-/// What is asked for, again and again.
+/// The kind of load to generate.
 enum Shape: String, CaseIterable {
     case put
     case get
     case getSerializable = "get-serializable"
-    /// Ranges of 1,000 pairs.
+    /// Range reads of 1,000 keys.
     case range
-    /// Puts a key if it is there.
+    /// Puts a key if it exists.
     case txn
-    /// Nine gets to one put.
+    /// Nine gets per put.
     case mixed
-    /// Puts each key once, in order; ends when all are there.
+    /// Puts each key once, in order, then stops.
     case fill
-    /// Grants each lease once, in order; ends when all are there.
+    /// Grants each lease once, in order, then stops.
     case leaseGrant = "lease-grant"
-    /// Puts while members die: calls that fail and connections that are lost do not end it.
+    /// Puts that continue through failed requests and lost connections.
     case failover
-    /// A sign of life for one of the leases that were granted.
+    /// Keep-alives for leases granted earlier.
     case leaseKeepAlive = "lease-keepalive"
     /// Transactions of 4,096 assignments each, as the scheduler writes them.
     case plan
-    /// Many watches of one key, told of puts at a rate.
+    /// Many watches on one key that is put repeatedly.
     case watch
-    /// Many leases that are granted, kept alive, and end together.
+    /// Many leases that are granted, renewed once and expire together.
     case lease
 }
 
 extension Shape {
-    /// It ends when each was asked for once.
+    /// Whether the run ends after one request per key or lease.
     var isEachOnce: Bool { self == .fill || self == .leaseGrant }
 }
 
@@ -195,7 +195,7 @@ final class Load {
     private func ask(_ worker: Worker, due: Instant) {
         guard let question = question() else { return }
         guard let number = worker.speaker.ask(question) else {
-            return fail("a call could not be made", fatal: true)
+            return fail("cannot send a request", fatal: true)
         }
         worker.due.insert(number, due)
     }
@@ -264,7 +264,7 @@ final class Load {
         guard let due = worker.due.remove(number) else { return }
         answered += 1
         if let fault {
-            fail("a call ended with an error: \(fault)", fatal: false)
+            fail("request failed: \(fault)", fatal: false)
         } else if isMeasuring {
             latencies.add(loop.now.since(due))
             longestGap = max(longestGap, loop.now.since(lastAnswer))

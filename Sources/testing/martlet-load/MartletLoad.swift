@@ -1,3 +1,11 @@
+/// A load generator for the store and for etcd.
+///
+/// It measures throughput, latency and CPU time per operation. `Load` runs the request workloads,
+/// `Fanout` the watch workload and `Expiry` the lease workload. Each connection is a `Speaker`, for
+/// the native protocol or for etcd's gRPC API.
+///
+/// Imports: `RPC`, `Wire`, `TLS`, `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never:
+/// `Store`, or the `Client` library.
 import ArgumentParser
 import Base
 import EventLoop
@@ -8,9 +16,9 @@ import TLS
 struct MartletLoad: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-load",
-        abstract: "Loads a store and measures rate, latency and CPU per operation.",
+        abstract: "Benchmark a store: measure throughput, latency and CPU time per operation.",
         discussion: """
-            Every connection keeps 'depth' calls under way. Connections are spread over the hosts.
+            Each connection keeps --depth requests in flight. Connections are spread over the hosts.
 
               martlet-load put --host 127.0.0.1:2390 --connections 64 --depth 16
               martlet-load fill --host unix:m1.sock --keys 1000000 --depth 256
@@ -19,129 +27,142 @@ struct MartletLoad: ParsableCommand {
               martlet-load lease --leases 1000000 --ttl 30
               martlet-load put --codec etcd --host 127.0.0.1:2379 --connections 64
               martlet-load mixed --connections 10 --rate 20000
-              martlet-load put --connections 64 --depth 16 --plot put.svg --beside 127.0.0.1:2379
+              martlet-load put --connections 64 --depth 16 --plot put.svg --compare 127.0.0.1:2379
               martlet-load put --ca ca.crt --cert client-a.crt --key client-a.key
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "put, get, get-serializable, range (of 1,000), txn, mixed (nine gets to a put), fill (each key once), "
-                + "plan (4,096 assignments at once), failover (puts while members die), lease-grant (each once), "
-                + "lease-keepalive, watch, or lease."
+            "One of: put, get, get-serializable, range (1,000 keys), txn, mixed (nine gets per put), "
+                + "fill (put each key once), plan (transactions of 4,096 assignments), failover (puts that "
+                + "tolerate member failures), lease-grant (grant each lease once), lease-keepalive, watch, "
+                + "lease (mass expiry).", valueName: "workload"
         )
     )
     var shape = "put"
 
-    @Option(help: "What the store speaks: martlet, or etcd (gRPC).")
+    @Option(help: "Protocol: martlet, or etcd (gRPC).")
     var codec = "martlet"
 
     @Option(
         help: ArgumentHelp(
-            "Where the members are: host:port or unix:/path, with commas between.",
+            "Comma-separated member addresses, as host:port or unix:/path.",
             valueName: "addresses"))
     var host = "127.0.0.1:2390"
 
-    @Option(help: ArgumentHelp("Speak TLS, and trust this authority (PEM).", valueName: "file"))
+    @Option(help: ArgumentHelp("Use TLS and trust this CA certificate (PEM).", valueName: "file"))
     var ca: String?
 
-    @Option(help: ArgumentHelp("Our certificate, with TLS.", valueName: "file"))
+    @Option(help: ArgumentHelp("Client certificate (PEM). Requires --ca.", valueName: "file"))
     var cert: String?
 
-    @Option(help: ArgumentHelp("Its key.", valueName: "file"))
+    @Option(help: ArgumentHelp("Private key of the client certificate (PEM).", valueName: "file"))
     var key: String?
 
-    @Option(help: "How many connections.")
+    @Option(help: "Number of connections.")
     var connections = 1
 
-    @Option(help: "Calls under way on each connection.")
+    @Option(help: "Requests in flight per connection.")
     var depth = 1
 
-    @Option(help: "How many keys there are.")
+    @Option(help: "Number of distinct keys.")
     var keys = 10_000
 
-    @Option(help: "Bytes of a key.")
+    @Option(help: "Key size in bytes.")
     var keySize = 32
 
-    @Option(help: "Bytes of a value.")
+    @Option(help: "Value size in bytes.")
     var valueSize = 256
 
-    @Option(help: "Watches of one key, in the shape watch.")
+    @Option(help: "Number of watches on one key, for the watch workload.")
     var watchers = 1_000
 
     @Option(
         help:
-            "Calls each second, however long the answers take; else as many as there can be, but 1,000 for failover."
+            "Requests per second, regardless of latency. Default: unlimited, or 1000 for failover."
     )
     var rate: Int?
 
-    @Option(help: "Leases, in the shapes of leases.")
+    @Option(help: "Number of leases, for the lease workloads.")
     var leases = 10_000
 
-    @Option(help: "Seconds that each lives.")
+    @Option(help: "Lease TTL in seconds.")
     var ttl: Int64 = 20
 
-    @Option(help: "Seconds that are measured.")
+    @Option(help: "Duration of the measurement in seconds.")
     var seconds: UInt64 = 5
 
-    @Option(help: "Seconds before that.")
+    @Option(help: "Duration of the warm-up in seconds.")
     var warmUp: UInt64 = 1
 
     @Option(
         name: .customLong("pid"),
-        help: "Process ids of the members, with commas between, to account for their CPU time.")
+        help: "Comma-separated process ids of the members, to measure their CPU time.")
     var processes: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where the members serve their metrics, with commas between, to count their syncs.",
+            "Comma-separated metrics addresses of the members, to count their WAL fsyncs.",
             valueName: "addresses"))
     var metrics = ""
 
     @Option(
         help: ArgumentHelp(
-            "Run with 1, 2, 4, … calls under way, up to 'depth' on all connections, "
-                + "and draw latency over throughput (SVG).",
+            "Run with 1, 2, 4, … requests in flight, up to --depth on every connection, "
+                + "and plot latency against throughput as SVG.",
             valueName: "file"))
     var plot: String?
 
     @Option(
         help: ArgumentHelp(
-            "With --plot: the members of a store that speaks the other codec, for a second curve.",
+            "With --plot, add a curve for the store at these addresses, using the other codec.",
             valueName: "addresses"))
-    var beside = ""
+    var compare: String?
 
-    @Flag(help: "One line of JSON instead of words.")
+    @Option(name: .customLong("beside"), help: .private)
+    var compareAlias: String?
+
+    private var otherHosts: String { compare ?? compareAlias ?? "" }
+
+    @Flag(help: "Print each result as one line of JSON.")
     var json = false
 
     func validate() throws {
         guard let kind = Shape(rawValue: shape) else {
             let known = Shape.allCases.map(\.rawValue).joined(separator: ", ")
-            throw ValidationError("'\(shape)' is no shape of load; known are \(known)")
+            throw ValidationError("unknown workload '\(shape)'; valid workloads: \(known)")
         }
         guard let language = Language(rawValue: codec) else {
-            throw ValidationError("'\(codec)' is no codec; known are martlet and etcd")
+            throw ValidationError("unknown codec '\(codec)'; use 'martlet' or 'etcd'")
         }
-        guard (language == .martlet && beside.isEmpty) || (kind != .plan && kind != .lease) else {
-            throw ValidationError("for etcd there is no shape plan and no shape lease")
+        guard (language == .martlet && otherHosts.isEmpty) || (kind != .plan && kind != .lease)
+        else {
+            throw ValidationError("the 'plan' and 'lease' workloads are not available for etcd")
         }
-        guard plot != nil || beside.isEmpty else { throw ValidationError("--beside needs --plot") }
+        guard plot != nil || otherHosts.isEmpty else {
+            throw ValidationError("--compare needs --plot")
+        }
         let isApart = [.watch, .lease, .failover].contains(kind)
         guard plot == nil || (rate == nil && !kind.isEachOnce && !isApart) else {
             throw ValidationError(
-                "--plot needs a shape that repeats one call, as put, and no --rate")
+                "--plot needs a workload that repeats a request, such as 'put', and no --rate")
         }
         guard metrics.isEmpty || !isApart else {
             throw ValidationError(
-                "syncs are not counted in the shape \(shape); leave out --metrics")
+                "the '\(shape)' workload does not count fsyncs; omit --metrics")
         }
-        guard (rate ?? 1) > 0 else { throw ValidationError("a rate must be above zero") }
+        guard (rate ?? 1) > 0 else { throw ValidationError("--rate must be at least 1") }
         guard [connections, depth, keys, keySize, watchers, leases].allSatisfy({ $0 > 0 }),
             valueSize >= 0, seconds > 0
-        else { throw ValidationError("numbers must be above zero") }
-        guard host.contains(where: { $0 != "," }) else {
-            throw ValidationError("--host names no address")
+        else {
+            throw ValidationError(
+                "--connections, --depth, --keys, --key-size, --watchers, --leases and --seconds "
+                    + "must be at least 1, and --value-size at least 0")
         }
-        guard depth <= 16_000 else { throw ValidationError("a connection takes 16,000 calls") }
+        guard host.contains(where: { $0 != "," }) else {
+            throw ValidationError("--host needs at least one address")
+        }
+        guard depth <= 16_000 else { throw ValidationError("--depth must be at most 16000") }
     }
 
     func run() throws {
@@ -173,7 +194,7 @@ struct MartletLoad: ParsableCommand {
             return
         }
         plan.language = plan.language == .etcd ? .martlet : .etcd
-        plan.addresses = try addresses(beside)
+        plan.addresses = try addresses(otherHosts)
         plan.keyring = try keyring(for: plan.language)
         try draw(plan.addresses.isEmpty ? [ours] : [ours, Subject(plan: plan)], into: plot)
     }
@@ -202,7 +223,7 @@ struct MartletLoad: ParsableCommand {
         _ = try syncs.get()
         if load.errors > 0, plan.shape != .failover {
             let first = load.firstError ?? ""
-            throw Failure(description: "\(load.errors) calls failed, first: \(first)")
+            throw Failure(description: "failed requests: \(load.errors); first error: \(first)")
         }
         return figures
     }
@@ -218,7 +239,7 @@ struct MartletLoad: ParsableCommand {
                 subject.plan.connections = calls / subject.plan.depth
                 let figures = try measure(subject)
                 guard figures.p50 > 0 else {
-                    throw Failure(description: "no call ended in time; try more '--seconds'")
+                    throw Failure(description: "no request completed in time; increase --seconds")
                 }
                 curves[place].runs.append(figures)
             }

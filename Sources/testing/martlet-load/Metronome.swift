@@ -3,19 +3,19 @@ import CLinux
 import EventLoop
 import Glibc
 
-/// Tells of each beat at a rate, with the time at which it was due. The loop's own timers count whole
-/// milliseconds, which is more than most calls take.
+/// Calls a closure at a fixed rate, passing the time at which each tick was due. The event loop's
+/// timers have millisecond resolution, which is longer than most requests take.
 final class Metronome {
-    /// Beats that are closer than this are told of together.
+    /// The shortest timer interval, in nanoseconds. Closer ticks are delivered together.
     private static let finest: UInt64 = 100_000
 
-    /// For people, when none could be made.
-    static let lack = "no timer could be made; see 'ulimit -n'"
+    /// The error message for when `init` fails.
+    static let lack = "cannot create a timer; check 'ulimit -n'"
 
     private let descriptor: Int32
     private var readiness: Readiness?
 
-    /// Nil when the process has no descriptor left.
+    /// Fails if the process is out of file descriptors.
     init?(on loop: Loop, rate: Int, _ beat: @escaping (_ due: Instant) -> Void) {
         let (start, rate) = (Loop.clock, UInt64(rate))
         descriptor = martlet_ticker(max(Metronome.finest, (1_000_000_000 + rate - 1) / rate))

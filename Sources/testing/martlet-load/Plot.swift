@@ -47,7 +47,7 @@ struct Plot {
             "<svg xmlns='http://www.w3.org/2000/svg' width='720' height='440'"
                 + " font-family='sans-serif' font-size='12'>",
             "<rect width='100%' height='100%' fill='white'/>",
-            "<text x='360' y='425' text-anchor='middle'>\(title), calls a second</text>",
+            "<text x='360' y='425' text-anchor='middle'>\(title), requests per second</text>",
             "<text x='15' y='35'>latency in ms: p50, and p99 (dashed)</text>",
         ]
         for (x, words) in across.marks {

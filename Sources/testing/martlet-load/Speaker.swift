@@ -4,44 +4,44 @@ import RPC
 import TLS
 import Wire
 
-/// One thing that a store is asked, in whatever language.
+/// A request, independent of the protocol.
 enum Question {
     case put(key: [UInt8], value: [UInt8])
     case get(key: [UInt8], isSerializable: Bool)
-    /// With an end and no limit: beyond a limit, etcd would count each key that is left.
+    /// Bounded by an end key, not a limit: with a limit, etcd would count all remaining keys.
     case range(from: [UInt8], below: [UInt8])
-    /// If the key is there, it is put.
+    /// Puts the key if it exists.
     case txn(key: [UInt8], value: [UInt8])
-    /// A transaction that is written down already.
+    /// A transaction that is already encoded.
     case plan([UInt8])
     case grant(lease: Int64, ttl: Int64)
     case keepAlive(lease: Int64)
 }
 
-/// One connection to a store, in the store's own language.
+/// One client connection to a store.
 protocol Speaker: AnyObject {
     var isReady: Bool { get }
     var onReady: () -> Void { get set }
-    /// The call with this number has ended; why not well.
+    /// Called when a request completes, with its error if it failed.
     var onAnswer: (UInt32, _ fault: String?) -> Void { get set }
-    /// One of the watches is there.
+    /// Called when a watch has been created.
     var onWatching: () -> Void { get set }
-    /// A watch is told of a value.
+    /// Called with the value of each watch event.
     var onEvent: (Bytes) -> Void { get set }
-    /// It is over, though nobody closed it.
+    /// Called when the connection is lost.
     var onLost: (String) -> Void { get set }
 
-    /// The call's number; nil when it cannot be made.
+    /// Sends a request. Returns its id, or nil if it cannot be sent.
     func ask(_ question: Question) -> UInt32?
-    /// False when it cannot be asked for.
+    /// Creates a watch. Returns false if the request cannot be sent.
     func watch(_ key: [UInt8]) -> Bool
     func close()
 }
 
-/// What is spoken to a store.
+/// The protocol used to talk to a store.
 enum Language: String, CaseIterable {
     case martlet
-    /// gRPC over HTTP/2, as etcd's own clients speak.
+    /// gRPC over HTTP/2, as used by etcd's own clients.
     case etcd
 
     func speaker(on stream: Stream, _ keyring: Keyring?, dialling address: Address) -> any Speaker {
@@ -53,7 +53,7 @@ enum Language: String, CaseIterable {
 }
 
 extension Plan {
-    /// How long a server may take to greet.
+    /// The timeout for the protocol handshake.
     private static let patience = Instant.Span.seconds(10)
 
     /// Makes one of the connections; they are spread over the addresses.
@@ -68,7 +68,7 @@ extension Plan {
                 let speaker = language.speaker(on: stream, keyring, dialling: address)
                 use(speaker)
                 limitGreeting(of: speaker, on: loop) {
-                    fail("\(address) is silent. Does it speak '\(language)' ('--codec')?")
+                    fail("\(address) does not respond. Check that it uses --codec \(language)")
                 }
             case .failure(let failure): fail(failure.description)
             }
@@ -89,7 +89,7 @@ extension Plan {
     }
 }
 
-/// Speaks our own protocol.
+/// A client for the native protocol.
 final class MartletSpeaker: Speaker {
     private let connection: Connection
     var onReady: () -> Void = {}
@@ -102,7 +102,8 @@ final class MartletSpeaker: Speaker {
         let settings = RPC::Settings(software: "martlet-load/0.2.0")
         connection = Connection(stream, .caller, settings, security)
         connection.onReady = { [unowned self] _, _ in onReady() }
-        // Not unowned, which is dear for each answer: a connection lets go when it closes.
+        // A strong capture, because unowned is costly per response. The connection releases it on
+        // close.
         connection.onFrame = { [self] in took($1, $2) }
         connection.onClose = { [unowned self] _, reason in onLost("\(reason)") }
     }

@@ -15,8 +15,8 @@ enum Syncs {
                     Int.init(exactly:))
             else {
                 throw Failure(
-                    description: "http://\(address)/metrics does not tell '\(metric)'. "
-                        + "Is it where a member serves its metrics ('--metrics')?")
+                    description: "http://\(address)/metrics does not report '\(metric)'. "
+                        + "Check that --metrics is a member's metrics address")
             }
             total += count
         }

@@ -33,7 +33,7 @@ extension Simulate {
             if count == 0 { return bytes }
             bytes += piece[..<count]
             guard bytes.count <= Recorded.longest else {
-                throw RecordedFault("it is longer than \(Recorded.longest) bytes")
+                throw RecordedFault("the file is larger than \(Recorded.longest) bytes")
             }
         }
     }

@@ -1,29 +1,29 @@
 internal import ClusterSimulation
 import Glibc
 
-/// The big world, with a stopwatch.
+/// The scheduler benchmark (`--large`).
 extension Simulate {
     func measureLarge() {
         let machines = cluster.machines ?? 10_000
         let city = Metropolis(machines: machines, units: cluster.units, seed: seed)
         let before = memory()
-        print("\(machines) machines, \(city.units) units; \(before) MiB before there is a leader")
+        print("\(machines) machines, \(city.units) units; \(before) MiB before the leader starts")
         let first = time("all assigned") {
             city.addMachines()
             city.addWishes()
             return city.settle()
         }
         print(
-            "leader's part: \(memory() - before) MiB at most; \(Int(Double(city.units) / first)) units per "
+            "leader memory: \(memory() - before) MiB at peak; \(Int(Double(city.units) / first)) units per "
                 + "second; \(city.unplaced) unplaced")
         tellBalance(city)
         for count in [1, machines / 100] where count > 0 {
             var lost = 0
-            time("\(count) machines lost") {
+            time("\(counted(count, "machine")) lost") {
                 lost = city.lose(0..<count)
                 return city.settle()
             }
-            print("  \(lost) units were there")
+            print("  \(counted(lost, "unit")) affected")
         }
         tellBalance(city)
     }
@@ -31,8 +31,8 @@ extension Simulate {
     private func tellBalance(_ city: Metropolis) {
         let (most, mean, overfull) = city.imbalance
         print(
-            "balance: the fullest machine has \(most) thousandths in use, on average \(mean); "
-                + "\(overfull) have too much")
+            "balance: utilization \(most)/1000 on the fullest machine, \(mean)/1000 on average; "
+                + "\(overfull) overcommitted")
     }
 
     @discardableResult
@@ -44,8 +44,8 @@ extension Simulate {
         let seconds = max(processorTime() - begun, 0.000_001)
         let hundredths = Int(seconds * 100)
         print(
-            "\(what): \(hundredths / 100).\(hundredths % 100 < 10 ? "0" : "")\(hundredths % 100) s of one "
-                + "core, \(assignments) assignments in \(plans) plans, \(waiting) wait")
+            "\(what): \(hundredths / 100).\(hundredths % 100 < 10 ? "0" : "")\(hundredths % 100) s of CPU "
+                + "time, \(assignments) assignments in \(plans) plans, \(waiting) pending")
         return seconds
     }
 

@@ -1,13 +1,12 @@
 import ArgumentParser
 internal import Simulation
 
-/// Which rare situations the worlds make.
+/// Coverage of rare code paths (`--coverage`).
 extension Simulate {
-    /// How often each is to be seen.
+    /// How often each mark must be reached.
     private static let wanted = 100
 
-    /// Runs worlds until every mark was met often enough, or the budget is used up, or a promise is
-    /// broken.
+    /// Runs seeds until every mark is reached often enough, the budget is spent, or a check fails.
     func countMarks() throws {
         Simulation.countMarks()
         let deadline = budget.map { processorTime() + Double($0) } ?? .infinity
@@ -25,10 +24,10 @@ extension Simulate {
         for mark in marks { print("\(padded(mark.count)) \(mark.name): \(mark.words)") }
         let rare = marks.prefix { $0.count < Self.wanted }
         print(
-            "\(worlds) worlds from seed \(seed): \(marks.count - rare.count) of \(marks.count) marks "
-                + "were met \(Self.wanted) times or more")
+            "\(counted(worlds, "run")) from seed \(seed): \(marks.count - rare.count) of \(marks.count) coverage marks "
+                + "were reached \(Self.wanted) times or more")
         guard !rare.isEmpty else { return }
-        print("too seldom: \(rare.map(\.name).joined(separator: " "))")
+        print("not reached often enough: \(rare.map(\.name).joined(separator: " "))")
         throw ExitCode(1)
     }
 

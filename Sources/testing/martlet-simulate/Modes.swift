@@ -8,11 +8,11 @@ extension Simulate {
     func makeSmall() throws {
         for seed in seed...(seed + (seeds - 1)) {
             guard let shrunk = Shrink(options(seed), tell: { print("still fails: \($0)") }) else {
-                print("seed \(seed) keeps its promises")
+                print("seed \(seed) passes")
                 continue
             }
             print("seed \(seed) fails: \(shrunk.report.violation!.text)")
-            print("the smallest of \(shrunk.runs) worlds: \(shrunk.smallest.line)")
+            print("smallest after \(counted(shrunk.runs, "run")): \(shrunk.smallest.line)")
             throw ExitCode(1)
         }
     }
@@ -23,9 +23,9 @@ extension Simulate {
             let (effects, broken) = Simulation.crashEverywhere(options(seed), step: step)
             failed += broken.count
             print(
-                "seed \(seed): power failed at every \(step). of \(effects) effects, "
+                "seed \(seed): cut power at 1 in \(step) of \(effects) effects, "
                     + (broken.isEmpty
-                        ? "all promises were kept" : "\(broken.count) of these worlds failed"))
+                        ? "all checks passed" : "\(counted(broken.count, "run")) failed"))
             for options in broken.prefix(3) { print("replay: \(options.line)") }
         }
         if failed > 0 { throw ExitCode(1) }
@@ -62,7 +62,7 @@ extension Simulate {
     func speed(_ events: UInt64, _ milliseconds: UInt64, _ seconds: Double) -> String {
         let seconds = max(seconds, 0.001)
         return "\(Int(Double(events) / seconds)) events and "
-            + "\(Int(Double(milliseconds) / 1000 / seconds)) simulated seconds per second of one core"
+            + "\(Int(Double(milliseconds) / 1000 / seconds)) simulated seconds per CPU second"
     }
 }
 

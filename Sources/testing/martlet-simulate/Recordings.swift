@@ -17,7 +17,7 @@ extension Simulate {
             isWell = isWell && report.isWell
             for other in all {
                 guard let index = Replay.difference(other.recording, read) else { continue }
-                print("'\(other.path)' and '\(path)' hold different states at index \(index)")
+                print("'\(other.path)' and '\(path)' have different states at index \(index)")
                 isWell = false
             }
             all.append((path, read))

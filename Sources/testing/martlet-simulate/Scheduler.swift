@@ -8,20 +8,23 @@ internal import Simulation
 struct SchedulerFlags: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
-            "Run clusters of machines and their units, in place of stores: real placement and real machine "
-                + "sides, where machines vanish, units hang and the store goes away."))
+            "Simulate the scheduler instead of the store: its placement and agent logic under machine "
+                + "failures, hung units and store outages."))
     var scheduler = false
 
-    @Option(help: ArgumentHelp("Machines of such a cluster; else drawn.", valueName: "count"))
+    @Option(
+        help: ArgumentHelp(
+            "Number of machines. Default: chosen by the seed, or 10000 with --large.",
+            valueName: "count"))
     var machines: Int?
 
     @Flag(
         help: ArgumentHelp(
-            "Measure how long one scheduler takes to place --units on --machines, and what it needs for "
-                + "that."))
+            "Measure the CPU time and memory that one scheduler needs to place --units on --machines."
+        ))
     var large = false
 
-    @Option(help: ArgumentHelp("Units of the large cluster.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of units for --large.", valueName: "count"))
     var units = 1_000_000
 
     func validate() throws {
@@ -59,8 +62,8 @@ extension Simulate {
         }
         if !hash {
             print(
-                "\(seeds) worlds from seed \(seed), \(simulated) simulated seconds, \(total.words): "
-                    + (broken == 0 ? "all promises were kept" : "\(broken) failed"))
+                "\(counted(seeds, "run")) from seed \(seed), \(simulated) simulated seconds, \(total.words): "
+                    + (broken == 0 ? "all checks passed" : "\(broken) failed"))
         }
         if broken > 0 { throw ExitCode(1) }
     }
@@ -77,20 +80,20 @@ extension Simulate {
     private func tell(_ report: ClusterSimulation.Report) {
         print(
             "seed \(report.seed): trace \(Hex.id(report.hash)), \(report.machines) machines, "
-                + "\(report.simulated) s, at rest after \(report.tally.rest.nanoseconds / 1_000_000_000)"
+                + "\(report.simulated) s, converged after \(report.tally.rest.nanoseconds / 1_000_000_000)"
                 + " s, \(report.tally.words)")
         fflush(nil)
     }
 
     private func makeSmall(_ options: ClusterSimulation.Options) {
         let report = ClusterSimulation.shrink(options) { print("still fails: \($0)") }
-        if let violation = report?.violation { print("the smallest fails: \(violation.text)") }
+        if let violation = report?.violation { print("smallest failing run: \(violation.text)") }
     }
 }
 
 extension ClusterSimulation.Tally {
     fileprivate var words: String {
-        "\(events) events, \(accidents) accidents, \(wishes) wishes, \(reigns) reigns, \(plans) plans, "
+        "\(events) events, \(accidents) faults, \(wishes) spec changes, \(reigns) leaders elected, \(plans) plans, "
             + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops"
     }
 }

@@ -1,9 +1,12 @@
-/// Runs the store in worlds that are worse than any data centre, one for each seed.
+/// The command line of the deterministic simulators.
 ///
-/// A world's whole fate is its seed: `martlet-simulate --seed 7` does the same thing today, tomorrow
-/// and on another machine, so a failure is reported as the one line that replays it.
+/// It runs one simulation per seed, of the store (`Simulation`) or of the scheduler
+/// (`ClusterSimulation`). A seed gives the same run on any machine, so a failure is reported as the
+/// command that reproduces it. The program also replays flight recordings and checks client
+/// histories from real clusters.
 ///
-/// Imports: `Simulation`, `ClusterSimulation`, `Base`, ArgumentParser. Never: the store itself.
+/// Imports: `Simulation`, `ClusterSimulation`, `Store` (to read recordings), `Base`,
+/// ArgumentParser, Glibc. Never: sockets, the event loop.
 import ArgumentParser
 internal import Base
 internal import ClusterSimulation
@@ -14,10 +17,10 @@ internal import Simulation
 struct Simulate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-simulate",
-        abstract: "Runs store clusters in a simulated world and checks what they promise.",
+        abstract: "Simulate store clusters under faults and check their guarantees.",
         discussion: """
-            Every world is made by one number, its seed. The exit code is 0 when all promises were \
-            kept, 1 when one was broken, 2 when this command was misused.
+            Each run is determined by its seed. The exit code is 0 if all checks passed, 1 if one \
+            failed, and 64 for a usage error.
 
             Examples:
               martlet-simulate --seed 7
@@ -27,7 +30,7 @@ struct Simulate: ParsableCommand {
               martlet-simulate --pace long --seeds 20
               martlet-simulate --members 3 --crash-every 1
               martlet-simulate --benchmark
-              martlet-simulate --marks --budget 100
+              martlet-simulate --coverage --budget 100
               martlet-simulate --recording ./m1.rec
               martlet-simulate --recording ./m1.rec --recording ./m2.rec --trace
               martlet-simulate --history ./history.jsonl
@@ -35,104 +38,113 @@ struct Simulate: ParsableCommand {
               martlet-simulate --large --machines 10000 --units 1000000
             """)
 
-    @Option(help: ArgumentHelp("The first world's seed.", valueName: "number"))
+    @Option(help: ArgumentHelp("Seed of the first run.", valueName: "number"))
     var seed: UInt64 = 1
 
     @Option(
-        help: ArgumentHelp("How many worlds to run, one seed after the other.", valueName: "count"))
+        help: ArgumentHelp("Number of runs, with consecutive seeds.", valueName: "count"))
     var seeds: UInt64 = 1
 
-    @Option(help: ArgumentHelp("Members of the cluster at first; else drawn.", valueName: "count"))
+    @Option(
+        help: ArgumentHelp(
+            "Initial number of members. Default: chosen by the seed.", valueName: "count"))
     var members: Int?
 
-    @Option(help: ArgumentHelp("Clients; else drawn.", valueName: "count"))
+    @Option(
+        help: ArgumentHelp("Number of clients. Default: chosen by the seed.", valueName: "count"))
     var clients: Int?
 
     @Option(
         help: ArgumentHelp(
-            "How long faults go on, in simulated milliseconds; else drawn.", valueName: "count"))
+            "Duration of fault injection, in simulated milliseconds. Default: chosen by the seed.",
+            valueName: "ms"))
     var ticks: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "How densely things happen, 'dense' or 'long' (hours of an ordinary day); else drawn, "
-                + "or 'dense' with --ticks.", valueName: "pace"))
+            "Event rate: 'dense' (faults seconds apart) or 'long' (up to two hours of light load). "
+                + "Default: chosen by the seed, or 'dense' with --ticks.", valueName: "pace"))
     var pace: String?
 
-    @Option(help: ArgumentHelp("Operations that clients ask for at most.", valueName: "count"))
+    @Option(help: ArgumentHelp("Maximum number of client operations.", valueName: "count"))
     var operations: Int?
 
-    @Option(help: ArgumentHelp("A fault that never comes; may be repeated.", valueName: "fault"))
+    @Option(help: ArgumentHelp("Disable a fault. Can be repeated.", valueName: "fault"))
     var without: [String] = []
 
     @Option(
         name: .customLong("crash-at"),
         help: ArgumentHelp(
-            "Power fails at the member that is about to carry out this effect, counted over all.",
+            "Cut a member's power just before this effect, counted across all members.",
             valueName: "number"))
     var crashAt: Int?
 
     @Option(
         name: .customLong("crash-every"),
         help: ArgumentHelp(
-            "Run a short script again and again, with power failing at one of its effects, each of "
-                + "which so many are between.", valueName: "count"))
+            "Run a short script repeatedly, cutting power at a different effect each time, in steps "
+                + "of this many effects.", valueName: "count"))
     var crashEvery: Int?
 
     @Option(
         help: ArgumentHelp(
-            "Stop after the seed with which so many seconds of one core are used up.",
+            "Start no further run after this much CPU time.",
             valueName: "seconds"))
     var budget: Int?
 
     @Option(
         help: ArgumentHelp(
-            "Stop after the seed with which so many simulated hours are over.", valueName: "count"))
+            "Start no further run after this many simulated hours.", valueName: "count"))
     var hours: Int?
 
-    @Flag(help: "A short script in place of what the seed would draw.")
+    @Flag(help: "Run a short fixed script instead of a random workload.")
     var script = false
 
     @Flag(
         name: .customLong("beyond-repair"),
         help: ArgumentHelp(
-            "Damage disks without measure, as some seeds do by themselves: the cluster may stop, but "
-                + "must not say what is wrong."))
+            "Corrupt disks without limit, as some seeds do anyway. The cluster may become "
+                + "unavailable, but must not return wrong answers."))
     var beyondRepair = false
 
-    @Flag(help: "Make a world that fails as small as can be, and print the line that runs it.")
+    @Flag(help: "Minimize a failing run and print the command that reproduces it.")
     var shrink = false
 
-    @Flag(help: "Measure how fast worlds are run, dense and moderate ones.")
+    @Flag(help: "Measure the simulator's speed on dense and long runs.")
     var benchmark = false
 
     @Flag(
         help: ArgumentHelp(
-            "Count rare situations until each was met 100 times, and name those that were not; stops "
-                + "with --seeds or --budget at the latest."))
-    var marks = false
+            "Run until every coverage mark is reached 100 times, and list those that were not. "
+                + "Requires --seeds or --budget as a limit."))
+    var coverage = false
+
+    @Flag(name: .customLong("marks"), help: .private)
+    var coverageAlias = false
+
+    var countsCoverage: Bool { coverage || coverageAlias }
 
     @Option(
         help: ArgumentHelp(
-            "Do a real member's recording again, or look through it; may be repeated, to compare.",
+            "Replay or check a member's flight recording. Repeat to compare members.",
             valueName: "file"))
     var recording: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "Check what clients of real members recorded (compose/torture); may be repeated.",
+            "Check a client history recorded by compose/torture. Can be repeated.",
             valueName: "file"))
     var history: [String] = []
 
     @OptionGroup var cluster: SchedulerFlags
 
-    @Flag(help: "Print everything that happens.")
+    @Flag(help: "Print every event.")
     var trace = false
 
-    @Flag(help: "Print each seed with the hash of its trace, and nothing else.")
+    @Flag(help: "Print only each seed and the hash of its trace.")
     var hash = false
 
-    @Flag(help: "Print a line for each seed.")
+    @Flag(help: "Print a summary line for each seed.")
     var verbose = false
 
     func validate() throws {
@@ -146,18 +158,21 @@ struct Simulate: ParsableCommand {
             ("--operations", operations), ("--crash-at", crashAt), ("--crash-every", crashEvery),
             ("--budget", budget), ("--hours", hours),
         ] where value ?? 1 < (name == "--operations" ? 0 : 1) {
-            throw ValidationError("\(name) must be at least 1, not \(value!)")
+            throw ValidationError(
+                "\(name) must be at least \(name == "--operations" ? 0 : 1), not \(value!)")
         }
-        guard !marks || seeds > 1 || budget != nil else {
-            throw ValidationError("--marks needs an end: --budget or --seeds")
+        guard !countsCoverage || seeds > 1 || budget != nil else {
+            throw ValidationError("--coverage requires a limit: --budget or --seeds")
         }
         let faults = cluster.scheduler ? ClusterSimulation.accidents : Simulation.faults
-        for fault in without where !faults.contains(fault) {
+        let isKnown = cluster.scheduler ? faults.contains : Simulation.isFault
+        for fault in without where !isKnown(fault) {
             throw ValidationError(
-                "--without: there is no fault '\(fault)', but " + faults.joined(separator: ", "))
+                "--without: unknown fault '\(fault)'; valid faults: "
+                    + faults.joined(separator: ", "))
         }
         guard seeds - 1 <= UInt64.max - seed else {
-            throw ValidationError("--seed and --seeds together go beyond the largest seed")
+            throw ValidationError("--seed and --seeds together exceed the largest seed")
         }
     }
 
@@ -175,7 +190,7 @@ struct Simulate: ParsableCommand {
         if benchmark { return measure() }
         if let crashEvery { return try crashEverywhere(crashEvery) }
         if shrink { return try makeSmall() }
-        if marks { return try countMarks() }
+        if countsCoverage { return try countMarks() }
         var total = Tally()
         var simulated: UInt64 = 0
         var broken = 0
@@ -216,14 +231,14 @@ struct Simulate: ParsableCommand {
     func tell(_ report: Simulation.Report) {
         if hash {
             print("\(report.seed) \(hex(report.hash))")
-        } else if verbose || (seeds == 1 && !marks) {
+        } else if verbose || (seeds == 1 && !countsCoverage) {
             print(
                 "seed \(report.seed): trace \(hex(report.hash)), \(report.weather), "
                     + "\(report.pace), \(report.simulated) s, healed in \(report.elections) "
-                    + "elections, at rest after \(report.rest.nanoseconds / 1_000_000) ms, "
+                    + "election timeouts, converged after \(report.rest.nanoseconds / 1_000_000) ms, "
                     + "\(report.tally)")
         }
-        // Whoever reads along knows how far it was, should the next world end this process.
+        // Flush, so that the output is complete if the next run crashes the process.
         defer { fflush(nil) }
         guard let violation = report.violation else { return }
         print("seed \(report.seed) failed: \(violation.text)")
@@ -238,11 +253,16 @@ struct Simulate: ParsableCommand {
     private func summary(
         _ worlds: UInt64, _ total: Tally, _ milliseconds: UInt64, _ broken: Int, _ seconds: Double
     ) -> String {
-        "\(worlds) worlds from seed \(seed), \(milliseconds / 1000) simulated seconds, "
+        "\(counted(worlds, "run")) from seed \(seed), \(milliseconds / 1000) simulated seconds, "
             + "\(total.events) events, "
             + "\(total.entries) entries, \(total.operations) operations, \(total.crashes) crashes, "
-            + "\(total.reigns) reigns, \(total.snapshots) snapshots, "
+            + "\(total.reigns) leaders elected, \(total.snapshots) snapshots, "
             + "\(speed(total.events, milliseconds, seconds)): "
-            + (broken == 0 ? "all promises were kept" : "\(broken) failed")
+            + (broken == 0 ? "all checks passed" : "\(broken) failed")
     }
+}
+
+/// A count with its noun, such as "1 run" or "2 runs".
+func counted(_ count: some BinaryInteger, _ noun: String) -> String {
+    "\(count) \(noun)\(count == 1 ? "" : "s")"
 }

@@ -1,10 +1,10 @@
 import Glibc
 
-/// Last words: should a precondition end this process, the line that replays it is still told.
+/// Prints the replay command if the process crashes, for example on a failed precondition.
 enum Tombstone {
     nonisolated(unsafe) private static var words: UnsafeMutableBufferPointer<UInt8>?
 
-    /// What to say from now on.
+    /// Sets the command to print.
     static func prepare(_ line: String) {
         let text = Array("replay: \(line)\n".utf8)
         let buffer = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: text.count)

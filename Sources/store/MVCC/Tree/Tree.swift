@@ -1,56 +1,53 @@
-/// The directory tree: nodes by path, an index of its own, and a memory of its last events.
+/// The directory tree behind the v2 API: nodes by path, its own index, and its recent events.
 ///
-/// Picture a department store. Each depth of the tree is a floor, and on each floor the shelves stand
-/// in order of their whole path, so a family stands side by side: to list a directory, walk along one
-/// stretch of the floor above it, and nobody else's shelf is in the way. A shelf is found by its
-/// address alone, without asking on the floors below. At the door hangs one slip (`Book`): how many
-/// purchases there were, and which is the oldest receipt still kept. The receipts (`.treeEvents`) lie
-/// in order of their numbers; the oldest go when there are too many. A calendar beside the door says
-/// which shelf is to be cleared when.
+/// Nodes are ordered by depth and then by full path. The children of a directory are therefore one
+/// contiguous range, and a node is found without visiting its ancestors. One record (`Book`) holds
+/// the current index and the oldest retained one. Events (`.treeEvents`) are ordered by index, and
+/// the oldest are dropped at a limit. An expiry index orders nodes with a TTL by time.
 ///
-/// LAYOUT of the table `.tree` (numbers are big-endian, so that they order as they count):
+/// Layout of the table `.tree` (numbers are big-endian, so that they sort numerically):
 ///
-///     00                               the slip: see `Book`
-///     01 depth:2 path                  a node: see `Tree.Entry`; the root is everywhere and nowhere
-///     02 time:8 depth:2 path           a node that ends at this cluster time
+///     00                               metadata: see `Book`
+///     01 depth:2 path                  a node: see `Tree.Entry`; the root is not stored
+///     02 time:8 depth:2 path           a node that expires at this cluster time
 ///
-/// so the children of /a/b are the keys from 01 0003 "/a/b/" to before 01 0003 "/a/b0" ('0' follows
-/// '/'), and its grandchildren are on another floor. `.treeEvents` holds index:8 00, the event, and
-/// index:8 01, the node as it was, if there was one.
+/// The children of /a/b are the keys from 01 0003 "/a/b/" up to but excluding 01 0003 "/a/b0" ('0'
+/// follows '/'). `.treeEvents` holds the event under index:8 00, and the previous node, if any,
+/// under index:8 01.
 ///
-/// Cost, of n nodes: a look, a set, a deletion of a file O(log n); a listing its children (and what
-/// was deleted there since the last checkpoint); what expires is found by time.
+/// With n nodes, a get, a set and the deletion of a file cost O(log n). A listing costs as much as
+/// its children, plus those deleted since the last checkpoint.
 ///
 /// Decisions:
-/// - The index is the tree's own. It begins at 3, so the first command gets 4, as on a fresh etcd
-///   whose own members took the first three. Each command that succeeds takes the next, and so does
-///   each node that expires; what fails takes none and tells the present one. A directory that goes
-///   takes one index, whatever was in it.
-/// - Expiry is a command in the log: every node whose time is over by the stamp of the log entry goes
-///   at that entry, on every member. The order is that of time, then depth, so that a directory that
-///   ends together with what is in it is told of once.
-/// - Listings are always in order of the bytes of the names; who asks for none in particular gets
-///   that too.
-/// - Who watches a path is told by `Tree.concerns` alone, a function of the event and the watch, live
-///   and from history alike. So a recursive watch never sees hidden nodes in history either, and the
-///   end of a directory tells all who watch below it, whether there was a node or not.
+/// - The tree has its own index. It starts at 3, so the first command gets 4, as on a new etcd
+///   whose members used the first three. Each successful command and each expired node takes the
+///   next index; a failed command takes none and reports the current one. Deleting a directory
+///   takes one index, whatever it contains.
+/// - Expiry is a command in the log: on every member, that entry removes the nodes that have
+///   expired by its timestamp. They are removed in order of time, then depth, so a directory that
+///   expires together with its contents produces one event.
+/// - Listings are always sorted by the bytes of the names, even if no order was requested.
+/// - `Tree.concerns` alone matches events to watches, both live and from history. So a recursive
+///   watch never sees hidden nodes in history either, and deleting a directory notifies every
+///   watcher below it, whether or not its node existed.
 /// - A compare-and-delete that fails counts as failed.
-/// - Writes are counted in the state, so that members agree; looks are each member's own.
-/// - A directory that is updated shows the new index in the event, and its old one ever after.
+/// - Write statistics are replicated state, so members agree on them; each member counts its own
+///   reads.
+/// - Updating a directory shows the new index in the event, but the directory keeps its old one.
 ///
-/// Invariants: what a node's path goes through are directories; every node with a time stands in the
-/// calendar once; events lie between `Book.oldest` and `Book.index`; a command that fails changes its
-/// counter and nothing else.
+/// Invariants: every ancestor of a node is a directory; every node with a TTL is in the expiry
+/// index exactly once; events lie between `Book.oldest` and `Book.index`; a failed command changes
+/// only its counter.
 package enum Tree {}
 
 extension Tree {
-    /// The slip at the door; one record.
+    /// The tree's index, event history bounds and statistics, stored as one record.
     package struct Book: Equatable, Sendable {
         static let size = 32 + 8 * Statistics.count
 
-        /// Of the newest event.
+        /// The index of the newest event.
         package internal(set) var index: UInt64 = 3
-        /// Every event from here on is still known.
+        /// The oldest index whose event is retained.
         var oldest: UInt64 = 1
         var eventCount: UInt64 = 0
         var eventBytes: UInt64 = 0

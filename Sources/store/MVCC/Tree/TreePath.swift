@@ -34,7 +34,8 @@ extension Tree {
             ends = (1..<bytes.count).filter { bytes[$0] == Path.slash } + [bytes.count]
         }
 
-        /// Why bytes are no path.
+        /// Why a path is invalid. Like those of `Failure`, the descriptions can end up in the
+        /// replicated state and must not change.
         package enum Unfit: Swift.Error, Equatable {
             case notAbsolute, emptyName, dots
             case tooLong(limit: Int)

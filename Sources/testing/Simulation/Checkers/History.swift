@@ -32,7 +32,7 @@ struct History {
         {
             return id
         }
-        throw Violation("the log holds a command of method \(method) that nobody asked for")
+        throw Violation("the log holds a command of method \(method) that no client requested")
     }
 
     /// A command was committed.
@@ -41,10 +41,10 @@ struct History {
     ) throws(Violation) {
         let operation = operations[id - 1]
         guard operation.position == nil else {
-            throw Violation("\(name(id)) is carried out twice")
+            throw Violation("\(name(id)) was applied twice")
         }
         if case .refused(let code) = operation.outcome {
-            throw Violation("\(name(id)) was refused with \(code), and is carried out all the same")
+            throw Violation("\(name(id)) was refused with \(code), but was applied")
         }
         operations[id - 1].position = position
         operations[id - 1].expected = expected
@@ -78,7 +78,7 @@ struct History {
             operations[id - 1].completed = now
             operations[id - 1].outcome = .refused(code)
         case let expected?:
-            throw Violation("\(name(id)) was refused with \(code), but \(expected) is due")
+            throw Violation("\(name(id)) was refused with \(code), expected \(expected)")
         case nil:
             guard code.isGivenBeforeTheLog else {
                 throw Violation("\(name(id)) was refused with \(code) without being in the log")
@@ -126,7 +126,7 @@ extension History {
         guard case .answered(let reply) = operation.outcome else { return }
         guard reply.revision <= ledger.model.revision else {
             throw Violation(
-                "\(name(id)) was told of revision \(reply.revision), which was never made")
+                "\(name(id)) returned revision \(reply.revision), which never existed")
         }
         if operation.request.isCommand {
             return try checkCommand(operation, reply)
@@ -154,7 +154,7 @@ extension History {
         }
         let entry = isLocal ? operation.floor : operation.entries
         guard ledger.mayHave(refused: false, user, claims, since: entry) else {
-            throw Violation("\(name(operation.id)) shows \(user) what it may not see")
+            throw Violation("\(name(operation.id)) returned data that \(user) may not see")
         }
     }
 
@@ -176,7 +176,7 @@ extension History {
         guard ledger.mayHave(refused: true, operation.user, claims, since: operation.floor) else {
             throw Violation(
                 "\(name(operation.id)) of \(operation.user ?? "nobody") was refused with \(code), "
-                    + "and was permitted")
+                    + "although it was permitted")
         }
     }
 
@@ -185,14 +185,14 @@ extension History {
             throw Violation("\(name(operation.id)) was acknowledged without being in the log")
         }
         guard case .success(var due) = expected else {
-            throw Violation("\(name(operation.id)) answered \(reply), but \(expected) is due")
+            throw Violation("\(name(operation.id)) answered \(reply), expected \(expected)")
         }
         // Who waited is answered later; `LockBook` knows whether rightly.
         if operation.request.takesPlace, reply.revision >= due.revision {
             due.stamp(ResponseHeader(revision: reply.revision))
         }
         guard due == reply else {
-            throw Violation("\(name(operation.id)) answered \(reply), but \(due) is due")
+            throw Violation("\(name(operation.id)) answered \(reply), expected \(due)")
         }
     }
 
@@ -210,7 +210,7 @@ extension History {
             return try check(operation, request, response, ledger)
         case (.keepAlive(let request), _):
             guard ledger.renewed(request.id, since: operation.invoked, .success(reply)) else {
-                throw Violation("\(name(operation.id)) answered \(reply), which never was so")
+                throw Violation("\(name(operation.id)) answered \(reply), which matches no state")
             }
             return
         case (.leader(let request), _):
@@ -222,12 +222,12 @@ extension History {
         case (.leases, .leases(let response)):
             return try ledger.leases.check(
                 response.ids, invoked: operation.invoked, name(operation.id))
-        default: throw Violation("\(name(operation.id)) has an answer of another method")
+        default: throw Violation("\(name(operation.id)) has a response of another method")
         }
         guard case .success(let due) = due, due == reply else {
             throw Violation(
-                "\(name(operation.id)), asked \(operation.request), answered \(reply), but \(due) "
-                    + "is due")
+                "\(name(operation.id)), asked \(operation.request), answered \(reply), "
+                    + "expected \(due)")
         }
     }
 
@@ -242,8 +242,8 @@ extension History {
             response.isSame(as: due, after: ledger.tree.since(response.index, completed))
         else {
             throw Violation(
-                "\(name(operation.id)), asked \(request), answered \(response), but "
-                    + "\(due.map { "\($0)" } ?? "nothing") is due")
+                "\(name(operation.id)), asked \(request), answered \(response), expected "
+                    + "\(due.map { "\($0)" } ?? "nothing")")
         }
     }
 
@@ -262,8 +262,8 @@ extension History {
         let due = ledger.model.keys(of: request.id, at: response.header?.revision ?? 0)
         guard response.keys == due else {
             throw Violation(
-                "\(name(operation.id)) says that lease \(request.id) has \(response.keys.count) "
-                    + "keys; it has \(due.count)")
+                "\(name(operation.id)) reports that lease \(request.id) has \(response.keys.count) "
+                    + "keys, expected \(due.count)")
         }
     }
 
@@ -277,7 +277,7 @@ extension History {
         if case .keepAlive(let request) = operation.request, code == .leaseNotFound {
             let ended = Model.Outcome.failure(Model.Refused(.leaseNotFound))
             guard ledger.renewed(request.id, since: operation.invoked, ended) else {
-                throw Violation("\(name(id)) was refused, but lease \(request.id) had not ended")
+                throw Violation("\(name(id)) was refused, but lease \(request.id) was still alive")
             }
         }
         if code.isDenial, operation.position == nil || operation.request.takesPlace {
@@ -291,11 +291,11 @@ extension History {
         switch code {
         case .compacted where request.revision >= max(model.compacted, 1):
             throw Violation(
-                "\(name(id)) was told that revision \(request.revision) is compacted, but only "
-                    + "what is below \(model.compacted) is")
+                "\(name(id)) reported that revision \(request.revision) is compacted, but only "
+                    + "revisions below \(model.compacted) are")
         case .futureRevision where !request.serializable && request.revision <= operation.told:
             throw Violation(
-                "\(name(id)) was told that revision \(request.revision) is in the future, but "
+                "\(name(id)) reported that revision \(request.revision) is in the future, but "
                     + "\(operation.told) had been seen before")
         default: return
         }
@@ -315,9 +315,10 @@ extension History {
             model.pair(place.key, at: model.revision)?.createRevision == place.token
         switch code {
         case .notHeld where isThere && !operation.request.core.isImpatient:
-            throw Violation("\(name(operation.id)) was told that its place is lost, which it has")
+            throw Violation(
+                "\(name(operation.id)) wrongly reported its place in the lock queue as lost")
         case .leaseNotFound where isThere:
-            throw Violation("\(name(operation.id)) was told that its lease has ended, which lives")
+            throw Violation("\(name(operation.id)) wrongly reported its lease as expired")
         default: return
         }
     }

@@ -1,18 +1,18 @@
 import Base
 
-/// What callers may count on of their leases, by true time.
+/// Checks lease lifetimes against the simulation's true time.
 struct LeaseBook {
     private struct Entry {
         var ttl: UInt64
-        /// When the newest grant or keep-alive in the log was asked for.
+        /// When the latest grant or keep-alive in the log was requested.
         var asked: Moment
-        /// When the grant was first seen carried out.
+        /// When the grant was first applied.
         var granted: Moment
-        /// When the newest grant or keep-alive was first seen carried out.
+        /// When the latest grant or keep-alive was first applied.
         var renewed: Moment
-        /// When its end was first seen carried out.
+        /// When the revocation or expiry was first applied.
         var ended: Moment?
-        /// When callers learnt that it lives from `asked` on, both rising.
+        /// When clients learned that the lease is alive as of `asked`; both times ascend.
         var promises: [(told: Moment, asked: Moment)]
     }
 
@@ -37,40 +37,40 @@ struct LeaseBook {
 
     mutating func revoked(_ id: Int64, at now: Moment) { table[id]?.ended = now }
 
-    /// Its time was over, says the store.
+    /// Records that the store expired a lease, and checks that it was not early.
     mutating func expired(_ id: Int64, at now: Moment) throws(Violation) {
         guard let entry = table[id] else {
-            throw Violation("lease \(id) ended although nobody was granted it")
+            throw Violation("lease \(id) ended but was never granted")
         }
         let due = entry.asked + .seconds(entry.ttl)
         guard now + LocalClock.error(in: .seconds(entry.ttl)) >= due else {
             throw Violation(
-                "lease \(id) of \(entry.ttl) s was asked for or kept alive at \(entry.asked) and "
+                "lease \(id) of \(entry.ttl) s was requested or renewed at \(entry.asked) and "
                     + "ended at \(now), before \(due)")
         }
         expired += 1
         table[id]!.ended = now
     }
 
-    /// Someone who asked at `invoked` was told, by `now`, that so many seconds are left.
+    /// Checks a remaining TTL that was requested at `invoked` and returned by `now`.
     func checkRemaining(
         _ id: Int64, _ seconds: Int64, invoked: Moment, at now: Moment, _ name: String
     ) throws(Violation) {
         guard let entry = table[id], entry.ended == nil else { return }
-        // What was promised before it was asked for; later promises may not have counted yet.
+        // Only renewals confirmed before the request are certain to have taken effect.
         guard let promise = entry.promises.last(where: { $0.told <= invoked }) else { return }
         let due = promise.asked + .seconds(entry.ttl)
         let left = due.since(now + LocalClock.error(in: .seconds(entry.ttl))).nanoseconds
         guard UInt64(clamping: seconds) * 1_000_000_000 >= left else {
             throw Violation(
-                "\(name) says that lease \(id) has \(seconds) s left at \(now); it was kept alive "
+                "\(name) reports that lease \(id) has \(seconds) s left at \(now); it was renewed "
                     + "at \(promise.asked) for \(entry.ttl) s")
         }
     }
 
-    /// While all is well, time does not stand still: what was not kept alive since ends in time.
+    /// Checks that, while the cluster is healthy, leases that are not renewed expire on time.
     ///
-    /// - Parameter since: from when on all was well.
+    /// - Parameter since: when the cluster became healthy.
     func checkPunctual(
         since: Moment, at now: Moment, allowing slack: Instant.Span
     ) throws(Violation) {
@@ -79,23 +79,23 @@ struct LeaseBook {
             let due = max(entry.renewed, since) + .seconds(entry.ttl) + slack
             guard now <= due else {
                 throw Violation(
-                    "lease \(id) of \(entry.ttl) s, last renewed by \(entry.renewed), lives at "
+                    "lease \(id) of \(entry.ttl) s, last renewed by \(entry.renewed), is alive at "
                         + "\(now), and should have ended by \(due)")
             }
         }
     }
 
-    /// How many live that were given no more than this.
+    /// The number of live leases with at most this TTL.
     func living(ttl: UInt64) -> Int {
         order.count { id in table[id]!.ended == nil && table[id]!.ttl <= ttl }
     }
 
-    /// A list of leases that was asked for at `invoked` and has been told now.
+    /// Checks a list of leases that was requested at `invoked`.
     func check(_ ids: [Int64], invoked: Moment, _ name: String) throws(Violation) {
         var listed: Set<Int64> = []
         for id in ids {
             guard let entry = table[id] else {
-                throw Violation("\(name) lists lease \(id), which nobody was granted")
+                throw Violation("\(name) lists lease \(id), which was never granted")
             }
             if let ended = entry.ended, ended < invoked {
                 throw Violation("\(name) lists lease \(id), which ended at \(ended)")
@@ -105,7 +105,7 @@ struct LeaseBook {
         for id in order where !listed.contains(id) {
             let entry = table[id]!
             if entry.granted < invoked && entry.ended == nil {
-                throw Violation("\(name) does not list lease \(id), which lives")
+                throw Violation("\(name) does not list lease \(id), which is alive")
             }
         }
     }

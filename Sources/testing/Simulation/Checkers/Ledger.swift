@@ -39,12 +39,15 @@ struct Ledger {
         let index = Int(entry.index.rawValue)
         if index <= hashes.count {
             guard hashes[index - 1] == hash else {
-                throw Violation("member \(member) applied another entry \(index) than others did")
+                throw Violation(
+                    "member \(member) applied entry \(index) with different contents than its peers"
+                )
             }
             return
         }
         guard index == hashes.count + 1 else {
-            throw Violation("member \(member) applied entry \(index), but none before saw it")
+            throw Violation(
+                "member \(member) applied entry \(index), but no member applied its predecessor")
         }
         guard entry.term.rawValue >= newestTerm else {
             throw Violation("entry \(index) has a lower term than the one before it")
@@ -101,7 +104,7 @@ struct Ledger {
             offset += 8 + length
         }
         guard offset == payload.count else {
-            throw Violation("a batch with bytes behind its last command is committed")
+            throw Violation("a batch with bytes after its last command is committed")
         }
     }
 
@@ -376,7 +379,8 @@ struct Ledger {
     }
 }
 
-/// Who gave a command, and the state of rights by which he was let in. The empty name is a member's.
+/// The user who issued a command, and the auth revision at which it was admitted. An empty name
+/// means a member.
 private struct Speaker {
     var user: String
     var revision: Int64

@@ -1,38 +1,38 @@
 import Base
 import Wire
 
-/// Who was told to have which lock, and whether that was so.
+/// Checks lock grants.
 ///
-/// The store promises two things: at any revision one place of a line is the first, and the tokens of
-/// later holders are higher. What was told is held against both, in the order of revisions, however
-/// the answers came.
+/// The store guarantees that a lock has one holder at any revision, and that later holders have
+/// higher fencing tokens. Grants are checked in revision order, whatever order the responses
+/// arrived in.
 struct LockBook {
     struct Hold: Equatable {
         var place: Model.Place
-        /// The store's revision as it was told.
+        /// The store revision in the response.
         var revision: Int64
     }
 
     private var holds: [[UInt8]: [Hold]] = [:]
-    /// Names of locks, in the order in which they were first held.
+    /// Lock names, in order of first acquisition.
     private var names: [[UInt8]] = []
     private(set) var count = 0
 
-    /// A caller was told that it holds a lock, or leads.
+    /// Records that a client acquired a lock or won an election.
     mutating func held(
         _ name: [UInt8], _ hold: Hold, _ model: Model
     ) throws(Violation) {
         guard let first = model.line(name, at: hold.revision).first, first == hold.place else {
             throw Violation(
-                "a caller was told that it is first in line at revision \(hold.revision) with token "
-                    + "\(hold.place.token), and it is not")
+                "a client was granted a lock at revision \(hold.revision) with token "
+                    + "\(hold.place.token), but is not first in the queue")
         }
         if holds[name] == nil { names.append(name) }
         holds[name, default: []].append(hold)
         count += 1
     }
 
-    /// Tokens grow, and when another has the lock the one before has lost it.
+    /// Checks that tokens increase and that holders do not overlap.
     func check(_ model: Model) throws(Violation) {
         for name in names {
             let holds = holds[name]!.sorted { $0.revision < $1.revision }
@@ -53,10 +53,10 @@ struct LockBook {
         }
     }
 
-    /// Where holders of a lock write down their token, comparing it first.
+    /// The key to which holders write their token, guarded by a compare.
     static func fenced(_ name: [UInt8]) -> [UInt8] { Array("fenced-".utf8) + name }
 
-    /// What the lock protects never hears of a lower token than before.
+    /// Checks that the tokens written to that key never decrease.
     static func checkFenced(_ pairs: [KeyValue?]) throws(Violation) {
         var highest = 0
         for pair in pairs {

@@ -14,7 +14,7 @@ struct Model: Equatable {
         var pair: KeyValue?
     }
 
-    /// All that one key ever was.
+    /// Every version of one key.
     private struct Shelf: Equatable {
         var key: [UInt8]
         var versions: [Version]
@@ -54,7 +54,7 @@ struct Model: Equatable {
 
     // MARK: What was
 
-    /// The first shelf whose key is not below this one.
+    /// The index of the first key that is not less than this one.
     private func place(of key: [UInt8]) -> Int {
         var low = 0
         var high = shelves.count

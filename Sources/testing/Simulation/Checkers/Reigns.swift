@@ -3,7 +3,7 @@ import Raft
 import Store
 import Wire
 
-/// Who leads when, and who votes for whom.
+/// Checks election safety: one leader per term, and one durable vote per member and term.
 struct Reigns {
     private struct Reign: Equatable {
         var member: UInt64
@@ -19,7 +19,7 @@ struct Reigns {
     private var votes: [Ballot: UInt64] = [:]
     private(set) var count = 0
 
-    /// A member is leader of this term. True when that is news.
+    /// Records a term's leader. Returns true the first time.
     mutating func leads(
         _ member: MemberID, life: UInt64, term: Term
     ) throws(Violation) -> Bool {
@@ -31,13 +31,13 @@ struct Reigns {
         }
         guard known == reign else {
             throw Violation(
-                "term \(term.rawValue) has two leaders: member \(known.member) in its life "
-                    + "\(known.life), member \(member.rawValue) in its life \(life)")
+                "term \(term.rawValue) has two leaders: member \(known.member) in incarnation "
+                    + "\(known.life), member \(member.rawValue) in incarnation \(life)")
         }
         return false
     }
 
-    /// A message leaves a member whose slots hold this.
+    /// Checks an outgoing message against the sender's durable term and vote.
     mutating func sends(
         _ message: PeerMessage, durable: HardState?
     ) throws(Violation) {
@@ -54,13 +54,13 @@ struct Reigns {
         let held = durable.map { ($0.term.rawValue, $0.vote?.rawValue) }
         guard let held, held.0 > message.term || held == (message.term, message.to) else {
             throw Violation(
-                "member \(message.from) tells its vote for \(message.to) in term \(message.term) "
+                "member \(message.from) sends its vote for \(message.to) in term \(message.term) "
                     + "before it is durable")
         }
     }
 }
 
-/// What one member may never take back while it lives.
+/// Checks that a running member's commit and applied indexes never decrease.
 struct Progress {
     private var commit = LogIndex.zero
     private var applied = LogIndex.zero

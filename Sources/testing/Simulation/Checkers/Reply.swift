@@ -27,7 +27,7 @@ enum Reply: Equatable {
     case tree(TreeResponse)
     case access(AccessAnswer)
 
-    /// What a session says of a write, and the answer that the write had when it was carried out.
+    /// The response to an exactly-once write, with the original response inside.
     struct Told: Equatable {
         var header: ResponseHeader?
         var answer: Reply?
@@ -87,7 +87,7 @@ enum Reply: Equatable {
         case .tree: return .tree(try TreeResponse(decoding: body))
         default:
             guard let answer = try AccessAnswer(method, body) else {
-                throw MessageFault.malformed("response of no method that is used here")
+                throw MessageFault.malformed("response of an unexpected method")
             }
             return .access(answer)
         }

@@ -1,18 +1,19 @@
 import Base
 import Wire
 
-/// Sessions as they should be, from proto/coordination.proto: each number has one outcome, for good.
+/// The model of client sessions (proto/coordination.proto): each sequence number has one final
+/// outcome.
 struct SessionBook {
     private struct Session {
         var ttl: UInt64
         var expiry: UInt64 = 0
-        /// Answers below were given up by the client.
+        /// The client has acknowledged the responses below this sequence number.
         var acknowledged: Int64 = 1
         var outcomes: [Int64: Model.Outcome] = [:]
-        /// Who opened it while rights were asked for.
+        /// The user who opened the session, if authentication was enabled.
         var owner: String?
 
-        /// It lives a quarter longer than it must, so that not every use has to be written down.
+        /// A session lives a quarter longer than its TTL, so that not every use needs a write.
         mutating func use(at time: UInt64) {
             let life = ttl * 1_000_000_000
             if expiry < time + life { expiry = time + life + life / 4 }
@@ -20,9 +21,9 @@ struct SessionBook {
     }
 
     private var table: [Int64: Session] = [:]
-    /// Who asks; nil while rights are not asked for.
+    /// The requesting user; nil while authentication is disabled.
     var asker: String?
-    /// What callers may count on, by true time.
+    /// Checks session lifetimes against true time.
     private(set) var times = LeaseBook()
 
     mutating func open(
@@ -49,15 +50,15 @@ struct SessionBook {
         return .success(.closeSession(SessionCloseResponse(header: model.header)))
     }
 
-    /// Another's session is not told from one that does not exist.
+    /// Another user's session is treated as nonexistent.
     private func isOpenToAsker(_ id: Int64) -> Bool {
         guard let asker, let owner = table[id]?.owner else { return true }
         return asker == owner
     }
 
-    /// Before a write is carried out: what came of it when it was, or why it is not done.
+    /// Looks up a write before it is applied: its earlier outcome, or the reason to reject it.
     ///
-    /// - Returns: nil when it is to be done now.
+    /// - Returns: nil if the write should be applied now.
     mutating func recall(_ once: Once, at time: UInt64) -> (outcome: Model.Outcome, repeated: Bool)?
     {
         guard isOpenToAsker(once.session), table[once.session] != nil else {
@@ -86,18 +87,18 @@ struct SessionBook {
         table[once.session]!.outcomes[once.sequence] = outcome
     }
 
-    /// The leader says that nobody used it; the time of the log decides.
+    /// Handles the leader's proposal to expire an idle session. The log's timestamp decides.
     mutating func expire(_ id: Int64, at time: UInt64, _ now: Moment) throws(Violation) {
         guard let session = table[id], session.expiry <= time else { return }
         table[id] = nil
         do throws(Violation) {
             try times.expired(id, at: now)
         } catch {
-            throw Violation("of sessions: \(error.text)")
+            throw Violation("session check: \(error.text)")
         }
     }
 
-    /// A caller was told that the session lives.
+    /// Records that a client received confirmation that the session is alive.
     mutating func told(_ id: Int64, asked: Moment, at now: Moment) {
         times.kept(id, asked: asked, at: now)
     }

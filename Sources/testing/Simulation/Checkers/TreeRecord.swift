@@ -25,11 +25,11 @@ struct TreeRecord: Equatable {
         _ answer: TreeResponse, isLast: Bool, _ model: TreeModel
     ) throws(Violation) {
         guard answer.index <= model.index else {
-            throw Violation("a watch of the tree is told of index \(answer.index), never reached")
+            throw Violation("a tree watch received future index \(answer.index)")
         }
         if answer.created {
             guard !isCreated, !isLast, answer.node == nil else {
-                throw Violation("a watch of the tree begins twice, or with an event")
+                throw Violation("a tree watch was created twice, or with an event")
             }
             isCreated = true
             if next == 0 { next = answer.index + 1 }
@@ -37,12 +37,12 @@ struct TreeRecord: Equatable {
         }
         if let failure = answer.failure {
             guard isLast, failure.code == 401, next + TreeRecord.remembered <= model.index else {
-                throw Violation("a watch of the tree from \(next) on is told \(failure)")
+                throw Violation("a tree watch from index \(next) received \(failure)")
             }
             return
         }
         guard isCreated, isLast == request.once else {
-            throw Violation("an event of the tree comes before `created`, or ends the wrong watch")
+            throw Violation("a tree event arrives before `created`, or ends the wrong watch")
         }
         try receive(answer, model)
     }
@@ -55,13 +55,13 @@ struct TreeRecord: Equatable {
     ) throws(Violation) {
         let index = answer.node?.modifiedIndex ?? 0
         guard index >= next, let due = model.event(at: index), wants(due) else {
-            throw Violation("a watch of the tree is told of index \(index); \(next) is next")
+            throw Violation("a tree watch received index \(index), expected \(next)")
         }
         guard index == next || firstDue(through: index - 1, model) == nil else {
-            throw Violation("a watch of the tree skips an event between \(next) and \(index)")
+            throw Violation("a tree watch skips an event between \(next) and \(index)")
         }
         guard answer.action == due.action, answer.node == due.node, answer.previous == due.previous
-        else { throw Violation("a watch of the tree is told \(answer), where \(due) is due") }
+        else { throw Violation("a tree watch received \(answer), expected \(due)") }
         next = index + 1
     }
 
@@ -80,9 +80,9 @@ struct TreeRecord: Equatable {
 
     /// All that there was to tell was told.
     func checkComplete(_ model: TreeModel) throws(Violation) {
-        guard isCreated else { throw Violation("a watch of the tree never began") }
+        guard isCreated else { throw Violation("a tree watch was never created") }
         if let missed = firstDue(through: model.index, model) {
-            throw Violation("a watch of the tree was never told of index \(missed)")
+            throw Violation("a tree watch never received index \(missed)")
         }
     }
 }
@@ -100,23 +100,23 @@ struct ElectionRecord: Equatable {
     ) throws(Violation) {
         let now = answer.header?.revision ?? 0
         guard now >= revision, now <= model.revision else {
-            throw Violation("an observer hears of revision \(now) after \(revision)")
+            throw Violation("an observer received revision \(now) after \(revision)")
         }
         let due = model.leader(name, at: now)
         guard answer.leader == due else {
             throw Violation(
-                "an observer is told that \(String(describing: answer.leader)) leads, where "
-                    + "\(String(describing: due)) does")
+                "an observer received leader \(String(describing: answer.leader)), expected "
+                    + "\(String(describing: due))")
         }
         guard revision == 0 || answer.leader != told else {
-            throw Violation("an observer is told the same leader twice")
+            throw Violation("an observer received the same leader twice")
         }
         (told, revision) = (answer.leader, now)
     }
 
     func checkComplete(_ model: Model) throws(Violation) {
         guard revision > 0, told == model.leader(name, at: model.revision) else {
-            throw Violation("an observer was never told who leads now")
+            throw Violation("an observer never received the current leader")
         }
     }
 }

@@ -30,13 +30,13 @@ struct WatchRecord: Equatable {
     mutating func receive(_ answer: WatchResponse, _ model: Model) throws(Violation) {
         let revision = answer.header?.revision ?? 0
         if answer.created {
-            guard answer.events.isEmpty else { throw Violation("a watch begins with events") }
+            guard answer.events.isEmpty else { throw Violation("a watch starts with events") }
             if next == 0 { next = revision + 1 }
             return
         }
-        guard next > 0 else { throw Violation("a watch does not begin with `created`") }
+        guard next > 0 else { throw Violation("a watch does not start with `created`") }
         guard revision <= model.revision else {
-            throw Violation("a watch is told of revision \(revision), which was never made")
+            throw Violation("a watch received revision \(revision), which never existed")
         }
         guard !answer.events.isEmpty else { return try progress(to: revision, model) }
         for event in answer.events { try receive(event, model) }
@@ -45,10 +45,12 @@ struct WatchRecord: Equatable {
 
     /// All that there was to tell up to `revision` was told.
     func checkComplete(through revision: Int64, _ model: Model) throws(Violation) {
-        guard !isOwedMark else { throw Violation("a watch was never sent the mark it asked for") }
+        guard !isOwedMark else {
+            throw Violation("a watch never received its progress notification")
+        }
         guard next > 0, next <= revision else { return }
         if let missed = firstDue(through: revision, model) {
-            throw Violation("a watch was never told of revision \(missed)")
+            throw Violation("a watch never received revision \(missed)")
         }
     }
 
@@ -77,7 +79,7 @@ struct WatchRecord: Equatable {
     ) throws(Violation) {
         if let missed = firstDue(through: revision, model) {
             throw Violation(
-                "a watch is told that all up to \(revision) was sent, but not revision \(missed)")
+                "a watch reported progress up to \(revision) without revision \(missed)")
         }
         isOwedMark = false
         if revision >= next { (next, skip) = (revision + 1, 0) }
@@ -88,17 +90,17 @@ struct WatchRecord: Equatable {
     ) throws(Violation) {
         let revision = event.kv?.modRevision ?? 0
         if let missed = firstDue(through: revision - 1, model) {
-            throw Violation("a watch skips revision \(missed) and is told of \(revision)")
+            throw Violation("a watch skips revision \(missed) and receives \(revision)")
         }
         guard revision >= next else {
-            throw Violation("a watch is told of revision \(revision) again; \(next) is next")
+            throw Violation("a watch received revision \(revision) again, expected \(next)")
         }
         if revision > next { (next, skip) = (revision, 0) }
         let due = due(at: revision, model)
         guard skip < due.count, matches(event, due[skip], model) else {
             throw Violation(
-                "a watch is told \(event) at place \(skip) of revision \(revision), where "
-                    + "\(skip < due.count ? "\(due[skip])" : "nothing") is due")
+                "a watch received \(event) at position \(skip) of revision \(revision), expected "
+                    + "\(skip < due.count ? "\(due[skip])" : "nothing")")
         }
         skip += 1
         told += 1
@@ -130,7 +132,7 @@ struct WatchRecord: Equatable {
             return
         }
         guard left == 0 else {
-            throw Violation("a watch is told only a part of revision \(next), without saying so")
+            throw Violation("a watch received part of revision \(next) without the fragment flag")
         }
         (next, skip) = (next + 1, 0)
     }
