@@ -6,7 +6,9 @@ struct Head {
     private var targetEnd = 0
     private var fields: [(nameEnd: Int, end: Int)] = []
 
-    var isTooLong: Bool { text.count > Limits.head || fields.count > Limits.headers }
+    func exceeds(_ limits: RequestLimits) -> Bool {
+        text.count > limits.head || fields.count > limits.headers
+    }
 
     var target: String { String(decoding: text[..<targetEnd], as: UTF8.self) }
 

@@ -19,3 +19,19 @@ package enum Limits {
     /// Bytes of a stream that wait for a reader; one that is slower than that is hung up on.
     package static let unsent = 4 << 20
 }
+
+/// The largest request that a server accepts.
+package struct RequestLimits: Equatable, Sendable {
+    /// Bytes of the target and the headers together. A longer request gets 414 or 431.
+    let head: Int
+    /// Number of headers. A request with more gets 431.
+    let headers: Int
+    /// Bytes of the body. A longer request gets 413.
+    let body: Int
+
+    package init(head: Int = Limits.head, headers: Int = Limits.headers, body: Int = Limits.body) {
+        self.head = head
+        self.headers = headers
+        self.body = body
+    }
+}

@@ -16,7 +16,7 @@ final class Line {
     let door: Int
     private let server: Server
     private let stream: EventLoop.Stream
-    private let reader = Reader()
+    private let reader: Reader
     private var phase = Phase.hears
     private var exchange: Exchange?
     /// Whether the answer that is being told comes in chunks, which say where it ends.
@@ -32,6 +32,7 @@ final class Line {
         self.server = server
         self.stream = stream
         self.door = door
+        reader = Reader(server.limits)
         since = stream.loop.now
         stream.onRead = { [unowned self] in self.read($0) }
         stream.onEnd = { [unowned self] in self.ended($0) }
@@ -68,7 +69,7 @@ final class Line {
         self.exchange = exchange
         phase = .asks
         guard reader.excess == 0 else {
-            return exchange.answer(413, [], Array("\(Reader.tooLong)\n".utf8))
+            return exchange.answer(413, [], Array("\(reader.tooLong)\n".utf8))
         }
         server.handler(exchange)
     }
@@ -94,7 +95,7 @@ final class Line {
 
     // MARK: Answering
 
-    private var keepsAlive: Bool { reader.keepsAlive && !isHalfClosed }
+    private var keepsAlive: Bool { reader.keepsAlive && server.keepsAlive && !isHalfClosed }
 
     func write(
         _ status: Int, _ headers: [(String, String)], _ body: [UInt8], to method: String
@@ -195,6 +196,8 @@ final class Line {
         defer { unread = rest }
         // An answer that is owed to him may take its time; reading it may not.
         if rest != unread || (rest == 0 && phase == .asks) { since = now }
-        if now.since(since) >= patience { close() }
+        guard now.since(since) >= patience else { return }
+        guard phase == .hears, !server.keepsAlive else { return close() }
+        refuse(408, "request timeout")
     }
 }

@@ -33,8 +33,10 @@ internal import CHTTP
     private let parser = UnsafeMutablePointer<llhttp_t>.allocate(capacity: 1)
     /// From what the parser is shown to what was sent.
     private var shift = 0
+    private let limits: RequestLimits
 
-    init() {
+    init(_ limits: RequestLimits) {
+        self.limits = limits
         unsafe llhttp_init(parser, HTTP_REQUEST, Reader.settings)
         unsafe parser.pointee.data = Unmanaged.passUnretained(self).toOpaque()
     }
@@ -132,11 +134,11 @@ internal import CHTTP
             unsafe hear(part, bytes)
         case .name, .value: break
         }
-        guard head.isTooLong else { return 0 }
+        guard head.exceeds(limits) else { return 0 }
         return place == .target
-            ? refuse(414, "the target is longer than \(Limits.head) bytes")
+            ? refuse(414, "the target is longer than \(limits.head) bytes")
             : refuse(
-                431, "the head is longer than \(Limits.head) bytes or \(Limits.headers) headers")
+                431, "the head is longer than \(limits.head) bytes or \(limits.headers) headers")
     }
 
     private enum Part { case target, name, value, body }
@@ -149,15 +151,15 @@ internal import CHTTP
     }
 
     private func keep(_ bytes: UnsafeRawBufferPointer) -> Int32 {
-        if excess == 0, body.count + bytes.count <= Limits.body {
+        if excess == 0, body.count + bytes.count <= limits.body {
             unsafe body.append(contentsOf: bytes)
         } else {
             excess += bytes.count
         }
-        return excess <= Limits.refusedBody ? 0 : refuse(413, Reader.tooLong)
+        return excess <= Limits.refusedBody ? 0 : refuse(413, tooLong)
     }
 
-    static let tooLong = "the body is longer than \(Limits.body) bytes"
+    var tooLong: String { "the request body is larger than \(limits.body) bytes" }
 
     private func headEnded() -> Int32 {
         place = .body

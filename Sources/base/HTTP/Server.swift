@@ -6,6 +6,8 @@ internal import Glibc
 package final class Server {
     let loop: Loop
     let handler: (Exchange) -> Void
+    let limits: RequestLimits
+    let keepsAlive: Bool
     private let connections: Int
     private let patience: Instant.Span
     private var doors: [(door: Door, number: Int)] = []
@@ -19,10 +21,13 @@ package final class Server {
     /// `handler` hears of each request when it is whole, and answers it, then or later.
     package init(
         on loop: Loop, connections: Int = Limits.connections,
-        patience: Instant.Span = Limits.patience, handler: @escaping (Exchange) -> Void
+        patience: Instant.Span = Limits.patience, limits: RequestLimits = RequestLimits(),
+        keepsAlive: Bool = true, handler: @escaping (Exchange) -> Void
     ) {
         self.loop = loop
         self.handler = handler
+        self.limits = limits
+        self.keepsAlive = keepsAlive
         self.connections = connections
         self.patience = patience
         timer = Timer(on: loop) { [weak self] _ in self?.look() }
@@ -77,6 +82,16 @@ package final class Server {
             _ = Glibc.close(socket)
             return
         }
+        add(stream, number)
+    }
+
+    /// Serves a connection that another listener accepted, or closes it if too many are open.
+    package func accept(_ stream: EventLoop.Stream) {
+        guard !isClosed, lines.count < connections else { return stream.close() }
+        add(stream, 0)
+    }
+
+    private func add(_ stream: EventLoop.Stream, _ number: Int) {
         room[number]? -= 1
         let line = Line(self, stream, door: number)
         lines[ObjectIdentifier(line)] = line

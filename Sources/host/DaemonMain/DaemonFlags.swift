@@ -73,7 +73,7 @@ package enum MetricsAddress: Equatable {
     /// Starts to listen. Only an address that was given must be free.
     package func open(
         on loop: Loop, defaultPort: UInt16?, _ log: Log,
-        serve: @escaping (PageRequest, @escaping MetricsPage.Answer) -> Void
+        serve: @escaping MetricsPage.Handler
     ) throws(LoopFailure) -> MetricsPage? {
         switch (self, defaultPort) {
         case (.none, _), (.usual, nil): return nil

@@ -7,29 +7,29 @@ struct HealthEndpoint {
     let service: any Service
     let monitor: StoreMonitor?
 
-    func serve(_ request: PageRequest, _ answer: @escaping MetricsPage.Answer) {
+    func serve(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         switch request.path {
         case "/metrics": answer(metrics())
         case "/health":
             guard let monitor else { return answer(health()) }
             monitor.check { answer(health()) }
-        default: answer(PageAnswer(404, "the paths are /metrics and /health"))
+        default: answer(EndpointResponse(404, "the paths are /metrics and /health"))
         }
     }
 
     private var failure: String? { monitor?.failure ?? service.healthFailure }
 
-    private func health() -> PageAnswer {
+    private func health() -> EndpointResponse {
         let failure = failure
         let body = JSON.object([
             .init("health", .string("\(failure == nil)")), .init("reason", .string(failure ?? "")),
         ])
-        return PageAnswer(
+        return EndpointResponse(
             failure == nil ? 200 : 503, type: "application/json",
             body: Array((body.line + "\n").utf8))
     }
 
-    private func metrics() -> PageAnswer {
+    private func metrics() -> EndpointResponse {
         var page = Exposition()
         page.family("martlet_build_info", .gauge, "The program's version.")
         page.sample(.init(1), ("version", DaemonMain.version))
@@ -45,6 +45,7 @@ struct HealthEndpoint {
             "process_max_fds", .init(ProcessFacts.maximumDescriptors),
             "The limit of open file descriptors.")
         service.collectMetrics(into: &page)
-        return PageAnswer(200, type: "text/plain; version=0.0.4; charset=utf-8", body: page.bytes)
+        return EndpointResponse(
+            200, type: "text/plain; version=0.0.4; charset=utf-8", body: page.bytes)
     }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Client
+internal import HTTP
 
 enum Limits {
     static let endpoints = Client.maximumEndpoints
@@ -8,4 +9,10 @@ enum Limits {
     static let unhealthyInterval = Instant.Span.seconds(1)
     /// How long one check may take.
     static let storeCheck = Instant.Span.seconds(3)
+    /// The largest request on the metrics port.
+    static let metricsRequest = RequestLimits(head: 8 * 1024, headers: 64, body: 8 * 1024)
+    /// Open connections on the metrics port. Further ones are closed at once.
+    static let metricsConnections = 16
+    /// The time allowed for each of sending a request, handling it and reading the response.
+    static let metricsTimeout = Instant.Span.seconds(5)
 }

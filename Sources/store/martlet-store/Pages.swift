@@ -1,5 +1,6 @@
 import Base
 import Daemon
+import DaemonMain
 import Disk
 import EventLoop
 import Raft
@@ -28,7 +29,7 @@ struct Probes {
 }
 
 extension Shell {
-    /// Facts for metrics, looked up now.
+    /// Facts for metrics, included up now.
     func refreshMachine() {
         let reach = links.reach
         let wall = Loop.wallClock.nanoseconds
@@ -48,42 +49,43 @@ extension Shell {
     }
 
     /// Answers a request to the pages.
-    func serve(_ request: PageRequest, _ answer: @escaping MetricsPage.Answer) {
+    func serve(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         switch request.path {
         case "/metrics":
             refreshMachine()
             let type = "text/plain; version=0.0.4; charset=utf-8"
-            answer(PageAnswer(200, type: type, body: store.metricsText))
+            answer(EndpointResponse(200, type: type, body: store.metricsText))
         case "/health": health(request, answer)
-        case "/livez": tell([store.localReadCheck], request, answer)
+        case "/livez": report([store.localReadCheck], request, answer)
         case "/readyz": ready(request, answer)
         default:
-            answer(PageAnswer(404, "there are /metrics, /health, /livez and /readyz"))
+            answer(EndpointResponse(404, "there are /metrics, /health, /livez and /readyz"))
         }
     }
 
     /// As etcd words it: `{"health":"true","reason":""}`, or 503.
-    private func health(_ request: PageRequest, _ answer: @escaping MetricsPage.Answer) {
+    private func health(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         let checks = [store.leaderCheck] + store.alarmChecks(except: request.excluded)
-        if request.value(of: "serializable") == "true" || checks.contains(where: \.isBad) {
-            return tell(health: checks, answer)
+        if request.value(of: "serializable") == "true" || checks.contains(where: \.hasFailed) {
+            return report(health: checks, answer)
         }
-        confirm { self.tell(health: checks + [$0], answer) }
+        confirm { self.report(health: checks + [$0], answer) }
     }
 
-    private func tell(health checks: [HealthCheck], _ answer: MetricsPage.Answer) {
-        let bad = checks.first(where: \.isBad)
-        count(bad == nil)
-        let reason = (bad?.fault ?? "").split(separator: "\"").joined(separator: "'")
-        let text = "{\"health\":\"\(bad == nil)\",\"reason\":\"\(reason)\"}\n"
+    private func report(health checks: [HealthCheck], _ answer: MetricsPage.Respond) {
+        let failed = checks.first(where: \.hasFailed)
+        count(failed == nil)
+        let reason = (failed?.fault ?? "").split(separator: "\"").joined(separator: "'")
+        let text = "{\"health\":\"\(failed == nil)\",\"reason\":\"\(reason)\"}\n"
         answer(
-            PageAnswer(bad == nil ? 200 : 503, type: "application/json", body: Array(text.utf8)))
+            EndpointResponse(
+                failed == nil ? 200 : 503, type: "application/json", body: Array(text.utf8)))
     }
 
-    private func ready(_ request: PageRequest, _ answer: @escaping MetricsPage.Answer) {
+    private func ready(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         let checks =
             [store.corruptionCheck, store.localReadCheck, store.seatCheck]
-        confirm { self.tell(checks + [$0], request, answer) }
+        confirm { self.report(checks + [$0], request, answer) }
     }
 
     private func confirm(_ then: @escaping (HealthCheck) -> Void) {
@@ -95,28 +97,28 @@ extension Shell {
     }
 
     /// Line by line with `?verbose`, or when something is wrong.
-    private func tell(
-        _ checks: [HealthCheck], _ request: PageRequest, _ answer: MetricsPage.Answer
+    private func report(
+        _ checks: [HealthCheck], _ request: EndpointRequest, _ answer: MetricsPage.Respond
     ) {
-        let looked = checks.filter { !request.excluded.contains($0.name) }
-        let isWell = !looked.contains(where: \.isBad)
-        count(isWell)
-        var lines = looked.map { "[\($0.isBad ? "-" : "+")]\($0.name) \($0.fault ?? "ok")" }
-        if isWell, request.value(of: "verbose") == nil { lines = [] }
-        lines.append(isWell ? "ok" : "not ok")
-        answer(PageAnswer(isWell ? 200 : 503, lines.joined(separator: "\n")))
+        let included = checks.filter { !request.excluded.contains($0.name) }
+        let isHealthy = !included.contains(where: \.hasFailed)
+        count(isHealthy)
+        var lines = included.map { "[\($0.hasFailed ? "-" : "+")]\($0.name) \($0.fault ?? "ok")" }
+        if isHealthy, request.value(of: "verbose") == nil { lines = [] }
+        lines.append(isHealthy ? "ok" : "not ok")
+        answer(EndpointResponse(isHealthy ? 200 : 503, lines.joined(separator: "\n")))
     }
 
-    private func count(_ isWell: Bool) {
-        if isWell { store.metrics.goodHealth += 1 } else { store.metrics.badHealth += 1 }
+    private func count(_ isHealthy: Bool) {
+        if isHealthy { store.metrics.goodHealth += 1 } else { store.metrics.badHealth += 1 }
     }
 }
 
 extension HealthCheck {
-    fileprivate var isBad: Bool { fault != nil }
+    fileprivate var hasFailed: Bool { fault != nil }
 }
 
-extension PageRequest {
+extension EndpointRequest {
     /// The values of every `exclude=`.
-    fileprivate var excluded: [String] { query.filter { $0.name == "exclude" }.map(\.value) }
+    fileprivate var excluded: [String] { values(of: "exclude") }
 }
