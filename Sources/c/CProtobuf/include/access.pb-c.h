@@ -67,7 +67,7 @@ typedef enum _Martlet__Access__PermissionSpace {
    */
   MARTLET__ACCESS__PERMISSION_SPACE__TREE_PATHS = 1,
   /*
-   * `right` alone counts
+   * only `right` is used
    */
   MARTLET__ACCESS__PERMISSION_SPACE__CLUSTER = 2
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__ACCESS__PERMISSION_SPACE)
@@ -79,7 +79,7 @@ typedef enum _Martlet__Access__ClusterRight {
    */
   MARTLET__ACCESS__CLUSTER_RIGHT__INSPECT = 1,
   /*
-   * adding, removing, changing members; moving leadership
+   * adding, removing and updating members; moving leadership
    */
   MARTLET__ACCESS__CLUSTER_RIGHT__MEMBERS = 2,
   /*
@@ -87,7 +87,7 @@ typedef enum _Martlet__Access__ClusterRight {
    */
   MARTLET__ACCESS__CLUSTER_RIGHT__UPKEEP = 3,
   /*
-   * backups and recordings: they hold everything
+   * backups and recordings, which contain all data
    */
   MARTLET__ACCESS__CLUSTER_RIGHT__BACKUPS = 4
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__ACCESS__CLUSTER_RIGHT)
@@ -96,8 +96,8 @@ typedef enum _Martlet__Access__ClusterRight {
 /* --- messages --- */
 
 /*
- * One thing that a role permits. `key` and `range_end` as in store.proto; an empty range is refused
- * with INVALID_ARGUMENT.
+ * One permission of a role. `key` and `range_end` are as in store.proto. An empty range fails with
+ * INVALID_ARGUMENT.
  */
 struct  Martlet__Access__Permission
 {
@@ -114,8 +114,9 @@ struct  Martlet__Access__Permission
 
 
 /*
- * The connection belongs to this user from now on. UNAUTHENTICATED for a wrong name or password, which
- * are not told apart, not by time either. OVERLOADED when too many wait to be checked.
+ * Sets the user of this connection. A wrong name and a wrong password both fail with
+ * UNAUTHENTICATED, and cannot be told apart by timing either. OVERLOADED if too many password
+ * checks are queued.
  */
 struct  Martlet__Access__AuthenticateRequest
 {
@@ -140,8 +141,8 @@ struct  Martlet__Access__AuthenticateResponse
 
 
 /*
- * INVALID_ARGUMENT unless there is a user "root" with the role "root". The caller must be a user with
- * that role (NOT_PERMITTED), so that nobody locks everybody out.
+ * Enables authentication. INVALID_ARGUMENT unless there is a user "root" with the role "root". To
+ * prevent a lockout, the caller must have that role (NOT_PERMITTED).
  */
 struct  Martlet__Access__AuthEnableRequest
 {
@@ -176,12 +177,12 @@ struct  Martlet__Access__AuthStatusResponse
   Martlet__Store__ResponseHeader *header;
   protobuf_c_boolean enabled;
   /*
-   * Up by one with every change of users, roles and permissions; equal on every member at an equal
-   * applied index.
+   * Incremented by every change to users, roles and permissions. Equal on all members at the
+   * same applied index.
    */
   int64_t access_revision;
   /*
-   * The user that this connection belongs to; empty for nobody.
+   * The user of this connection; empty if it is unauthenticated.
    */
   char *caller;
   int64_t users;
@@ -193,8 +194,9 @@ struct  Martlet__Access__AuthStatusResponse
 
 
 /*
- * USER_EXISTS; INVALID_ARGUMENT for a name that is empty, over 128 bytes or holds control characters, for
- * a password that is missing (see no_password) or over 1,024 bytes. OVERLOADED as with AUTHENTICATE.
+ * Errors: USER_EXISTS; INVALID_ARGUMENT for a name that is empty, longer than 128 bytes or
+ * contains control characters, and for a password that is missing (see no_password) or longer than
+ * 1,024 bytes; OVERLOADED as for AUTHENTICATE.
  */
 struct  Martlet__Access__UserAddRequest
 {
@@ -202,12 +204,12 @@ struct  Martlet__Access__UserAddRequest
   char *name;
   char *password;
   /*
-   * The user has no password: it comes by certificate or unix socket only.
+   * The user has no password, and authenticates only by certificate or unix socket.
    */
   protobuf_c_boolean no_password;
   /*
-   * Not for clients (INVALID_ARGUMENT): a member puts it in the password's place before the request
-   * enters the log.
+   * Clients must not set this (INVALID_ARGUMENT). A member replaces the password with it before
+   * the request enters the log.
    */
   ProtobufCBinaryData verifier;
 };
@@ -246,7 +248,7 @@ struct  Martlet__Access__UserDeleteRequest
 
 
 /*
- * As with UserAddRequest.
+ * Changes a password. Fields and limits are as in UserAddRequest.
  */
 struct  Martlet__Access__UserPasswordRequest
 {
@@ -262,7 +264,8 @@ struct  Martlet__Access__UserPasswordRequest
 
 
 /*
- * USER_NOT_FOUND, ROLE_NOT_FOUND. Granting what is granted, and revoking what is not, changes nothing.
+ * Errors: USER_NOT_FOUND, ROLE_NOT_FOUND. Granting a role that the user has, or revoking one that
+ * it lacks, has no effect.
  */
 struct  Martlet__Access__UserGrantRoleRequest
 {
@@ -292,7 +295,7 @@ struct  Martlet__Access__UserResponse
   Martlet__Store__ResponseHeader *header;
   char *name;
   /*
-   * In order of name.
+   * Sorted by name.
    */
   size_t n_roles;
   char **roles;
@@ -308,7 +311,7 @@ struct  Martlet__Access__UserListResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * In order.
+   * Sorted.
    */
   size_t n_names;
   char **names;
@@ -319,7 +322,7 @@ struct  Martlet__Access__UserListResponse
 
 
 /*
- * ROLE_EXISTS; INVALID_ARGUMENT for a name as with UserAddRequest.
+ * Errors: ROLE_EXISTS; INVALID_ARGUMENT for a name as in UserAddRequest.
  */
 struct  Martlet__Access__RoleAddRequest
 {
@@ -351,7 +354,7 @@ struct  Martlet__Access__RoleListRequest
 
 
 /*
- * Those who had the role lose it.
+ * Deletes a role and removes it from all users.
  */
 struct  Martlet__Access__RoleDeleteRequest
 {
@@ -364,8 +367,8 @@ struct  Martlet__Access__RoleDeleteRequest
 
 
 /*
- * A permission of the same range replaces the mode. ROLE_NOT_FOUND; INVALID_ARGUMENT for the role "root",
- * and for an empty range.
+ * Grants a permission. If the role has one for the same range, its mode is replaced. Errors:
+ * ROLE_NOT_FOUND; INVALID_ARGUMENT for the role "root" and for an empty range.
  */
 struct  Martlet__Access__RoleGrantRequest
 {
@@ -379,7 +382,7 @@ struct  Martlet__Access__RoleGrantRequest
 
 
 /*
- * Takes back the permission of just this range, or this right; the mode does not matter.
+ * Revokes the permission for exactly this range, or this right. The mode is ignored.
  */
 struct  Martlet__Access__RoleRevokeRequest
 {
@@ -398,7 +401,7 @@ struct  Martlet__Access__RoleResponse
   Martlet__Store__ResponseHeader *header;
   char *name;
   /*
-   * In order of space, right, key, range_end.
+   * Sorted by space, right, key and range_end.
    */
   size_t n_permissions;
   Martlet__Access__Permission **permissions;
@@ -413,7 +416,7 @@ struct  Martlet__Access__RoleListResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * In order; "root" included.
+   * Sorted; includes "root".
    */
   size_t n_names;
   char **names;
@@ -424,19 +427,20 @@ struct  Martlet__Access__RoleListResponse
 
 
 /*
- * How much may be kept under a prefix, or by a user. What counts is the newest version of each key: its
- * bytes are those of key and value. A write that would end above a limit is refused with
- * QUOTA_EXCEEDED; deleting, and writes that make things smaller, are always possible.
+ * A limit on the data under a prefix or written by a user. Only the latest version of each key
+ * counts, with the bytes of its key and value. A write that would exceed a limit fails with
+ * QUOTA_EXCEEDED. Deletes, and writes that reduce usage, always succeed.
  */
 struct  Martlet__Access__Quota
 {
   ProtobufCMessage base;
   /*
-   * Of a user: what it wrote last, and what was written since the quota was set.
+   * A user quota counts the keys that this user wrote last, since the quota was set.
    */
   char *user;
   /*
-   * Of a prefix, when user is empty: whoever wrote it, whenever. Empty for all keys.
+   * Used if `user` is empty. A prefix quota counts all keys under the prefix, regardless of who
+   * wrote them and when. Empty for all keys.
    */
   ProtobufCBinaryData prefix;
   /*
@@ -456,8 +460,8 @@ struct  Martlet__Access__Quota
 
 
 /*
- * Sets the limits, or, with both 0, removes the quota. Setting one counts what is there already, which
- * takes time on a prefix with many keys. INVALID_ARGUMENT for negative limits.
+ * Sets the limits, or removes the quota if both are 0. Setting a quota counts the existing data,
+ * which takes time for a prefix with many keys. INVALID_ARGUMENT for negative limits.
  */
 struct  Martlet__Access__QuotaSetRequest
 {
@@ -483,7 +487,7 @@ struct  Martlet__Access__QuotaListResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * Users first, each in order.
+   * User quotas, then prefix quotas, each sorted.
    */
   size_t n_quotas;
   Martlet__Access__Quota **quotas;
@@ -499,11 +503,11 @@ struct  Martlet__Access__UserRecord
   size_t n_roles;
   char **roles;
   /*
-   * Empty for none.
+   * Empty if the user has no password.
    */
   ProtobufCBinaryData verifier;
   /*
-   * The access revision at which the user was made or its password was changed.
+   * The access revision at which the user was created or its password was changed.
    */
   int64_t credentials;
 };
@@ -524,7 +528,7 @@ struct  Martlet__Access__RoleRecord
 
 
 /*
- * Under the empty name: what concerns all.
+ * The global authentication state, stored under the empty name.
  */
 struct  Martlet__Access__AccessRecord
 {

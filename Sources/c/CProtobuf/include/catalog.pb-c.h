@@ -29,16 +29,16 @@ typedef enum _Martlet__Catalog__ServiceTransport {
 } Martlet__Catalog__ServiceTransport;
 typedef enum _Martlet__Catalog__ServiceCondition {
   /*
-   * Passed its checks, or has none.
+   * Passed its health checks, or has none.
    */
   MARTLET__CATALOG__SERVICE_CONDITION__HEALTHY = 0,
   /*
-   * Was not found well yet.
+   * Has not passed a health check yet.
    */
   MARTLET__CATALOG__SERVICE_CONDITION__STARTING = 1,
   MARTLET__CATALOG__SERVICE_CONDITION__FAILING = 2,
   /*
-   * Goes soon: what it has begun it ends, new connections go to others.
+   * Shutting down: existing connections continue, and new ones go to other instances.
    */
   MARTLET__CATALOG__SERVICE_CONDITION__DRAINING = 3
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__CATALOG__SERVICE_CONDITION)
@@ -63,7 +63,7 @@ struct  Martlet__Catalog__Instance
   char *service;
   char *machine;
   /*
-   * The unit's name with its suffix, or what an outsider calls itself.
+   * The unit's name with its suffix, or the name given to an external instance.
    */
   char *unit;
   /*
@@ -76,22 +76,22 @@ struct  Martlet__Catalog__Instance
   size_t n_tags;
   char **tags;
   /*
-   * Of new connections, against the others' weights; 0 is 100.
+   * Its share of new connections, relative to the other instances. 0 means 100.
    */
   uint32_t weight;
   /*
-   * The lowest group with somebody healthy takes all, as in RFC 2782.
+   * The lowest priority that has a healthy instance gets all traffic, as in RFC 2782.
    */
   uint32_t priority;
   char *zone;
   size_t n_labels;
   Martlet__Catalog__Label **labels;
   /*
-   * Why it is not healthy, for people.
+   * Why it is not healthy; human-readable.
    */
   char *reason;
   /*
-   * When it came to its condition: nanoseconds since 1970.
+   * When it entered its condition, in nanoseconds since 1970.
    */
   uint64_t since;
 };

@@ -32,7 +32,7 @@ typedef enum _Martlet__Join__JoinRole {
 /* --- messages --- */
 
 /*
- * Needs no client certificate. Anybody may ask.
+ * Needs no client certificate or token.
  */
 struct  Martlet__Join__JoinStatusRequest
 {
@@ -48,7 +48,7 @@ struct  Martlet__Join__JoinStatusResponse
   ProtobufCMessage base;
   char *machine;
   /*
-   * This machine has founded or joined the cluster.
+   * This machine has bootstrapped or joined the cluster.
    */
   protobuf_c_boolean joined;
   /*
@@ -62,7 +62,7 @@ struct  Martlet__Join__JoinStatusResponse
 
 
 /*
- * Asks for a machine certificate: the first one with `token`, a renewal with the current
+ * Requests a machine certificate: the first one with `token`, a renewal with the current
  * certificate as the client certificate.
  */
 struct  Martlet__Join__JoinRequest
@@ -76,7 +76,7 @@ struct  Martlet__Join__JoinRequest
   char *machine_id;
   Martlet__Join__JoinRole role;
   /*
-   * The addresses that the certificate is to name.
+   * The addresses to put in the certificate.
    */
   size_t n_addresses;
   char **addresses;
@@ -98,7 +98,7 @@ struct  Martlet__Join__JoinResponse
    */
   ProtobufCBinaryData certificate;
   /*
-   * Where clients reach the store's members.
+   * The client addresses of the store's members.
    */
   size_t n_endpoints;
   char **endpoints;

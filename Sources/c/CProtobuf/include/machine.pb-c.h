@@ -37,32 +37,34 @@ struct  Martlet__Machine__CallTicket
 {
   ProtobufCMessage base;
   /*
-   * 32 bytes that nobody can guess.
+   * 32 random bytes.
    */
   ProtobufCBinaryData secret;
   /*
-   * The command and its arguments; none: the user's shell. A name without a slash is looked for in PATH.
+   * The command and its arguments; empty for the user's shell. A name without a slash is looked
+   * up in PATH.
    */
   size_t n_arguments;
   char **arguments;
   /*
-   * What TERM is to be. Empty: there is no terminal, and output and errors come apart.
+   * The value of TERM. If empty, no terminal is allocated, and standard output and standard
+   * error are separate.
    */
   char *terminal;
   /*
-   * Of a journal: so many lines of what was said before.
+   * For logs: the number of past lines to show.
    */
   uint32_t lines;
   /*
-   * Of a journal: go on with what is said from now on.
+   * For logs: keep streaming new entries.
    */
   protobuf_c_boolean follow;
   /*
-   * Of a journal: only what was said since; microseconds since 1970.
+   * For logs: only entries since this time, in microseconds since 1970.
    */
   uint64_t since_us;
   /*
-   * Of a journal: each entry as an object of JSON, as journalctl writes it.
+   * For logs: each entry as a JSON object, in journalctl's format.
    */
   protobuf_c_boolean json;
 };
@@ -86,12 +88,12 @@ struct  Martlet__Machine__MachineCallRequest
 {
   ProtobufCMessage base;
   /*
-   * Of the ticket.
+   * The ticket's key.
    */
   ProtobufCBinaryData key;
   ProtobufCBinaryData secret;
   /*
-   * With a terminal: its size.
+   * The size of the terminal, if there is one.
    */
   Martlet__Machine__Window *window;
 };
@@ -115,13 +117,13 @@ struct  Martlet__Machine__MachineOutput
 
 
 /*
- * How it ended.
+ * The result of the command.
  */
 struct  Martlet__Machine__MachineCallResponse
 {
   ProtobufCMessage base;
   /*
-   * The command's exit code; as shells have it, 128 and the number of a signal.
+   * The exit code, or 128 plus the signal number, as in shells.
    */
   uint32_t code;
 };
@@ -139,7 +141,7 @@ struct  Martlet__Machine__MachineInputRequest
   uint32_t call;
   ProtobufCBinaryData bytes;
   /*
-   * Nothing more will be typed.
+   * End of input.
    */
   protobuf_c_boolean end;
   /*
@@ -147,7 +149,7 @@ struct  Martlet__Machine__MachineInputRequest
    */
   Martlet__Machine__Window *window;
   /*
-   * A signal for the command and all that it has started: 2 for Ctrl-C where there is no terminal.
+   * A signal for the command and the processes it started: 2 for Ctrl-C without a terminal.
    */
   uint32_t signal;
 };
@@ -166,7 +168,7 @@ struct  Martlet__Machine__MachineInputResponse
 
 
 /*
- * Who is there, and how it fares? Anybody may ask who may connect.
+ * Reads the machine's identity and load. Allowed for any client that can connect.
  */
 struct  Martlet__Machine__MachineStatusRequest
 {
@@ -187,7 +189,7 @@ struct  Martlet__Machine__MachineStatusResponse
   char *boot;
   char *version;
   /*
-   * Hundredths; of the last minute.
+   * The one-minute load average, in hundredths.
    */
   uint32_t load;
   /*
@@ -197,7 +199,8 @@ struct  Martlet__Machine__MachineStatusResponse
   uint64_t memory_available;
   uint64_t uptime_seconds;
   /*
-   * Hundredths of a per cent of the last ten seconds in which something waited: for a processor, for memory.
+   * Pressure stall information: the share of the last ten seconds in which some task waited for
+   * CPU or for memory, in hundredths of a percent.
    */
   uint32_t processor_pressure;
   uint32_t memory_pressure;
@@ -208,17 +211,18 @@ struct  Martlet__Machine__MachineStatusResponse
 
 
 /*
- * Can you reach that machine? So a machine counts as lost only when others miss it, too.
+ * Asks this machine to probe another one, so that a machine counts as lost only if others cannot
+ * reach it either.
  */
 struct  Martlet__Machine__MachineReachRequest
 {
   ProtobufCMessage base;
   /*
-   * Where it listens.
+   * The other machine's address.
    */
   char *address;
   /*
-   * What it must call itself.
+   * The name that it must report.
    */
   char *machine;
 };

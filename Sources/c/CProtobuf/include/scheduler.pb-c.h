@@ -31,15 +31,15 @@ typedef struct Martlet__Scheduler__Verdict Martlet__Scheduler__Verdict;
 /* --- enums --- */
 
 /*
- * What fleet calls a unit's target state.
+ * A unit's desired state; fleet's "target state".
  */
 typedef enum _Martlet__Scheduler__UnitTarget {
   /*
-   * Kept, and nowhere.
+   * Stored, but not assigned to a machine.
    */
   MARTLET__SCHEDULER__UNIT_TARGET__INACTIVE = 0,
   /*
-   * On a machine, known to its systemd, not started.
+   * Assigned to a machine and loaded by its systemd, but not started.
    */
   MARTLET__SCHEDULER__UNIT_TARGET__LOADED = 1,
   MARTLET__SCHEDULER__UNIT_TARGET__LAUNCHED = 2
@@ -48,16 +48,16 @@ typedef enum _Martlet__Scheduler__UnitTarget {
 typedef enum _Martlet__Scheduler__RolloutPhase {
   MARTLET__SCHEDULER__ROLLOUT_PHASE__SPREADING = 0,
   /*
-   * The first have it and are well; somebody is to say that the others get it, too.
+   * The canaries are updated and healthy, and the rollout waits for approval.
    */
   MARTLET__SCHEDULER__ROLLOUT_PHASE__ASKING = 1,
   MARTLET__SCHEDULER__ROLLOUT_PHASE__PAUSED = 2,
   /*
-   * One has failed, and the others stay as they are.
+   * An instance failed, and the others are not updated.
    */
   MARTLET__SCHEDULER__ROLLOUT_PHASE__STOPPED = 3,
   /*
-   * One has failed, and the wish has its text from before again.
+   * An instance failed, and the previous unit file was restored.
    */
   MARTLET__SCHEDULER__ROLLOUT_PHASE__REVERTED = 4,
   MARTLET__SCHEDULER__ROLLOUT_PHASE__DONE = 5
@@ -65,7 +65,7 @@ typedef enum _Martlet__Scheduler__RolloutPhase {
 } Martlet__Scheduler__RolloutPhase;
 typedef enum _Martlet__Scheduler__AssignmentTarget {
   /*
-   * To be stopped where it runs, and forgotten.
+   * Stop the unit if it is running, and remove it.
    */
   MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE = 0,
   MARTLET__SCHEDULER__ASSIGNMENT_TARGET__HELD = 1,
@@ -73,15 +73,15 @@ typedef enum _Martlet__Scheduler__AssignmentTarget {
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__SCHEDULER__ASSIGNMENT_TARGET)
 } Martlet__Scheduler__AssignmentTarget;
 /*
- * What Health= has found, beyond systemd's word.
+ * The result of a unit's Health= check, in addition to its systemd state.
  */
 typedef enum _Martlet__Scheduler__UnitHealth {
   /*
-   * The unit has no Health=, or does not run.
+   * The unit has no Health=, or is not running.
    */
   MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED = 0,
   /*
-   * It runs, and was not found well yet.
+   * The unit is running, but has not passed a check yet.
    */
   MARTLET__SCHEDULER__UNIT_HEALTH__UNPROVEN = 1,
   MARTLET__SCHEDULER__UNIT_HEALTH__WELL = 2,
@@ -95,21 +95,22 @@ struct  Martlet__Scheduler__UnitWish
 {
   ProtobufCMessage base;
   /*
-   * The unit's file, as it was submitted.
+   * The unit file, as submitted.
    */
   char *text;
   Martlet__Scheduler__UnitTarget target;
   /*
-   * Instances of a template; 0: what its file says.
+   * The number of instances of a template; 0 for the number in its unit file.
    */
   uint32_t count;
   /*
-   * It is restarted once for each number that this comes to.
+   * The unit is restarted once for each new value.
    */
   uint64_t restarts;
   /*
-   * Hashes of texts, as in UnitReport, so that a word about one text is none about the next: the one that goes
-   * on to all after the first have shown that it is good, and the one that goes no further for now.
+   * Hashes of unit files, as in UnitReport, so that a decision about one version does not apply
+   * to the next. `approved` is the version that may roll out to all instances after the canaries
+   * are healthy, and `paused` is the version whose rollout is paused.
    */
   uint64_t approved;
   uint64_t paused;
@@ -123,16 +124,16 @@ struct  Martlet__Scheduler__RolloutRecord
 {
   ProtobufCMessage base;
   /*
-   * What all ran before: the way back.
+   * The previous unit file, for rollback.
    */
   char *before;
   /*
-   * Of the text that is brought to them.
+   * The hash of the unit file being rolled out.
    */
   uint64_t hash;
   Martlet__Scheduler__RolloutPhase phase;
   /*
-   * Why it does not go on, for people.
+   * Why the rollout is not progressing; human-readable.
    */
   char *reason;
   /*
@@ -146,7 +147,7 @@ struct  Martlet__Scheduler__RolloutRecord
 
 
 /*
- * The run of a job that is under way, or was the last one.
+ * The current or most recent run of a job.
  */
 struct  Martlet__Scheduler__JobRecord
 {
@@ -156,22 +157,22 @@ struct  Martlet__Scheduler__JobRecord
    */
   uint64_t run;
   /*
-   * Of the text and the restarts that it is run by; with others it is run anew.
+   * A hash of the unit file and the restart counter. If it changes, the job runs again.
    */
   uint64_t version;
   /*
-   * Instances from 1 to this have ended, and these beyond it.
+   * Instances 1 to `through` have finished, as have those in `beyond`.
    */
   uint32_t through;
   size_t n_beyond;
   int64_t *beyond;
   /*
-   * Those of them that have failed; only the first ones are told.
+   * The finished instances that failed; only the first few are listed.
    */
   size_t n_failed;
   int64_t *failed;
   /*
-   * Nanoseconds since 1970; 0 while it is under way.
+   * Nanoseconds since 1970; 0 while the job is running.
    */
   uint64_t ended;
 };
@@ -181,8 +182,9 @@ struct  Martlet__Scheduler__JobRecord
 
 
 /*
- * Whoever wants to go down writes `asked`, waits until it is granted, and deletes it when it is back. In each
- * zone (a machine's label "zone") one has its turn at a time, and is emptied before.
+ * The reboot lock. A machine that wants to reboot writes `asked`, waits for `granted`, and deletes
+ * the record when it is back. In each zone (the machine label "zone") one machine holds the lock
+ * at a time, and it is drained first.
  */
 struct  Martlet__Scheduler__RebootRecord
 {
@@ -192,11 +194,11 @@ struct  Martlet__Scheduler__RebootRecord
    */
   uint64_t asked;
   /*
-   * By the leading scheduler; 0: not yet.
+   * Set by the leader; 0 until granted.
    */
   uint64_t granted;
   /*
-   * Why not yet, for people.
+   * Why it has not been granted yet; human-readable.
    */
   char *reason;
 };
@@ -217,25 +219,26 @@ struct  Martlet__Scheduler__MachineLabel
 
 
 /*
- * How busy a machine is, measured and smoothed. It is told anew only when it has moved by a lot: nothing is
- * written while nothing happens.
+ * A machine's measured, smoothed load. It is rewritten only after a large change, so an idle
+ * cluster writes nothing.
  */
 struct  Martlet__Scheduler__MachineLoad
 {
   ProtobufCMessage base;
   /*
-   * What the cluster's units use there: thousandths of a core, and bytes.
+   * Usage by the cluster's units on this machine, in millicores and bytes.
    */
   uint32_t cpu;
   uint64_t memory;
   /*
-   * Thousandths of the last 10 seconds in which some had to wait for cores, memory or disks.
+   * The share of the last 10 seconds in which some task waited for CPU, memory or disk, in
+   * thousandths.
    */
   uint32_t cpu_pressure;
   uint32_t memory_pressure;
   uint32_t disk_pressure;
   /*
-   * The same, in which nobody got on for want of memory.
+   * The share in which all tasks were stalled on memory.
    */
   uint32_t memory_stall;
 };
@@ -248,18 +251,18 @@ struct  Martlet__Scheduler__MachineRecord
 {
   ProtobufCMessage base;
   /*
-   * Of /etc/machine-id: two machines with one name are told apart by it.
+   * From /etc/machine-id. It distinguishes two machines with the same name.
    */
   char *id;
   /*
-   * Anew with each boot.
+   * Changes with each boot.
    */
   char *boot;
   char *address;
   size_t n_labels;
   Martlet__Scheduler__MachineLabel **labels;
   /*
-   * Thousandths of a core.
+   * Millicores.
    */
   uint32_t cpu;
   /*
@@ -269,7 +272,8 @@ struct  Martlet__Scheduler__MachineRecord
   char *version;
   Martlet__Scheduler__MachineLoad *load;
   /*
-   * Where its scheduler takes calls (machine.proto): "10.0.0.1:2385". Empty: it takes none.
+   * The address of its scheduler's port (machine.proto), such as "10.0.0.1:2385". Empty if it
+   * does not listen.
    */
   char *listen;
 };
@@ -284,15 +288,16 @@ struct  Martlet__Scheduler__MachineMark
   size_t n_labels;
   Martlet__Scheduler__MachineLabel **labels;
   /*
-   * Gets nothing new.
+   * No new units are assigned to it.
    */
   protobuf_c_boolean cordoned;
   /*
-   * What it has goes elsewhere, too.
+   * Its units are also moved to other machines.
    */
   protobuf_c_boolean draining;
   /*
-   * Nanoseconds since 1970: what is still there then is stopped; 0: it stays until there is a place for it.
+   * When the remaining units are stopped, in nanoseconds since 1970. With 0 they keep running
+   * until they can be placed elsewhere.
    */
   uint64_t deadline;
 };
@@ -308,7 +313,7 @@ struct  Martlet__Scheduler__Assignment
   Martlet__Scheduler__AssignmentTarget target;
   uint64_t restarts;
   /*
-   * Only in the notes that a machine keeps for itself: it was started.
+   * The unit was started. Used only in a machine's local state.
    */
   protobuf_c_boolean started;
 };
@@ -321,12 +326,12 @@ struct  Martlet__Scheduler__UnitReport
 {
   ProtobufCMessage base;
   /*
-   * As systemd has them: "active", "running".
+   * systemd's ActiveState and SubState, such as "active" and "running".
    */
   char *active;
   char *sub;
   /*
-   * Of the text that it runs; see Assignment.
+   * The hash of the unit file that it runs; see Assignment.
    */
   uint64_t hash;
   /*
@@ -334,20 +339,20 @@ struct  Martlet__Scheduler__UnitReport
    */
   uint64_t since;
   /*
-   * Why it cannot do what it was told, for people.
+   * Why the assignment cannot be carried out; human-readable.
    */
   char *trouble;
   /*
-   * It was started again and again, and goes elsewhere if it can.
+   * The unit is in a crash loop, and is moved to another machine if possible.
    */
   protobuf_c_boolean hopeless;
   /*
-   * Of the assignment that it was last started by.
+   * The restart counter of the assignment that last started it.
    */
   uint64_t restarts;
   Martlet__Scheduler__UnitHealth health;
   /*
-   * It was started by the assignment, and has ended well.
+   * The assignment started it, and it exited successfully.
    */
   protobuf_c_boolean ended;
 };
@@ -360,7 +365,7 @@ struct  Martlet__Scheduler__Verdict
 {
   ProtobufCMessage base;
   /*
-   * "no machine has 4.0 GB free (the largest: 'm2', 3.1 GB)"
+   * Why the unit cannot be scheduled; human-readable.
    */
   char *reason;
 };

@@ -110,18 +110,18 @@ typedef enum _Martlet__Store__Role {
 /* --- messages --- */
 
 /*
- * Stands in every answer.
+ * Part of every response.
  */
 struct  Martlet__Store__ResponseHeader
 {
   ProtobufCMessage base;
   uint64_t cluster_id;
   /*
-   * The member that answered.
+   * The member that responded.
    */
   uint64_t member_id;
   /*
-   * The store's newest revision as the answer was made.
+   * The store's latest revision at the time of the response.
    */
   int64_t revision;
   uint64_t raft_term;
@@ -138,12 +138,12 @@ struct  Martlet__Store__KeyValue
   int64_t create_revision;
   int64_t mod_revision;
   /*
-   * 1 when created, then up by one with every put. In events of deletion: 0.
+   * 1 on creation, incremented by every put. 0 in delete events.
    */
   int64_t version;
   ProtobufCBinaryData value;
   /*
-   * The lease whose end deletes this key; 0 for none.
+   * The lease that the key is attached to; 0 for none.
    */
   int64_t lease;
 };
@@ -153,8 +153,8 @@ struct  Martlet__Store__KeyValue
 
 
 /*
- * Sets one key: a new revision, even when the value is the same. VALUE_TOO_LARGE, LEASE_NOT_FOUND,
- * KEY_NOT_FOUND (see ignore_value).
+ * Sets one key. It creates a revision even if the value is unchanged. Errors: VALUE_TOO_LARGE,
+ * LEASE_NOT_FOUND, KEY_NOT_FOUND (see ignore_value).
  */
 struct  Martlet__Store__PutRequest
 {
@@ -163,15 +163,15 @@ struct  Martlet__Store__PutRequest
   ProtobufCBinaryData value;
   int64_t lease;
   /*
-   * Answer with the pair that was replaced.
+   * Return the previous key-value pair.
    */
   protobuf_c_boolean previous;
   /*
-   * Keep the present value; the key must exist.
+   * Keep the current value. The key must exist.
    */
   protobuf_c_boolean ignore_value;
   /*
-   * Keep the present lease; the key must exist.
+   * Keep the current lease. The key must exist.
    */
   protobuf_c_boolean ignore_lease;
 };
@@ -185,7 +185,7 @@ struct  Martlet__Store__PutResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * What was replaced, when asked for and there was something.
+   * The previous pair, if requested and the key existed.
    */
   Martlet__Store__KeyValue *previous;
 };
@@ -195,12 +195,13 @@ struct  Martlet__Store__PutResponse
 
 
 /*
- * Reads. INVALID_ARGUMENT for a negative limit or revision, COMPACTED, FUTURE_REVISION. The pairs of a
- * linearizable read include every write that was answered, anywhere, before the read was sent.
- * Pairs come in ascending order of key unless sort_order or sort_target say otherwise; pairs that are
- * equal in what they are sorted by come in ascending order of key. A range of any length can be sorted
- * and sifted, a part at a time so that others have their turn; what is sorted by must fit into 64 MiB.
- * Inside a transaction it may be of at most 100,000 keys. Both INVALID_ARGUMENT.
+ * Reads a range. A linearizable read includes every write that any member acknowledged before the
+ * read was sent. Errors: INVALID_ARGUMENT for a negative limit or revision, COMPACTED,
+ * FUTURE_REVISION.
+ * Pairs are in ascending key order unless sort_order or sort_target is set; ties are in ascending
+ * key order. A range of any length can be sorted and filtered; this is done in steps, so that
+ * other requests are not blocked. The sort keys must fit in 64 MiB, and inside a transaction such
+ * a range may have at most 100,000 keys. Exceeding either limit fails with INVALID_ARGUMENT.
  */
 struct  Martlet__Store__RangeRequest
 {
@@ -208,45 +209,46 @@ struct  Martlet__Store__RangeRequest
   ProtobufCBinaryData key;
   ProtobufCBinaryData range_end;
   /*
-   * At most so many pairs; 0 for all.
+   * The maximum number of pairs; 0 for no limit.
    */
   int64_t limit;
   /*
-   * As of this revision; 0 for the newest.
+   * Read at this revision; 0 for the latest.
    */
   int64_t revision;
   /*
-   * False: linearizable. True: what this member has now, without asking the others; may be old.
+   * False: linearizable. True: read this member's local state, which may be stale.
    */
   protobuf_c_boolean serializable;
   /*
-   * Pairs without their values.
+   * Omit the values.
    */
   protobuf_c_boolean keys_only;
   /*
-   * No pairs at all.
+   * Return only the count.
    */
   protobuf_c_boolean count_only;
   /*
-   * Answer by STREAM frames, each a RangeResponse with part of the pairs, then a RESPONSE without pairs
-   * but with the count; header.revision there is the one revision at which all pairs were read. Needed
-   * when the pairs exceed one frame.
+   * Respond with STREAM frames, each a RangeResponse with some of the pairs, and then a RESPONSE
+   * with the count and no pairs. Its header.revision is the revision at which all pairs were
+   * read. Required if the pairs do not fit in one frame.
    */
   protobuf_c_boolean chunked;
   /*
-   * UNSORTED is ASCENDING.
+   * UNSORTED is the same as ASCENDING.
    */
   Martlet__Store__SortOrder sort_order;
   Martlet__Store__SortTarget sort_target;
   /*
-   * Only pairs that were last written at or after this revision; 0 for all. So the next three.
+   * Only pairs last modified at or after this revision; 0 for no bound. The next three fields
+   * are analogous.
    */
   int64_t min_mod_revision;
   int64_t max_mod_revision;
   int64_t min_create_revision;
   int64_t max_create_revision;
   /*
-   * At most so many bytes of keys and values, but at least one pair; 0 for all.
+   * The maximum bytes of keys and values, but at least one pair is returned; 0 for no limit.
    */
   int64_t limit_bytes;
 };
@@ -262,12 +264,12 @@ struct  Martlet__Store__RangeResponse
   size_t n_kvs;
   Martlet__Store__KeyValue **kvs;
   /*
-   * There are more pairs than the limits, or, not chunked, more than fit into one frame.
+   * More pairs exist than the limits allow or, without `chunked`, than fit in one frame.
    */
   protobuf_c_boolean more;
   /*
-   * How many pairs are in the range, whatever the limits, and whether or not their revisions are
-   * wanted. With `chunked`: in the last frame only. For the newest revision nothing is scanned for it.
+   * The number of pairs in the range, ignoring limits and revision filters. With `chunked`, set
+   * only in the last frame. At the latest revision it is computed without a scan.
    */
   int64_t count;
 };
@@ -277,7 +279,7 @@ struct  Martlet__Store__RangeResponse
 
 
 /*
- * Deletes all keys of the range at one revision; deleting nothing makes none.
+ * Deletes all keys in the range in one revision. If there are none, no revision is created.
  */
 struct  Martlet__Store__DeleteRangeRequest
 {
@@ -297,7 +299,7 @@ struct  Martlet__Store__DeleteRangeResponse
   Martlet__Store__ResponseHeader *header;
   int64_t deleted;
   /*
-   * What was deleted, in order of key, when asked for.
+   * The deleted pairs in key order, if requested.
    */
   size_t n_previous;
   Martlet__Store__KeyValue **previous;
@@ -308,8 +310,8 @@ struct  Martlet__Store__DeleteRangeResponse
 
 
 /*
- * A key that does not exist has version, create and mod 0, lease 0, and no value: a compare of VALUE
- * with it is false.
+ * A missing key has version, create revision, mod revision and lease 0, and no value. A VALUE
+ * compare against it is false.
  */
 struct  Martlet__Store__Compare
 {
@@ -318,7 +320,7 @@ struct  Martlet__Store__Compare
   Martlet__Store__CompareTarget target;
   ProtobufCBinaryData key;
   /*
-   * With a range, the compare holds when it holds for every key in it.
+   * With a range, the compare must hold for every key in it.
    */
   ProtobufCBinaryData range_end;
   /*
@@ -386,10 +388,10 @@ struct  Martlet__Store__OperationResponse
 
 
 /*
- * If all compares hold then `success`, else `failure`; all at one revision, all or nothing. At most
- * 128 operations, and no key may be put twice. An operation sees what those before it did. Transactions
- * may nest fifteen deep, as messages nest at most 32. TOO_MANY_OPERATIONS, DUPLICATE_KEY, and those of
- * the operations.
+ * Executes `success` if all compares hold and `failure` otherwise, atomically and in one revision.
+ * At most 128 operations are allowed, and no key may be put twice. Each operation sees the effects
+ * of the earlier ones. Transactions may nest 15 deep, because messages nest at most 32 deep.
+ * Errors: TOO_MANY_OPERATIONS, DUPLICATE_KEY, and those of the operations.
  */
 struct  Martlet__Store__TxnRequest
 {
@@ -415,7 +417,7 @@ struct  Martlet__Store__TxnResponse
    */
   protobuf_c_boolean succeeded;
   /*
-   * One for each operation that was done, in their order.
+   * One for each executed operation, in order.
    */
   size_t n_responses;
   Martlet__Store__OperationResponse **responses;
@@ -426,8 +428,9 @@ struct  Martlet__Store__TxnResponse
 
 
 /*
- * Forget what was before `revision`, except what is still current at it: reading at `revision` goes on,
- * below it ends with COMPACTED. COMPACTED when that has been done already, FUTURE_REVISION.
+ * Discards the history before `revision`, except the versions that are current at it. Reads at
+ * `revision` still work, and earlier ones fail with COMPACTED. Errors: COMPACTED if it is already
+ * compacted, FUTURE_REVISION.
  */
 struct  Martlet__Store__CompactRequest
 {
@@ -450,9 +453,10 @@ struct  Martlet__Store__CompactResponse
 
 
 /*
- * Follows a range, one STREAM frame of WatchResponse at a time, until cancelled or the connection
- * ends. COMPACTED, at the start or later: a watcher that waited for credit so long that what it has not
- * seen is gone. One connection carries any number of watches, each a call of its own.
+ * Watches a range. Each STREAM frame is a WatchResponse, until the call is cancelled or the
+ * connection ends. COMPACTED can occur at the start, or later if the watcher waited for credit
+ * until its unsent events were compacted. A connection can carry any number of watches, each as a
+ * separate call.
  */
 struct  Martlet__Store__WatchRequest
 {
@@ -460,37 +464,39 @@ struct  Martlet__Store__WatchRequest
   ProtobufCBinaryData key;
   ProtobufCBinaryData range_end;
   /*
-   * The first revision whose events are wanted; 0 from now on.
+   * The first revision to watch; 0 for changes from now on.
    */
   int64_t start_revision;
   /*
-   * Events carry the pair that was replaced or deleted.
+   * Include the previous pair in events.
    */
   protobuf_c_boolean previous;
   /*
-   * Leave out events of this kind.
+   * Omit put events.
    */
   protobuf_c_boolean no_put;
   /*
-   * Leave out events of this kind.
+   * Omit delete events.
    */
   protobuf_c_boolean no_delete;
   /*
-   * Now and then an answer without events whose header.revision says: everything up to it was sent.
+   * Send periodic responses without events. All events up to their header.revision have been
+   * sent.
    */
   protobuf_c_boolean progress;
   /*
-   * Events without values, of the previous pair too.
+   * Omit values, also from the previous pair.
    */
   protobuf_c_boolean keys_only;
   /*
-   * Only events of keys that this pattern matches as a whole: `*` stands for any bytes but '/', `**` for
-   * any bytes, `?` for one byte but '/', `[a-z]` and `[!a-z]` for one byte of a set, `\` takes the next
-   * byte as it is. At most 1,024 bytes (INVALID_ARGUMENT, as for a set without end). Empty: all.
+   * Only keys that match this pattern as a whole. `*` matches any bytes except '/', `**` any
+   * bytes, `?` one byte except '/', `[a-z]` and `[!a-z]` one byte in or not in a set, and `\`
+   * escapes the next byte. Empty matches all keys. A pattern over 1,024 bytes or with an
+   * unterminated set fails with INVALID_ARGUMENT.
    */
   ProtobufCBinaryData glob;
   /*
-   * Milliseconds between the answers that `progress` asks for; 0 lets the store choose. At least 100.
+   * Milliseconds between progress responses, at least 100; 0 lets the store choose.
    */
   uint32_t progress_interval_ms;
 };
@@ -500,9 +506,9 @@ struct  Martlet__Store__WatchRequest
 
 
 /*
- * Asks for such an answer now: one without events, on the stream of a watch of this connection, as soon
- * as everything before it was sent. stream 0: on all watches of this connection. INVALID_ARGUMENT when
- * the stream is no watch.
+ * Requests a progress response on a watch of this connection, sent as soon as all earlier events
+ * have been. With stream 0 it applies to all watches of the connection. INVALID_ARGUMENT if the
+ * stream is not a watch.
  */
 struct  Martlet__Store__WatchProgressRequest
 {
@@ -519,7 +525,7 @@ struct  Martlet__Store__WatchProgressResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * On how many watches it will come.
+   * The number of watches that will get a progress response.
    */
   int64_t watches;
 };
@@ -533,11 +539,11 @@ struct  Martlet__Store__Event
   ProtobufCMessage base;
   Martlet__Store__EventType type;
   /*
-   * The pair as it is now. Of a deletion: the key, and mod_revision, the revision that deleted it.
+   * The new pair. For a delete, only the key and mod_revision, the revision of the delete.
    */
   Martlet__Store__KeyValue *kv;
   /*
-   * The pair as it was, when asked for, there was one, and it is not compacted.
+   * The previous pair, if it was requested, existed and is not compacted.
    */
   Martlet__Store__KeyValue *previous;
 };
@@ -547,11 +553,11 @@ struct  Martlet__Store__Event
 
 
 /*
- * The events of one revision stand in one answer, unless they do not fit into a frame or into the
- * stream's credit: then `fragment` is set on every answer but the last of that revision. The first
- * answer of a watch has `created`, no events, and header.revision: with start_revision 0, events begin
- * after it. To resume after a lost connection, watch again from the last revision that was seen whole
- * plus one. A watch that asks for a compacted revision ends with ERROR COMPACTED.
+ * The events of one revision are in one response, unless they exceed a frame or the stream's
+ * credit; then `fragment` is set on all but the last response of that revision. The first response
+ * of a watch has `created` and no events; with start_revision 0, events start after its
+ * header.revision. To resume after a lost connection, watch from the last completely received
+ * revision plus one. A watch for a compacted revision ends with ERROR COMPACTED.
  */
 struct  Martlet__Store__WatchResponse
 {
@@ -561,7 +567,7 @@ struct  Martlet__Store__WatchResponse
   size_t n_events;
   Martlet__Store__Event **events;
   /*
-   * More events of the last event's revision follow in the next answer.
+   * More events of the last event's revision follow in the next response.
    */
   protobuf_c_boolean fragment;
 };
@@ -571,10 +577,10 @@ struct  Martlet__Store__WatchResponse
 
 
 /*
- * Begins a lease: when it is not kept alive for ttl seconds, its keys are deleted, at one revision;
- * without keys it ends without one. The time that is left survives elections and restarts.
- * OVERLOADED when there are 4,000,000.
- * INVALID_ARGUMENT for a ttl out of range, LEASE_EXISTS.
+ * Grants a lease. If it is not kept alive for ttl seconds, its keys are deleted in one revision; a
+ * lease without keys expires without creating a revision. The remaining time survives elections
+ * and restarts. Errors: OVERLOADED if there are 4,000,000 leases; INVALID_ARGUMENT for a ttl out
+ * of range; LEASE_EXISTS.
  */
 struct  Martlet__Store__LeaseGrantRequest
 {
@@ -584,7 +590,7 @@ struct  Martlet__Store__LeaseGrantRequest
    */
   int64_t ttl;
   /*
-   * The id that is wanted; 0 lets the store choose.
+   * The requested id; 0 lets the store choose.
    */
   int64_t id;
 };
@@ -606,7 +612,7 @@ struct  Martlet__Store__LeaseGrantResponse
 
 
 /*
- * Ends the lease now and deletes its keys, at one revision. LEASE_NOT_FOUND.
+ * Revokes a lease and deletes its keys in one revision. Error: LEASE_NOT_FOUND.
  */
 struct  Martlet__Store__LeaseRevokeRequest
 {
@@ -629,16 +635,16 @@ struct  Martlet__Store__LeaseRevokeResponse
 
 
 /*
- * Starts the lease's time anew. LEASE_NOT_FOUND when it has ended. Those that come in together share one
- * command of the log.
+ * Renews a lease. Keep-alives that arrive together share one log command. LEASE_NOT_FOUND if it
+ * has expired.
  */
 struct  Martlet__Store__LeaseKeepAliveRequest
 {
   ProtobufCMessage base;
   int64_t id;
   /*
-   * It may wait so long for others to share a command with, 1,000 at most: where many leases are kept alive,
-   * the disks of all members then have much less to do.
+   * How long the request may be delayed to batch it with others, at most 1,000 ms. With many
+   * leases this greatly reduces disk writes on all members.
    */
   uint32_t patience_ms;
 };
@@ -653,7 +659,7 @@ struct  Martlet__Store__LeaseKeepAliveResponse
   Martlet__Store__ResponseHeader *header;
   int64_t id;
   /*
-   * Seconds that it lives from now.
+   * Seconds until the lease expires.
    */
   int64_t ttl;
 };
@@ -663,7 +669,7 @@ struct  Martlet__Store__LeaseKeepAliveResponse
 
 
 /*
- * Starts the time of many leases anew, in one request and one command of the log.
+ * Renews many leases with one request and one log command.
  */
 struct  Martlet__Store__LeaseKeepAliveManyRequest
 {
@@ -684,7 +690,7 @@ struct  Martlet__Store__LeaseKeepAliveManyResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * Seconds that each lives from now, in the order of the request; 0 for one that has ended.
+   * Seconds until each lease expires, in the order of the request; 0 if it has expired.
    */
   size_t n_ttls;
   int64_t *ttls;
@@ -695,14 +701,14 @@ struct  Martlet__Store__LeaseKeepAliveManyResponse
 
 
 /*
- * Asks how long a lease has left. LEASE_NOT_FOUND when it has ended.
+ * Reads a lease's remaining time. LEASE_NOT_FOUND if it has expired.
  */
 struct  Martlet__Store__LeaseTimeToLiveRequest
 {
   ProtobufCMessage base;
   int64_t id;
   /*
-   * Answer with the keys that it holds.
+   * Also return the attached keys.
    */
   protobuf_c_boolean keys;
 };
@@ -730,17 +736,18 @@ struct  Martlet__Store__LeaseTimeToLiveResponse
 
 
 /*
- * The leases, in order of id, by pages: ask again after the last one while there are more.
+ * Lists leases by id, one page at a time. While `more` is set, repeat with `after` set to the last
+ * id.
  */
 struct  Martlet__Store__LeaseListRequest
 {
   ProtobufCMessage base;
   /*
-   * Those with a higher id than this; 0 for the first page.
+   * Only leases with a higher id; 0 for the first page.
    */
   int64_t after;
   /*
-   * At most so many; 0, or more than 100,000, means 100,000.
+   * The page size. 0, or more than 100,000, means 100,000.
    */
   int64_t limit;
 };
@@ -756,7 +763,7 @@ struct  Martlet__Store__LeaseListResponse
   size_t n_ids;
   int64_t *ids;
   /*
-   * There are leases beyond the last of these.
+   * More leases follow.
    */
   protobuf_c_boolean more;
 };
@@ -766,7 +773,7 @@ struct  Martlet__Store__LeaseListResponse
 
 
 /*
- * How the member that is asked is doing. Asks no other, so it answers without a leader.
+ * Reads one member's status. It contacts no other member, so it works without a leader.
  */
 struct  Martlet__Store__StatusRequest
 {
@@ -788,7 +795,7 @@ struct  Martlet__Store__StatusResponse
   char *name;
   Martlet__Store__Role role;
   /*
-   * 0 when none is known.
+   * 0 if no leader is known.
    */
   uint64_t leader_id;
   uint64_t commit_index;
@@ -804,35 +811,36 @@ struct  Martlet__Store__StatusResponse
   int64_t disk_bytes;
   int64_t resident_bytes;
   /*
-   * Commands that were acknowledged by this member since it started.
+   * Commands that this member has acknowledged since it started.
    */
   uint64_t proposals;
   /*
-   * Digest of the state at applied_index: equal on every member at an equal index.
+   * The state digest at applied_index. Equal on all members at the same index.
    */
   uint64_t digest;
   int64_t uptime_seconds;
   /*
-   * Bytes of state that it may hold, 0 for as much as the disk takes; and that it holds. Space that
-   * deletes and compaction gave back is not counted.
+   * The member's storage quota (0 if only the disk limits it), and the bytes of state in use.
+   * Space freed by deletes and compaction is not counted.
    */
   int64_t quota_bytes;
   int64_t space_bytes;
   /*
-   * Bytes that its disk still takes.
+   * Free bytes on its disk.
    */
   int64_t free_bytes;
   /*
-   * Alarms in force, of any member (ALARMS, upkeep.proto).
+   * The number of active alarms on all members (ALARMS, upkeep.proto).
    */
   uint32_t alarms;
   /*
-   * What the cluster agreed upon, and the newest that this member's program knows (raft.proto).
+   * The cluster version, and the latest that this member supports (raft.proto).
    */
   uint32_t cluster_version;
   uint32_t supported_version;
   /*
-   * Told by the leader: names of members that have no room for the snapshot that they need. It is tried again.
+   * From the leader: the names of members that lack disk space for a snapshot they need. The
+   * leader keeps retrying.
    */
   size_t n_without_room;
   char **without_room;
@@ -843,7 +851,7 @@ struct  Martlet__Store__StatusResponse
 
 
 /*
- * Who belongs to the cluster.
+ * Lists the members.
  */
 struct  Martlet__Store__MemberListRequest
 {
@@ -864,12 +872,12 @@ struct  Martlet__Store__MemberInfo
   char **client_addresses;
   protobuf_c_boolean learner;
   /*
-   * As the leader sees it; false and 0 from others.
+   * As seen by the leader; false and 0 from other members.
    */
   protobuf_c_boolean reachable;
   uint64_t match_index;
   /*
-   * A learner that stays one.
+   * A learner that is not promoted automatically.
    */
   protobuf_c_boolean standing;
 };
@@ -879,9 +887,9 @@ struct  Martlet__Store__MemberInfo
 
 
 /*
- * One member in place of another, step by step: the new one joins as learner, and when it has caught
- * up, it gets the old one's seat in one change (both memberships are in force meanwhile, so that a
- * quorum is never lost by it). Kept in the replicated state: it goes on whoever leads.
+ * The replacement of one member by another. The new member joins as a learner. When it has caught
+ * up, it takes the old member's place in one change, by joint consensus, so the change never loses
+ * quorum. The record is in the replicated state and survives leader changes.
  */
 struct  Martlet__Store__Replacement
 {
@@ -894,7 +902,7 @@ struct  Martlet__Store__Replacement
   size_t n_client_addresses;
   char **client_addresses;
   /*
-   * It was given up: the new one leaves again, if it has no vote yet.
+   * The replacement was aborted. The new member is removed unless it is already a voter.
    */
   protobuf_c_boolean given_up;
 };
@@ -911,15 +919,15 @@ struct  Martlet__Store__MemberListResponse
   Martlet__Store__MemberInfo **members;
   uint64_t leader_id;
   /*
-   * The one that is under way.
+   * The replacement in progress.
    */
   Martlet__Store__Replacement *replacement;
   /*
-   * With MEMBER_ADD and MEMBER_REPLACE: who was added.
+   * For MEMBER_ADD and MEMBER_REPLACE: the id of the new member.
    */
   uint64_t added_id;
   /*
-   * With MEMBER_WATCH: the entry of the log after which these were the members.
+   * For MEMBER_WATCH: the log index at which this list was current.
    */
   uint64_t applied_index;
 };
@@ -929,15 +937,15 @@ struct  Martlet__Store__MemberListResponse
 
 
 /*
- * Follows who belongs to the cluster and who leads it. Each answer is the whole list, as it is after an
- * entry of the log: one at once, then one whenever a member has joined, left, got or lost its vote, or is
- * called or reached otherwise, and whenever another leads. What came and went between two answers is not
- * told.
- * So nothing is lost with a connection: whoever comes again, to any member, compares the first answer with
- * the last one that it had. But a member may lag: an answer with a lower applied_index than one before
- * tells of the members as they were, and one with a lower raft_term of who led; pass over that.
- * There is no answer while the member knows no leader. After ten seconds of that it ends the call with
- * NO_LEADER: others may know more.
+ * Watches the membership and the leader. Each response is the whole list as of one log entry. One
+ * is sent at once, and another whenever a member joins, leaves, gains or loses its vote, or
+ * changes its name or addresses, and whenever the leader changes. Intermediate states may be
+ * skipped.
+ * After a lost connection, watch again at any member and compare the first response with the last
+ * one received. A member may lag: ignore the members of a response with a lower applied_index than
+ * an earlier one, and the leader of a response with a lower raft_term.
+ * A member that knows no leader sends no response. After ten seconds it ends the call with
+ * NO_LEADER; try another member.
  */
 struct  Martlet__Store__MemberWatchRequest
 {
@@ -949,12 +957,11 @@ struct  Martlet__Store__MemberWatchRequest
 
 
 /*
- * A new member joins as learner. The leader gives it a vote by itself when it has caught up and stayed
- * so for a second, unless it is a standing learner. Changes of members are made one at a time
- * (MEMBERSHIP_BUSY). MEMBER_EXISTS for an id, a name or a peer_address that is taken; but the same
- * name and peer_address again, before that member has ever been heard of, is answered as the first was,
- * so that a machine can be admitted first and join later. VERSION_TOO_LOW for a program that is older
- * than the cluster version.
+ * Adds a member as a learner. Unless `standing` is set, the leader promotes it once it has been
+ * caught up for a second. Only one membership change runs at a time (MEMBERSHIP_BUSY).
+ * MEMBER_EXISTS if the id, name or peer_address is taken. However, repeating the same name and
+ * peer_address before that member has ever connected returns the original response, so a machine
+ * can be added first and join later. VERSION_TOO_LOW for a program older than the cluster version.
  */
 struct  Martlet__Store__MemberAddRequest
 {
@@ -964,8 +971,8 @@ struct  Martlet__Store__MemberAddRequest
   size_t n_client_addresses;
   char **client_addresses;
   /*
-   * The id of a member that joins by address; 0 lets the store choose. Ids of members that were
-   * removed are not taken again.
+   * The id of a member that joins by address; 0 lets the store choose. Ids of removed members
+   * cannot be reused.
    */
   uint64_t id;
   /*
@@ -973,7 +980,7 @@ struct  Martlet__Store__MemberAddRequest
    */
   protobuf_c_boolean standing;
   /*
-   * The newest cluster version that the joining program knows; 0 when an operator asks.
+   * The latest cluster version that the joining program supports; 0 in an operator's request.
    */
   uint32_t version;
 };
@@ -983,9 +990,9 @@ struct  Martlet__Store__MemberAddRequest
 
 
 /*
- * A member leaves; it stops by itself when it learns of it. The leader hands leadership on first, and
- * answers NOT_LEADER with the address of the next one. MEMBER_NOT_FOUND, QUORUM_AT_RISK when too few
- * of the voters that stay are in touch.
+ * Removes a member, which stops when it learns of it. A leader that is to be removed first
+ * transfers leadership, and returns NOT_LEADER with the new leader's address. Errors:
+ * MEMBER_NOT_FOUND; QUORUM_AT_RISK if too few of the remaining voters are reachable.
  */
 struct  Martlet__Store__MemberRemoveRequest
 {
@@ -998,8 +1005,8 @@ struct  Martlet__Store__MemberRemoveRequest
 
 
 /*
- * A learner becomes a voter, now. MEMBER_NOT_FOUND, QUORUM_AT_RISK when it has not caught up yet. A
- * voter stays one.
+ * Promotes a learner to voter immediately. No effect on a voter. Errors: MEMBER_NOT_FOUND;
+ * QUORUM_AT_RISK if it has not caught up.
  */
 struct  Martlet__Store__MemberPromoteRequest
 {
@@ -1012,8 +1019,8 @@ struct  Martlet__Store__MemberPromoteRequest
 
 
 /*
- * A member is called otherwise, or is reached elsewhere. What is empty stays as it is.
- * MEMBER_NOT_FOUND, MEMBER_EXISTS for a name or peer_address that is taken.
+ * Changes a member's name or addresses. Empty fields are left unchanged. Errors: MEMBER_NOT_FOUND;
+ * MEMBER_EXISTS if the name or peer_address is taken.
  */
 struct  Martlet__Store__MemberUpdateRequest
 {
@@ -1030,9 +1037,10 @@ struct  Martlet__Store__MemberUpdateRequest
 
 
 /*
- * Begins a Replacement, or gives the one up that is under way. The answer comes when it is written
- * down, not when it is done. MEMBER_NOT_FOUND, MEMBER_EXISTS, MEMBERSHIP_BUSY when one is under way;
- * VERSION_TOO_LOW. Name and peer_address may be the old member's.
+ * Starts a Replacement, or aborts the one in progress. The response is sent when the request is
+ * committed, not when the replacement is complete. The name and peer_address may be those of the
+ * old member. Errors: MEMBER_NOT_FOUND, MEMBER_EXISTS, VERSION_TOO_LOW, and MEMBERSHIP_BUSY if a
+ * replacement is in progress.
  */
 struct  Martlet__Store__MemberReplaceRequest
 {
@@ -1043,11 +1051,11 @@ struct  Martlet__Store__MemberReplaceRequest
   size_t n_client_addresses;
   char **client_addresses;
   /*
-   * The id of the new one; 0 lets the store choose.
+   * The new member's id; 0 lets the store choose.
    */
   uint64_t new_id;
   /*
-   * All else is ignored then.
+   * Abort the replacement in progress. All other fields are ignored.
    */
   protobuf_c_boolean give_up;
 };
@@ -1057,7 +1065,7 @@ struct  Martlet__Store__MemberReplaceRequest
 
 
 /*
- * Another member becomes leader, without a gap in service. MEMBER_NOT_FOUND.
+ * Transfers leadership without interrupting service. Error: MEMBER_NOT_FOUND.
  */
 struct  Martlet__Store__MoveLeaderRequest
 {

@@ -29,37 +29,38 @@ typedef struct Martlet__Tree__TreeStatisticsResponse Martlet__Tree__TreeStatisti
 typedef enum _Martlet__Tree__TreeAction {
   MARTLET__TREE__TREE_ACTION__GET = 0,
   /*
-   * Puts a file, or an empty directory, over whatever file was there. 102 over a directory, 104, 107.
+   * Writes a file or an empty directory, replacing any file at the path. Failures: 102 if a
+   * directory is there, 104, 107.
    */
   MARTLET__TREE__TREE_ACTION__SET = 1,
   /*
-   * Puts what must not be there yet. 104, 105, 107.
+   * Creates a node that must not exist yet. Failures: 104, 105, 107.
    */
   MARTLET__TREE__TREE_ACTION__CREATE = 2,
   /*
-   * Creates a child of `path` with the new index as its name, in twenty digits. 104, 105.
+   * Creates a child of `path`, named by the new index in twenty digits. Failures: 104, 105.
    */
   MARTLET__TREE__TREE_ACTION__CREATE_IN_ORDER = 3,
   /*
-   * Changes a node that must be there: value and time to live of a file, time to live of a directory
-   * (102 if there is a value). The event about a directory shows the new index, the directory itself
-   * keeps its old one. 100, 104, 107.
+   * Updates an existing node: the value and ttl of a file, or the ttl of a directory (102 if a
+   * value is given). The event for a directory shows the new index, but the directory keeps its
+   * old one. Failures: 100, 104, 107.
    */
   MARTLET__TREE__TREE_ACTION__UPDATE = 4,
   /*
-   * UPDATE of a file, if it is as given. 100, 101, 102, 104, 107.
+   * Updates a file if the comparison holds. Failures: 100, 101, 102, 104, 107.
    */
   MARTLET__TREE__TREE_ACTION__COMPARE_AND_SWAP = 5,
   /*
-   * DELETE of a file, if it is as given. 100, 101, 102, 104.
+   * Deletes a file if the comparison holds. Failures: 100, 101, 102, 104.
    */
   MARTLET__TREE__TREE_ACTION__COMPARE_AND_DELETE = 6,
   /*
-   * 100, 102 (a directory, and neither `directory` nor `recursive`), 104, 107, 108.
+   * Failures: 100, 102 (a directory, without `directory` or `recursive`), 104, 107, 108.
    */
   MARTLET__TREE__TREE_ACTION__DELETE = 7,
   /*
-   * Of events only: the node's time was over.
+   * Only in events: the node expired.
    */
   MARTLET__TREE__TREE_ACTION__EXPIRE = 8
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__TREE__TREE_ACTION)
@@ -68,7 +69,8 @@ typedef enum _Martlet__Tree__TreeAction {
 /* --- messages --- */
 
 /*
- * One look or change. GET is linearizable unless `serializable`; all others go through the log.
+ * One read or change. GET is linearizable unless `serializable` is set; all other actions go
+ * through the log.
  */
 struct  Martlet__Tree__TreeRequest
 {
@@ -77,41 +79,42 @@ struct  Martlet__Tree__TreeRequest
   ProtobufCBinaryData path;
   ProtobufCBinaryData value;
   /*
-   * SET, CREATE, CREATE_IN_ORDER: make a directory; the value is not used. DELETE: also a directory,
-   * if it is empty.
+   * SET, CREATE, CREATE_IN_ORDER: create a directory, and ignore the value. DELETE: also allow
+   * an empty directory.
    */
   protobuf_c_boolean directory;
   /*
-   * GET: all that is below, not the children alone. DELETE: a directory with all that is in it.
+   * GET: all descendants, not only the children. DELETE: a directory with its contents.
    */
   protobuf_c_boolean recursive;
   /*
-   * The node ends after `ttl` seconds, 0 being at once. Without it, it stays, even if it was to end.
+   * The node expires after `ttl` seconds; 0 is immediately. If false, any existing ttl is
+   * removed.
    */
   protobuf_c_boolean expires;
   uint64_t ttl;
   /*
-   * What the caller's clock will show then, in nanoseconds since 1970; for people.
+   * The expiration time on the caller's clock, in nanoseconds since 1970; informational.
    */
   int64_t expiration;
   /*
-   * SET, UPDATE, COMPARE_AND_SWAP: keep the value, which must not be given, and tell no watches.
+   * SET, UPDATE, COMPARE_AND_SWAP: keep the value, which must not be given, and do not notify
+   * watches.
    */
   protobuf_c_boolean refresh;
   /*
-   * COMPARE_AND_…: the value is this, if it is not empty; the last change has this index, if it is
-   * not 0. With neither, any file will do.
+   * COMPARE_AND_…: the required value, unless empty, and the required modified index, unless 0.
+   * With neither, any file matches.
    */
   ProtobufCBinaryData previous_value;
   uint64_t previous_index;
   /*
-   * GET: what this member has now, without asking the others; may be old.
+   * GET: read this member's local state, which may be stale.
    */
   protobuf_c_boolean serializable;
   /*
-   * GET: answered by a stream of `nodes`, and a last answer with `node`. One answer of more than
-   * 2 MiB is refused with FRAME_TOO_LARGE, a stream of more than 64 MiB too. All parts show the tree
-   * at one index.
+   * GET: respond with a stream of `nodes` and a final response with `node`, all at one index. A
+   * single response over 2 MiB, or a stream over 64 MiB, fails with FRAME_TOO_LARGE.
    */
   protobuf_c_boolean chunked;
 };
@@ -129,18 +132,19 @@ struct  Martlet__Tree__TreeNode
   ProtobufCBinaryData key;
   ProtobufCBinaryData value;
   /*
-   * Directories have none, nor has what is gone.
+   * False for directories and deleted nodes.
    */
   protobuf_c_boolean has_value;
   protobuf_c_boolean directory;
   /*
-   * The node ends after `ttl` seconds; 0 is at once.
+   * The node expires after `ttl` seconds; 0 is immediately.
    */
   protobuf_c_boolean expires;
   int64_t ttl;
   int64_t expiration;
   /*
-   * Index of the last change, and of the creation. SET creates anew. 0 for the root.
+   * The indexes of the last change and of the creation. SET counts as a creation. 0 for the
+   * root.
    */
   uint64_t modified_index;
   uint64_t created_index;
@@ -159,7 +163,7 @@ struct  Martlet__Tree__TreeFailure
   uint32_t code;
   char *message;
   /*
-   * Bytes, as paths and values are.
+   * Bytes, like paths and values.
    */
   ProtobufCBinaryData cause;
   uint64_t index;
@@ -174,36 +178,36 @@ struct  Martlet__Tree__TreeResponse
   ProtobufCMessage base;
   uint64_t cluster_id;
   /*
-   * The member that answered.
+   * The member that responded.
    */
   uint64_t member_id;
   uint64_t raft_term;
   uint64_t raft_index;
   /*
-   * The tree's index as the answer was made; of a change, its own.
+   * The tree's index at the time of the response; for a change, the index of that change.
    */
   uint64_t index;
   Martlet__Tree__TreeAction action;
   Martlet__Tree__TreeNode *node;
   /*
-   * As it was before the change.
+   * The node before the change.
    */
   Martlet__Tree__TreeNode *previous;
   /*
-   * Of a listing, in order of their names; each directory before what is in it.
+   * For a listing: sorted by name, each directory before its contents.
    */
   size_t n_nodes;
   Martlet__Tree__TreeNode **nodes;
   /*
-   * The first answer of a watch: it is there. No event.
+   * The first response of a watch, which confirms it. It has no event.
    */
   protobuf_c_boolean created;
   /*
-   * Why nothing was done. Then there are no nodes.
+   * Why the request failed. If set, there are no nodes.
    */
   Martlet__Tree__TreeFailure *failure;
   /*
-   * Of GET: the member that answered knows no leader. What it says may be old, and nobody can tell.
+   * For GET: the member knows no leader, so the response may be stale.
    */
   protobuf_c_boolean leaderless;
 };
@@ -213,13 +217,14 @@ struct  Martlet__Tree__TreeResponse
 
 
 /*
- * Tells of events, one in each answer, from an index on: first of those that are remembered (the last
- * 10,000, or fewer if they are over 64 MiB, but always 1,000), then as they happen. What happens at
- * `path` is told of, and what happens below it if `recursive`; and the end of a directory above, with
- * that directory's event. Refreshes are not told of.
- * The first answer is `created`, with the index at that time. A slow reader loses nothing while
- * what it has not seen is remembered; after that the stream ends, as one does that begins too early,
- * with a last answer that holds failure 401: look again, and watch from that index + 1.
+ * Streams events from an index on, one per response: first from the history, then live. The
+ * history holds the last 10,000 events, or fewer if they exceed 64 MiB, but at least 1,000. The
+ * watch reports changes at `path`, changes below it if `recursive` is set, and the removal of a
+ * parent directory, with that directory's event. Refreshes are not reported.
+ * The first response has `created` and the current index. A slow reader loses nothing while its
+ * unsent events are in the history. Otherwise, or if the watch starts before the history, the
+ * stream ends with a response that has failure 401: read the tree again, and watch from that index
+ * + 1.
  */
 struct  Martlet__Tree__TreeWatchRequest
 {
@@ -227,11 +232,11 @@ struct  Martlet__Tree__TreeWatchRequest
   ProtobufCBinaryData path;
   protobuf_c_boolean recursive;
   /*
-   * The first index that is wanted; 0 from now on. One that is to come is waited for.
+   * The first index to watch; 0 for changes from now on. It may be in the future.
    */
   uint64_t wait_index;
   /*
-   * The first event ends the stream, as its last answer.
+   * End the stream with the first event as its final response.
    */
   protobuf_c_boolean once;
 };
@@ -250,8 +255,8 @@ struct  Martlet__Tree__TreeStatisticsRequest
 
 
 /*
- * What was done how often. Looks and watches are this member's since its start; the others are the
- * cluster's since it was founded.
+ * Operation counts. Gets and watches are counted by this member since it started; the others cover
+ * the whole cluster since it was created.
  */
 struct  Martlet__Tree__TreeStatisticsResponse
 {

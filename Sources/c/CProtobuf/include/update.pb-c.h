@@ -60,11 +60,11 @@ struct  Martlet__Update__SlotStatus
   char *version;
   Martlet__Update__SlotState state;
   /*
-   * Of a slot in SLOT_TRIAL: how often the boot loader will still try it.
+   * For SLOT_TRIAL: how many more times the boot loader will try it.
    */
   uint32_t tries_left;
   /*
-   * The machine runs from this slot.
+   * The machine is running from this slot.
    */
   protobuf_c_boolean running;
   /*
@@ -107,7 +107,7 @@ struct  Martlet__Update__UpdateStatusResponse
    */
   char *activity;
   /*
-   * Details of the activity, for people.
+   * Details of the activity; human-readable.
    */
   char *detail;
   /*

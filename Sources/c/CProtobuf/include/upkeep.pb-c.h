@@ -43,27 +43,27 @@ typedef struct Martlet__Upkeep__ClusterVersionResponse Martlet__Upkeep__ClusterV
 typedef enum _Martlet__Upkeep__SlowCause {
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_CAUSE_NONE = 0,
   /*
-   * nobody led
+   * there was no leader
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_NO_LEADER = 1,
   /*
-   * other writes went to the disk first, or too much was under way
+   * it queued behind other writes, or too many were in flight
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_QUEUE = 2,
   /*
-   * the member's own disk was the last of the majority
+   * this member's disk was the slowest of the quorum
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_SYNC = 3,
   /*
-   * another member was: `member_id`, or 0 when only the leader knows
+   * another member was slowest: `member_id`, or 0 if only the leader knows
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_QUORUM = 4,
   /*
-   * carrying it out, with `commands` and `reads` in the same turn
+   * execution, with `commands` and `reads` in the same event loop iteration
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_WORK = 5,
   /*
-   * the caller gave no credit for the answer
+   * the caller gave no credit for the response
    */
   MARTLET__UPKEEP__SLOW_CAUSE__SLOW_CREDIT = 6
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPKEEP__SLOW_CAUSE)
@@ -71,7 +71,7 @@ typedef enum _Martlet__Upkeep__SlowCause {
 typedef enum _Martlet__Upkeep__AlarmKind {
   MARTLET__UPKEEP__ALARM_KIND__ALARM_KIND_NONE = 0,
   /*
-   * the member's state is as large as its quota allows
+   * the member's state has reached its quota
    */
   MARTLET__UPKEEP__ALARM_KIND__QUOTA = 1,
   /*
@@ -79,11 +79,11 @@ typedef enum _Martlet__Upkeep__AlarmKind {
    */
   MARTLET__UPKEEP__ALARM_KIND__CORRUPT = 2,
   /*
-   * the member's state could not be compared for too long
+   * the member's state has not been compared for too long
    */
   MARTLET__UPKEEP__ALARM_KIND__DIGEST_UNCHECKED = 3,
   /*
-   * the member's disk has hardly any space left
+   * the member's disk is almost full
    */
   MARTLET__UPKEEP__ALARM_KIND__DISK = 4
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPKEEP__ALARM_KIND)
@@ -91,7 +91,7 @@ typedef enum _Martlet__Upkeep__AlarmKind {
 typedef enum _Martlet__Upkeep__AlarmAction {
   MARTLET__UPKEEP__ALARM_ACTION__LIST = 0,
   /*
-   * the alarms of this kind and member; it comes back if its cause remains
+   * the alarms of this kind and member; they return if the cause remains
    */
   MARTLET__UPKEEP__ALARM_ACTION__CLEAR = 1
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPKEEP__ALARM_ACTION)
@@ -99,11 +99,11 @@ typedef enum _Martlet__Upkeep__AlarmAction {
 typedef enum _Martlet__Upkeep__Health {
   MARTLET__UPKEEP__HEALTH__SOUND = 0,
   /*
-   * the log lost entries; it does not lead until it has them again
+   * the log lost entries; the member cannot lead until it has them again
    */
   MARTLET__UPKEEP__HEALTH__RECOVERING = 1,
   /*
-   * the state is damaged; a fresh one is on its way
+   * the state is damaged; the member is fetching a fresh snapshot
    */
   MARTLET__UPKEEP__HEALTH__SUSPECT = 2
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPKEEP__HEALTH)
@@ -112,7 +112,7 @@ typedef enum _Martlet__Upkeep__Health {
 /* --- messages --- */
 
 /*
- * What the member counts and times.
+ * Reads the member's metrics.
  */
 struct  Martlet__Upkeep__MetricsRequest
 {
@@ -141,7 +141,7 @@ struct  Martlet__Upkeep__MetricsResponse
 
 
 /*
- * The last operations that took longer than the member's --slow-operation, at most 128.
+ * Lists the latest operations, at most 128, that took longer than the member's --slow-operation.
  */
 struct  Martlet__Upkeep__SlowOperationsRequest
 {
@@ -156,36 +156,37 @@ struct  Martlet__Upkeep__SlowOperationInfo
 {
   ProtobufCMessage base;
   /*
-   * Counts from 1 since the member's start.
+   * Counts from 1 since the member started.
    */
   uint64_t number;
   /*
-   * Microseconds since it was over.
+   * Microseconds since it finished.
    */
   uint64_t ago_us;
   /*
-   * wire.Method of the first.
+   * The wire.Method of the first operation.
    */
   uint32_t method;
   /*
-   * How many fared alike: commands of one entry, reads of one round.
+   * The number of operations in this record: the commands of one entry, or the reads of one
+   * round.
    */
   uint32_t operations;
   /*
-   * The first bytes of the first one's key.
+   * The first bytes of the first operation's key.
    */
   ProtobufCBinaryData key;
   uint64_t total_us;
   Martlet__Upkeep__SlowCause cause;
   /*
-   * The part of total_us that the cause took.
+   * The part of total_us due to the cause.
    */
   uint64_t waited_us;
   uint64_t member_id;
   uint64_t commands;
   uint64_t reads;
   /*
-   * All of it as one line for people.
+   * A human-readable summary in one line.
    */
   char *words;
 };
@@ -204,7 +205,7 @@ struct  Martlet__Upkeep__SlowOperationsResponse
   size_t n_operations;
   Martlet__Upkeep__SlowOperationInfo **operations;
   /*
-   * From how long on an operation is slow; 0 when nothing is.
+   * The threshold for a slow operation; 0 if disabled.
    */
   uint64_t limit_us;
 };
@@ -214,8 +215,8 @@ struct  Martlet__Upkeep__SlowOperationsResponse
 
 
 /*
- * What the member's flight recorder holds: the last 65,536 events that its core was given, in at most
- * 16 MiB. It holds keys and values as clients sent them; words that are secret are left out.
+ * Reads the member's flight recorder: the last 65,536 input events of its state machine, in at
+ * most 16 MiB. It contains keys and values as clients sent them; credentials are omitted.
  */
 struct  Martlet__Upkeep__RecordingRequest
 {
@@ -227,9 +228,9 @@ struct  Martlet__Upkeep__RecordingRequest
 
 
 /*
- * A piece of the recording: STREAM frames have `part`, and the parts one after the other are the file
- * that Sources/store/Store/Recording.swift describes. The RESPONSE has `bytes` and `checksum` of the whole.
- * OVERLOADED while others are being sent.
+ * Part of the recording. STREAM frames have `part`; concatenated, they form the recording file,
+ * whose format the Store target defines. The RESPONSE has the `bytes` and `checksum` of the whole.
+ * OVERLOADED while other recordings are being sent.
  */
 struct  Martlet__Upkeep__RecordingResponse
 {
@@ -252,24 +253,25 @@ struct  Martlet__Upkeep__Alarm
   ProtobufCMessage base;
   Martlet__Upkeep__AlarmKind kind;
   /*
-   * Whom it is about; 0 when nobody knows, or the whole cluster.
+   * The affected member; 0 if unknown, or for the whole cluster.
    */
   uint64_t member;
   /*
-   * When it was raised, in nanoseconds of the time by which leases live.
+   * When it was raised, in nanoseconds of cluster time.
    */
   uint64_t since;
   /*
-   * For people: one line.
+   * A human-readable description in one line.
    */
   char *words;
   /*
-   * The entry of the log that raised it last.
+   * The log entry that last raised it.
    */
   uint64_t index;
   /*
-   * Of QUOTA and DISK, as it was raised: bytes of state that the member had, and how many it may have.
-   * QUOTA: its quota. DISK: what it would have if it left only the space on its disk that is needed.
+   * For QUOTA and DISK, at the time it was raised: the size of the member's state, and its
+   * limit. For QUOTA the limit is the quota; for DISK it is the size that would leave only the
+   * required free space.
    */
   int64_t used_bytes;
   int64_t limit_bytes;
@@ -299,12 +301,12 @@ struct  Martlet__Upkeep__AlarmsResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * By kind, then by member.
+   * Sorted by kind, then by member.
    */
   size_t n_alarms;
   Martlet__Upkeep__Alarm **alarms;
   /*
-   * The time by which leases live, now: how old an alarm is.
+   * The current cluster time, to compute the age of an alarm.
    */
   uint64_t cluster_time;
 };
@@ -314,14 +316,15 @@ struct  Martlet__Upkeep__AlarmsResponse
 
 
 /*
- * Of the member that is asked, whether it is in touch with others or not.
+ * Reads one member's digest. It works without contact to other members.
  */
 struct  Martlet__Upkeep__DigestRequest
 {
   ProtobufCMessage base;
   /*
-   * Reads all pairs at `revision` (0: the newest) and digests them too. Comparable between members
-   * whatever they have applied since. COMPACTED, FUTURE_REVISION; OVERLOADED when too many are under way.
+   * Also hash all pairs at `revision` (0 for the latest). The result is comparable between
+   * members regardless of what they have applied since. Errors: COMPACTED, FUTURE_REVISION, and
+   * OVERLOADED if too many are in progress.
    */
   protobuf_c_boolean keys;
   int64_t revision;
@@ -336,19 +339,19 @@ struct  Martlet__Upkeep__DigestResponse
   ProtobufCMessage base;
   Martlet__Store__ResponseHeader *header;
   /*
-   * The digest of everything that was applied up to this entry.
+   * `digest` covers everything applied up to this entry.
    */
   uint64_t applied_index;
   uint64_t digest;
   int64_t compacted_revision;
   /*
-   * With `keys`: the revision, how many pairs there were, and their digest.
+   * With `keys`: the revision, the number of pairs, and their digest.
    */
   int64_t revision;
   int64_t keys;
   uint64_t keys_digest;
   /*
-   * The newest mark that this member passed, and its digest there; 0 when it passed none.
+   * The latest digest mark that this member applied, and its digest there; 0 for none.
    */
   uint64_t mark_index;
   uint64_t mark_digest;
@@ -363,7 +366,7 @@ struct  Martlet__Upkeep__ScrubRequest
 {
   ProtobufCMessage base;
   /*
-   * Begins a pass at once, unless one is under way, and goes through it quickly.
+   * Start a pass now, unless one is running, and run it at high speed.
    */
   protobuf_c_boolean now;
 };
@@ -373,7 +376,7 @@ struct  Martlet__Upkeep__ScrubRequest
 
 
 /*
- * What a member found out about its own disk.
+ * The result of scrubbing a member's disk.
  */
 struct  Martlet__Upkeep__ScrubResponse
 {
@@ -381,28 +384,29 @@ struct  Martlet__Upkeep__ScrubResponse
   Martlet__Store__ResponseHeader *header;
   char *name;
   /*
-   * A pass is under way, and how far it is.
+   * Whether a pass is running, and its progress.
    */
   protobuf_c_boolean running;
   uint64_t bytes_done;
   /*
-   * Passes that ended since the member started.
+   * Passes completed since the member started.
    */
   uint64_t passes;
   /*
-   * Of the last pass: how long ago it ended, what it read, how many records and groups, and damage.
+   * For the last pass: seconds since it ended, bytes read, records and groups checked, and how
+   * many were damaged.
    */
   uint64_t seconds_ago;
   uint64_t bytes;
   uint64_t checked;
   uint64_t damaged;
   /*
-   * What was found since the member started, newest last, at most 16; one line each.
+   * The damage found since the member started: at most 16 lines, newest last.
    */
   size_t n_damage;
   char **damage;
   /*
-   * Bytes per second in the background; 0 when it is off.
+   * The background rate in bytes per second; 0 if disabled.
    */
   uint64_t rate;
   Martlet__Upkeep__Health health;
@@ -413,31 +417,31 @@ struct  Martlet__Upkeep__ScrubResponse
 
 
 /*
- * Asks for a backup. Every acknowledged write that came before the request is in it, unless
- * `serializable` is set. OVERLOADED when too many backups are under way on this member; COMPACTED when
- * the log no longer reaches back to `since_index`, and INVALID_ARGUMENT when it was never part of this
- * log: then only a full backup helps.
+ * Requests a backup. Unless `serializable` is set, it contains every write acknowledged before the
+ * request. OVERLOADED if too many backups are running on this member. COMPACTED if the log no
+ * longer reaches back to `since_index`, and INVALID_ARGUMENT if that entry was never in this log;
+ * in both cases take a full backup.
  */
 struct  Martlet__Upkeep__BackupRequest
 {
   ProtobufCMessage base;
   /*
-   * Only the log after this entry, which an earlier backup ended with. 0: the whole state.
+   * For an incremental backup: the last entry of the previous backup. 0 for a full backup.
    */
   uint64_t since_index;
   uint64_t since_term;
   /*
-   * At most so many bytes a second; 0: as fast as they are taken.
+   * A rate limit; 0 for none.
    */
   uint64_t bytes_per_second;
   /*
-   * What this member has, without asking the others: works without a majority, may be old.
+   * Back up this member's local state. It works without a quorum, but may be stale.
    */
   protobuf_c_boolean serializable;
   /*
-   * With since_index: the revision with which the earlier backup ended. When the log no longer reaches
-   * back, but the history of the keys does, what changed since is sent in its place, if the client
-   * says with `changes` that it knows what to do with that.
+   * With since_index: the revision of the previous backup. If the log no longer reaches back
+   * that far but the key history does, the changed records are sent instead, provided that the
+   * client sets `changes`.
    */
   int64_t since_revision;
   protobuf_c_boolean changes;
@@ -448,12 +452,12 @@ struct  Martlet__Upkeep__BackupRequest
 
 
 /*
- * Part of a backup. The first one has `head`. The RESPONSE that ends the call has `parts` and
- * `bytes`, and nothing else: what came before is whole only with it. When the call is made again, on
- * another connection or with another member, it begins anew, with another head.
- * Before the first part the member writes down all that it has, which takes long when that is much and its
- * disk is slow. Every five seconds it then sends `waiting`, and nothing else: so silence means that the
- * member is gone. NO_SPACE when there has been no room for it on the disk for a minute.
+ * Part of a backup. The first part has `head`. The final RESPONSE has only `parts` and `bytes`;
+ * without it the backup is incomplete. A repeated call, on another connection or member, starts
+ * over with a new head.
+ * Before the first part the member flushes its state to disk, which can take long. Meanwhile it
+ * sends a response with only `waiting` every five seconds, so silence means that the member has
+ * failed. NO_SPACE if the disk has had no space for the flush for a minute.
  */
 struct  Martlet__Upkeep__BackupResponse
 {
@@ -461,20 +465,21 @@ struct  Martlet__Upkeep__BackupResponse
   Martlet__Store__ResponseHeader *header;
   Martlet__Upkeep__BackupHead *head;
   /*
-   * Whole backups: records of the state, as many as fit: 1 byte table, 4 bytes key length, 4 bytes
-   * value length, key, value. Increments: entries of the log: 4 bytes payload length, 1 byte kind,
-   * 3 bytes zero, 8 bytes term, 8 bytes index, payload; kinds and payloads as in raft.Entry. Changes:
-   * records of the state, of tables 1 to 3 those that were written after since_revision, of all other
-   * tables all. All little endian; none is ever split.
+   * Full backup: as many state records as fit (1 byte table, 4 bytes key length, 4 bytes value
+   * length, key, value). Incremental backup: log entries (4 bytes payload length, 1 byte kind, 3
+   * zero bytes, 8 bytes term, 8 bytes index, payload), with kinds and payloads as in raft.Entry.
+   * With `changes`: the state records of tables 1 to 3 written after since_revision, and all
+   * records of the other tables. All integers are little endian. No record is split across
+   * parts.
    */
   ProtobufCBinaryData records;
   /*
-   * How many parts with records came, and how many bytes they held together.
+   * The number of parts with records, and their total bytes.
    */
   uint64_t parts;
   uint64_t bytes;
   /*
-   * For people: what the first part waits for. One line.
+   * What the first part is waiting for; one human-readable line.
    */
   char *waiting;
 };
@@ -484,35 +489,35 @@ struct  Martlet__Upkeep__BackupResponse
 
 
 /*
- * As of when the backup is.
+ * The point in time of a backup.
  */
 struct  Martlet__Upkeep__BackupHead
 {
   ProtobufCMessage base;
   /*
-   * The last entry whose effect is in it.
+   * The last log entry included.
    */
   uint64_t index;
   uint64_t term;
   /*
-   * Of the state after that entry.
+   * The revision and digest of the state after that entry.
    */
   int64_t revision;
   uint64_t digest;
   /*
-   * Nanoseconds by which leases live, after that entry.
+   * The cluster time after that entry, in nanoseconds.
    */
   uint64_t cluster_time;
   /*
-   * The member's clock on the wall, nanoseconds since 1970.
+   * The member's wall clock, in nanoseconds since 1970.
    */
   uint64_t wall_time;
   /*
-   * Increments: bytes of entries that will come. 0 when nobody knows yet.
+   * For an incremental backup: the bytes of entries to follow; 0 if unknown.
    */
   uint64_t expected_bytes;
   /*
-   * These are changes.
+   * The backup consists of changed records; see BackupRequest.changes.
    */
   protobuf_c_boolean changes;
 };
@@ -522,13 +527,13 @@ struct  Martlet__Upkeep__BackupHead
 
 
 /*
- * What the cluster agreed upon (raft.proto, CLUSTER VERSION), and who knows what.
+ * Reads the cluster version (raft.proto, CLUSTER VERSION) and the versions that members support.
  */
 struct  Martlet__Upkeep__ClusterVersionRequest
 {
   ProtobufCMessage base;
   /*
-   * When set: whether programs of this version could take over the data.
+   * If set, check whether programs of this cluster version could use the data.
    */
   uint32_t downgrade_to;
 };
@@ -543,8 +548,8 @@ struct  Martlet__Upkeep__MemberVersion
   uint64_t member_id;
   char *name;
   /*
-   * The newest that its program knows; 0 when the member that is asked has not heard it say so. The
-   * leader hears all, another member perhaps only the leader.
+   * The latest version that it supports; 0 if the responding member does not know. The leader
+   * knows it for all members; a follower may know it only for the leader.
    */
   uint32_t supported;
 };
@@ -561,7 +566,8 @@ struct  Martlet__Upkeep__ClusterVersionResponse
   size_t n_members;
   Martlet__Upkeep__MemberVersion **members;
   /*
-   * With downgrade_to: empty when it is possible, else why not and what to do, in one line.
+   * With downgrade_to: empty if the downgrade is possible, otherwise the reason and the remedy
+   * in one line.
    */
   char *objection;
 };

@@ -66,7 +66,7 @@ typedef enum _Martlet__Wire__FrameType {
 typedef enum _Martlet__Wire__FrameFlag {
   MARTLET__WIRE__FRAME_FLAG__FRAME_FLAG_NONE = 0,
   /*
-   * REQUEST: no answer is wanted
+   * REQUEST: no response is wanted
    */
   MARTLET__WIRE__FRAME_FLAG__ONE_WAY = 1,
   /*
@@ -76,7 +76,8 @@ typedef enum _Martlet__Wire__FrameFlag {
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__FRAME_FLAG)
 } Martlet__Wire__FrameFlag;
 /*
- * The calls. The comment names request → response; "stream" means STREAM frames come first.
+ * The RPC methods. Each comment gives request → response; "stream" means that STREAM frames come
+ * first.
  */
 typedef enum _Martlet__Wire__Method {
   MARTLET__WIRE__METHOD__METHOD_NONE = 0,
@@ -243,7 +244,7 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__TREE_STATISTICS = 82,
   /*
-   * Who may do what (access.proto)
+   * Authentication and access control (access.proto)
    */
   /*
    * AuthenticateRequest → AuthenticateResponse
@@ -322,7 +323,7 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__QUOTA_LIST = 114,
   /*
-   * Upkeep (upkeep.proto)
+   * Maintenance (upkeep.proto)
    */
   /*
    * AlarmsRequest → AlarmsResponse
@@ -357,7 +358,7 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__SCRUB = 135,
   /*
-   * Of machines, not of the store (machine.proto)
+   * Served by martlet-scheduler (machine.proto)
    */
   /*
    * MachineStatusRequest → MachineStatusResponse
@@ -376,7 +377,7 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__MACHINE_INPUT = 147,
   /*
-   * Of martlet-update (update.proto)
+   * Served by martlet-update (update.proto)
    */
   /*
    * UpdateStatusRequest → UpdateStatusResponse
@@ -395,7 +396,7 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__UPDATE_ROLLBACK = 163,
   /*
-   * Of martlet-provision (join.proto)
+   * Served by martlet-provision (join.proto)
    */
   /*
    * JoinStatusRequest → JoinStatusResponse
@@ -408,15 +409,15 @@ typedef enum _Martlet__Wire__Method {
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*
- * Each code is one way in which a caller can react.
+ * Error codes, grouped by how a caller should react.
  */
 typedef enum _Martlet__Wire__ErrorCode {
   MARTLET__WIRE__ERROR_CODE__NONE = 0,
   /*
-   * The frame layer: the connection ends.
+   * Framing errors: the connection ends.
    */
   /*
-   * not this protocol, or no longer in step
+   * not this protocol, or the stream is out of sync
    */
   MARTLET__WIRE__ERROR_CODE__BAD_MAGIC = 1,
   /*
@@ -424,7 +425,7 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__BAD_VERSION = 2,
   /*
-   * damaged on its way: connect again
+   * corrupted in transit: reconnect
    */
   MARTLET__WIRE__ERROR_CODE__BAD_CHECKSUM = 3,
   /*
@@ -432,7 +433,7 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__FRAME_TOO_LARGE = 4,
   /*
-   * what "WHAT BELONGS WHERE" refuses
+   * a violation of "FRAME RULES"
    */
   MARTLET__WIRE__ERROR_CODE__BAD_FRAME = 5,
   /*
@@ -440,7 +441,7 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__CREDIT_OVERRUN = 6,
   /*
-   * a required feature bit that the receiver does not know
+   * a required feature bit that the receiver does not support
    */
   MARTLET__WIRE__ERROR_CODE__UNKNOWN_FEATURE = 7,
   /*
@@ -452,33 +453,33 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__MEMBER_MISMATCH = 9,
   /*
-   * Between members, in a GOAWAY: calling again will not help.
+   * Between members, in a GOAWAY: do not reconnect.
    */
   /*
    * the caller was removed from the cluster
    */
   MARTLET__WIRE__ERROR_CODE__MEMBER_REMOVED = 10,
   /*
-   * the caller's data is not the data that this member had
+   * the caller no longer has the data that this member had
    */
   MARTLET__WIRE__ERROR_CODE__IDENTITY_LOST = 11,
   /*
-   * another process that is alive says it is this member
+   * another running process claims to be this member
    */
   MARTLET__WIRE__ERROR_CODE__IDENTITY_TAKEN = 12,
   /*
-   * The request is wrong: sending it again will not help.
+   * Invalid requests: do not retry.
    */
   /*
    * also for METHOD_NONE
    */
   MARTLET__WIRE__ERROR_CODE__UNKNOWN_METHOD = 16,
   /*
-   * the body is not the message of its frame: see "MESSAGES"
+   * the body does not parse as the frame's message: see "MESSAGES"
    */
   MARTLET__WIRE__ERROR_CODE__BAD_MESSAGE = 17,
   /*
-   * parsed, but a value is out of range; the message names it
+   * a value is out of range; the message names it
    */
   MARTLET__WIRE__ERROR_CODE__INVALID_ARGUMENT = 18,
   MARTLET__WIRE__ERROR_CODE__KEY_EMPTY = 19,
@@ -492,15 +493,15 @@ typedef enum _Martlet__Wire__ErrorCode {
   MARTLET__WIRE__ERROR_CODE__VALUE_TOO_LARGE = 21,
   MARTLET__WIRE__ERROR_CODE__LEASE_NOT_FOUND = 22,
   /*
-   * the id asked for is taken
+   * the requested id is taken
    */
   MARTLET__WIRE__ERROR_CODE__LEASE_EXISTS = 23,
   /*
-   * the revision asked for is older than compacted_revision
+   * the requested revision is older than compacted_revision
    */
   MARTLET__WIRE__ERROR_CODE__COMPACTED = 24,
   /*
-   * the revision asked for has not been written yet
+   * the requested revision does not exist yet
    */
   MARTLET__WIRE__ERROR_CODE__FUTURE_REVISION = 25,
   /*
@@ -515,27 +516,27 @@ typedef enum _Martlet__Wire__ErrorCode {
   MARTLET__WIRE__ERROR_CODE__MEMBER_NOT_FOUND = 29,
   MARTLET__WIRE__ERROR_CODE__MEMBER_EXISTS = 30,
   /*
-   * a change of members that could leave the cluster without a majority
+   * a membership change that could lose quorum
    */
   MARTLET__WIRE__ERROR_CODE__QUORUM_AT_RISK = 31,
   /*
-   * not for this caller
+   * permission denied
    */
   MARTLET__WIRE__ERROR_CODE__NOT_PERMITTED = 32,
   /*
-   * the caller did not say who it is, or not truly
+   * missing or invalid credentials
    */
   MARTLET__WIRE__ERROR_CODE__UNAUTHENTICATED = 33,
   /*
-   * the session of a client has ended: what it did before is done
+   * the session has expired or was closed; its earlier writes stand
    */
   MARTLET__WIRE__ERROR_CODE__SESSION_NOT_FOUND = 34,
   /*
-   * the answer to this sequence was given up by the client itself
+   * the client has already acknowledged the response to this sequence
    */
   MARTLET__WIRE__ERROR_CODE__SEQUENCE_PASSED = 35,
   /*
-   * the lock or the leadership is not held, or no longer
+   * the caller does not hold the lock or the leadership
    */
   MARTLET__WIRE__ERROR_CODE__NOT_HELD = 36,
   MARTLET__WIRE__ERROR_CODE__USER_NOT_FOUND = 37,
@@ -547,18 +548,18 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__QUOTA_EXCEEDED = 41,
   /*
-   * kept for later: failures of the tree are answers, see tree.proto
+   * reserved: tree failures are responses, see tree.proto
    */
   MARTLET__WIRE__ERROR_CODE__TREE_FAILED = 42,
   /*
-   * not until every member runs a program that knows this
+   * not available until every member runs a version that supports it
    */
   MARTLET__WIRE__ERROR_CODE__VERSION_TOO_LOW = 43,
   /*
-   * The request is right, but not now: try again, here or at another member.
+   * Transient errors: retry, at this or another member.
    */
   /*
-   * leader_id and leader_address tell where, if known
+   * leader_id and leader_address identify the leader, if known
    */
   MARTLET__WIRE__ERROR_CODE__NOT_LEADER = 48,
   MARTLET__WIRE__ERROR_CODE__NO_LEADER = 49,
@@ -567,7 +568,7 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__DEADLINE_EXCEEDED = 50,
   /*
-   * retry_after_ms tells when
+   * retry after retry_after_ms
    */
   MARTLET__WIRE__ERROR_CODE__OVERLOADED = 51,
   /*
@@ -575,23 +576,23 @@ typedef enum _Martlet__Wire__ErrorCode {
    */
   MARTLET__WIRE__ERROR_CODE__NO_SPACE = 52,
   /*
-   * this member stops: try another
+   * this member is stopping: try another
    */
   MARTLET__WIRE__ERROR_CODE__SHUTTING_DOWN = 53,
   /*
-   * another change of members is under way
+   * another membership change is in progress
    */
   MARTLET__WIRE__ERROR_CODE__MEMBERSHIP_BUSY = 54,
   /*
-   * The call ended on request.
+   * The caller cancelled the call.
    */
   MARTLET__WIRE__ERROR_CODE__CANCELLED = 64,
   /*
-   * The write may or may not have happened: the leader changed while it was on its way.
+   * The write may or may not have been executed: the leader changed while it was in flight.
    */
   MARTLET__WIRE__ERROR_CODE__OUTCOME_UNKNOWN = 65,
   /*
-   * A fault of the server's own, named in the message.
+   * An internal server error, described in the message.
    */
   MARTLET__WIRE__ERROR_CODE__INTERNAL = 66
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__ERROR_CODE)
@@ -600,45 +601,45 @@ typedef enum _Martlet__Wire__ErrorCode {
 /* --- messages --- */
 
 /*
- * Who is calling, and what it can do. Sent once by each side.
+ * The sender's identity and capabilities. Sent once by each side.
  */
 struct  Martlet__Wire__Hello
 {
   ProtobufCMessage base;
   /*
-   * Features that the other side must know or part. Bit 0: the caller is a member of a cluster at
-   * version 2 or later (raft.proto).
+   * Features that the peer must support, or else close the connection. Bit 0: the caller is a
+   * member of a cluster at version 2 or later (raft.proto).
    */
   uint64_t required_features;
   /*
-   * Features that may be used where both sides have the bit.
+   * Features that may be used if both sides set the bit.
    */
   uint64_t optional_features;
   /*
-   * The longest body this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
+   * The largest body that this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
    */
   uint32_t maximum_frame;
   /*
-   * Bytes of STREAM body that the other side may send on each call before credit is given. With 0
-   * in either account nothing is streamed until a CREDIT frame.
+   * The initial window of each call, in bytes of STREAM body. If either window is 0, nothing is
+   * streamed until a CREDIT frame.
    */
   uint32_t stream_credit;
   /*
-   * The same for all calls of the connection together.
+   * The initial window of the connection, shared by all calls.
    */
   uint32_t connection_credit;
   /*
-   * The cluster this side belongs to or wants; 0 when it does not care. A mismatch between two
-   * non-zero values is refused with CLUSTER_MISMATCH.
+   * The cluster that this side belongs to or expects; 0 for any. Two different non-zero values
+   * fail with CLUSTER_MISMATCH.
    */
   uint64_t cluster_id;
   /*
-   * The member that is calling; 0 for clients.
+   * The sender's member id; 0 for clients.
    */
   uint64_t member_id;
   /*
-   * The member that the caller believes it is calling; 0 when it does not care. A member that is
-   * called by another's id refuses with MEMBER_MISMATCH.
+   * The member that the caller expects to reach; 0 for any. Another member rejects the
+   * connection with MEMBER_MISMATCH.
    */
   uint64_t target_id;
   /*
@@ -646,7 +647,8 @@ struct  Martlet__Wire__Hello
    */
   char *software;
   /*
-   * Of a member: drawn at each start. Two that are alive with one member_id are told apart by it.
+   * A random id that a member chooses at each start. It distinguishes two running processes with
+   * the same member_id.
    */
   uint64_t incarnation;
 };
@@ -656,7 +658,7 @@ struct  Martlet__Wire__Hello
 
 
 /*
- * More bytes of STREAM body may be sent.
+ * Allows the peer to send more bytes of STREAM body.
  */
 struct  Martlet__Wire__Credit
 {
@@ -669,18 +671,18 @@ struct  Martlet__Wire__Credit
 
 
 /*
- * No new call is taken on this connection.
+ * No new calls are accepted on this connection.
  */
 struct  Martlet__Wire__Goaway
 {
   ProtobufCMessage base;
   Martlet__Wire__ErrorCode code;
   /*
-   * For people, one line.
+   * Human-readable, one line.
    */
   char *message;
   /*
-   * Calls above this number were not looked at.
+   * Calls above this number were not processed.
    */
   uint32_t last_stream;
 };
@@ -697,7 +699,7 @@ struct  Martlet__Wire__Error
   ProtobufCMessage base;
   Martlet__Wire__ErrorCode code;
   /*
-   * For people: what failed, on what, why, and what to do. One line.
+   * Human-readable, one line: what failed, on what, why, and what to do.
    */
   char *message;
   /*
@@ -710,7 +712,7 @@ struct  Martlet__Wire__Error
    */
   uint32_t retry_after_ms;
   /*
-   * With COMPACTED: the oldest revision that can still be asked for. With FUTURE_REVISION: the newest.
+   * With COMPACTED: the oldest available revision. With FUTURE_REVISION: the latest.
    */
   int64_t revision;
 };

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/access.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum PermissionMode: RawRepresentable, Hashable, Sendable {
     case read
@@ -34,7 +34,7 @@ public enum PermissionSpace: RawRepresentable, Hashable, Sendable {
     case keys
     /// `key` and `range_end` are paths of the directory tree
     case treePaths
-    /// `right` alone counts
+    /// only `right` is used
     case cluster
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -62,11 +62,11 @@ public enum ClusterRight: RawRepresentable, Hashable, Sendable {
     case noRight
     /// members, leases, digests, metrics, slow operations, statistics, quotas
     case inspect
-    /// adding, removing, changing members; moving leadership
+    /// adding, removing and updating members; moving leadership
     case members
     /// compaction, alarms, scrubbing, the cluster version
     case upkeep
-    /// backups and recordings: they hold everything
+    /// backups and recordings, which contain all data
     case backups
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -94,9 +94,8 @@ public enum ClusterRight: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// One thing that a role permits. `key` and `range_end` as in store.proto; an empty range is
-/// refused
-/// with INVALID_ARGUMENT.
+/// One permission of a role. `key` and `range_end` are as in store.proto. An empty range fails with
+/// INVALID_ARGUMENT.
 package struct Permission: WireMessage {
     package var space: PermissionSpace
     package var mode: PermissionMode
@@ -155,9 +154,9 @@ extension Permission: @unsafe Packed {
     }
 }
 
-/// The connection belongs to this user from now on. UNAUTHENTICATED for a wrong name or password,
-/// which
-/// are not told apart, not by time either. OVERLOADED when too many wait to be checked.
+/// Sets the user of this connection. A wrong name and a wrong password both fail with
+/// UNAUTHENTICATED, and cannot be told apart by timing either. OVERLOADED if too many password
+/// checks are queued.
 package struct AuthenticateRequest: WireMessage {
     package var user: String
     package var password: String
@@ -238,9 +237,8 @@ extension AuthenticateResponse: @unsafe Packed {
     }
 }
 
-/// INVALID_ARGUMENT unless there is a user "root" with the role "root". The caller must be a user
-/// with
-/// that role (NOT_PERMITTED), so that nobody locks everybody out.
+/// Enables authentication. INVALID_ARGUMENT unless there is a user "root" with the role "root". To
+/// prevent a lockout, the caller must have that role (NOT_PERMITTED).
 package struct AuthEnableRequest: WireMessage {
 
     package init() {}
@@ -331,11 +329,10 @@ extension AuthStatusRequest: @unsafe Packed {
 package struct AuthStatusResponse: WireMessage {
     package var header: ResponseHeader?
     package var enabled: Bool
-    /// Up by one with every change of users, roles and permissions; equal on every member at an
-    /// equal
-    /// applied index.
+    /// Incremented by every change to users, roles and permissions. Equal on all members at the
+    /// same applied index.
     package var accessRevision: Int64
-    /// The user that this connection belongs to; empty for nobody.
+    /// The user of this connection; empty if it is unauthenticated.
     package var caller: String
     package var users: Int64
     package var roles: Int64
@@ -395,18 +392,16 @@ extension AuthStatusResponse: @unsafe Packed {
     }
 }
 
-/// USER_EXISTS; INVALID_ARGUMENT for a name that is empty, over 128 bytes or holds control
-/// characters, for
-/// a password that is missing (see no_password) or over 1,024 bytes. OVERLOADED as with
-/// AUTHENTICATE.
+/// Errors: USER_EXISTS; INVALID_ARGUMENT for a name that is empty, longer than 128 bytes or
+/// contains control characters, and for a password that is missing (see no_password) or longer than
+/// 1,024 bytes; OVERLOADED as for AUTHENTICATE.
 package struct UserAddRequest: WireMessage {
     package var name: String
     package var password: String
-    /// The user has no password: it comes by certificate or unix socket only.
+    /// The user has no password, and authenticates only by certificate or unix socket.
     package var noPassword: Bool
-    /// Not for clients (INVALID_ARGUMENT): a member puts it in the password's place before the
-    /// request
-    /// enters the log.
+    /// Clients must not set this (INVALID_ARGUMENT). A member replaces the password with it before
+    /// the request enters the log.
     package var verifier: [UInt8]
 
     package init() { self.init(name: "") }
@@ -554,7 +549,7 @@ extension UserDeleteRequest: @unsafe Packed {
     }
 }
 
-/// As with UserAddRequest.
+/// Changes a password. Fields and limits are as in UserAddRequest.
 package struct UserPasswordRequest: WireMessage {
     package var name: String
     package var password: String
@@ -605,8 +600,8 @@ extension UserPasswordRequest: @unsafe Packed {
     }
 }
 
-/// USER_NOT_FOUND, ROLE_NOT_FOUND. Granting what is granted, and revoking what is not, changes
-/// nothing.
+/// Errors: USER_NOT_FOUND, ROLE_NOT_FOUND. Granting a role that the user has, or revoking one that
+/// it lacks, has no effect.
 package struct UserGrantRoleRequest: WireMessage {
     package var name: String
     package var role: String
@@ -690,7 +685,7 @@ extension UserRevokeRoleRequest: @unsafe Packed {
 package struct UserResponse: WireMessage {
     package var header: ResponseHeader?
     package var name: String
-    /// In order of name.
+    /// Sorted by name.
     package var roles: [String]
     package var hasPassword: Bool
 
@@ -744,7 +739,7 @@ extension UserResponse: @unsafe Packed {
 
 package struct UserListResponse: WireMessage {
     package var header: ResponseHeader?
-    /// In order.
+    /// Sorted.
     package var names: [String]
 
     package init() { self.init(header: nil) }
@@ -784,7 +779,7 @@ extension UserListResponse: @unsafe Packed {
     }
 }
 
-/// ROLE_EXISTS; INVALID_ARGUMENT for a name as with UserAddRequest.
+/// Errors: ROLE_EXISTS; INVALID_ARGUMENT for a name as in UserAddRequest.
 package struct RoleAddRequest: WireMessage {
     package var name: String
 
@@ -886,7 +881,7 @@ extension RoleListRequest: @unsafe Packed {
     }
 }
 
-/// Those who had the role lose it.
+/// Deletes a role and removes it from all users.
 package struct RoleDeleteRequest: WireMessage {
     package var name: String
 
@@ -923,9 +918,8 @@ extension RoleDeleteRequest: @unsafe Packed {
     }
 }
 
-/// A permission of the same range replaces the mode. ROLE_NOT_FOUND; INVALID_ARGUMENT for the role
-/// "root",
-/// and for an empty range.
+/// Grants a permission. If the role has one for the same range, its mode is replaced. Errors:
+/// ROLE_NOT_FOUND; INVALID_ARGUMENT for the role "root" and for an empty range.
 package struct RoleGrantRequest: WireMessage {
     package var name: String
     package var permission: Permission?
@@ -966,7 +960,7 @@ extension RoleGrantRequest: @unsafe Packed {
     }
 }
 
-/// Takes back the permission of just this range, or this right; the mode does not matter.
+/// Revokes the permission for exactly this range, or this right. The mode is ignored.
 package struct RoleRevokeRequest: WireMessage {
     package var name: String
     package var permission: Permission?
@@ -1010,7 +1004,7 @@ extension RoleRevokeRequest: @unsafe Packed {
 package struct RoleResponse: WireMessage {
     package var header: ResponseHeader?
     package var name: String
-    /// In order of space, right, key, range_end.
+    /// Sorted by space, right, key and range_end.
     package var permissions: [Permission]
 
     package init() { self.init(header: nil) }
@@ -1055,7 +1049,7 @@ extension RoleResponse: @unsafe Packed {
 
 package struct RoleListResponse: WireMessage {
     package var header: ResponseHeader?
-    /// In order; "root" included.
+    /// Sorted; includes "root".
     package var names: [String]
 
     package init() { self.init(header: nil) }
@@ -1095,14 +1089,14 @@ extension RoleListResponse: @unsafe Packed {
     }
 }
 
-/// How much may be kept under a prefix, or by a user. What counts is the newest version of each
-/// key: its
-/// bytes are those of key and value. A write that would end above a limit is refused with
-/// QUOTA_EXCEEDED; deleting, and writes that make things smaller, are always possible.
+/// A limit on the data under a prefix or written by a user. Only the latest version of each key
+/// counts, with the bytes of its key and value. A write that would exceed a limit fails with
+/// QUOTA_EXCEEDED. Deletes, and writes that reduce usage, always succeed.
 package struct Quota: WireMessage {
-    /// Of a user: what it wrote last, and what was written since the quota was set.
+    /// A user quota counts the keys that this user wrote last, since the quota was set.
     package var user: String
-    /// Of a prefix, when user is empty: whoever wrote it, whenever. Empty for all keys.
+    /// Used if `user` is empty. A prefix quota counts all keys under the prefix, regardless of who
+    /// wrote them and when. Empty for all keys.
     package var prefix: [UInt8]
     /// 0 for no limit.
     package var bytes: Int64
@@ -1166,9 +1160,8 @@ extension Quota: @unsafe Packed {
     }
 }
 
-/// Sets the limits, or, with both 0, removes the quota. Setting one counts what is there already,
-/// which
-/// takes time on a prefix with many keys. INVALID_ARGUMENT for negative limits.
+/// Sets the limits, or removes the quota if both are 0. Setting a quota counts the existing data,
+/// which takes time for a prefix with many keys. INVALID_ARGUMENT for negative limits.
 package struct QuotaSetRequest: WireMessage {
     package var quota: Quota?
 
@@ -1236,7 +1229,7 @@ extension QuotaListRequest: @unsafe Packed {
 
 package struct QuotaListResponse: WireMessage {
     package var header: ResponseHeader?
-    /// Users first, each in order.
+    /// User quotas, then prefix quotas, each sorted.
     package var quotas: [Quota]
 
     package init() { self.init(header: nil) }
@@ -1278,9 +1271,9 @@ extension QuotaListResponse: @unsafe Packed {
 
 package struct UserRecord: WireMessage {
     package var roles: [String]
-    /// Empty for none.
+    /// Empty if the user has no password.
     package var verifier: [UInt8]
-    /// The access revision at which the user was made or its password was changed.
+    /// The access revision at which the user was created or its password was changed.
     package var credentials: Int64
 
     package init() { self.init(roles: []) }
@@ -1360,7 +1353,7 @@ extension RoleRecord: @unsafe Packed {
     }
 }
 
-/// Under the empty name: what concerns all.
+/// The global authentication state, stored under the empty name.
 package struct AccessRecord: WireMessage {
     package var enabled: Bool
     package var revision: Int64

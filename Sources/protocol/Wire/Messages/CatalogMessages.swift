@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/catalog.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     case tcp
@@ -27,12 +27,12 @@ public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
 }
 
 public enum ServiceCondition: RawRepresentable, Hashable, Sendable {
-    /// Passed its checks, or has none.
+    /// Passed its health checks, or has none.
     case healthy
-    /// Was not found well yet.
+    /// Has not passed a health check yet.
     case starting
     case failing
-    /// Goes soon: what it has begun it ends, new connections go to others.
+    /// Shutting down: existing connections continue, and new ones go to other instances.
     case draining
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -101,7 +101,7 @@ extension ServiceLabel: @unsafe Packed {
 package struct Instance: WireMessage {
     package var service: String
     package var machine: String
-    /// The unit's name with its suffix, or what an outsider calls itself.
+    /// The unit's name with its suffix, or the name given to an external instance.
     package var unit: String
     /// An IP address, without brackets.
     package var address: String
@@ -109,15 +109,15 @@ package struct Instance: WireMessage {
     package var transport: ServiceTransport
     package var condition: ServiceCondition
     package var tags: [String]
-    /// Of new connections, against the others' weights; 0 is 100.
+    /// Its share of new connections, relative to the other instances. 0 means 100.
     package var weight: UInt32
-    /// The lowest group with somebody healthy takes all, as in RFC 2782.
+    /// The lowest priority that has a healthy instance gets all traffic, as in RFC 2782.
     package var priority: UInt32
     package var zone: String
     package var labels: [ServiceLabel]
-    /// Why it is not healthy, for people.
+    /// Why it is not healthy; human-readable.
     package var reason: String
-    /// When it came to its condition: nanoseconds since 1970.
+    /// When it entered its condition, in nanoseconds since 1970.
     package var since: UInt64
 
     package init() { self.init(service: "") }

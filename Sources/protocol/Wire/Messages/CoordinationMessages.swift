@@ -1,15 +1,15 @@
 // Made by proto/generate from proto/coordination.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
-/// Begins a session. INVALID_ARGUMENT for a ttl out of range, OVERLOADED when there are 100,000.
+/// Opens a session. Errors: INVALID_ARGUMENT for a ttl out of range; OVERLOADED if there are
+/// 100,000 sessions.
 package struct SessionOpenRequest: WireMessage {
-    /// Seconds that it lives without being used, 1 to 86,400.
+    /// Seconds until an unused session expires, 1 to 86,400.
     package var ttl: Int64
-    /// The id that is wanted; 0 lets the store choose. One that exists is answered as if it were
-    /// new, so
-    /// that asking twice for the same is as good as asking once.
+    /// The requested id; 0 lets the store choose. An existing id gets the same response as a new
+    /// one, so the request is idempotent.
     package var id: Int64
 
     package init() { self.init(ttl: 0) }
@@ -92,7 +92,7 @@ extension SessionOpenResponse: @unsafe Packed {
     }
 }
 
-/// Ends a session, with all answers that were kept for it. SESSION_NOT_FOUND.
+/// Closes a session and discards its saved responses. Error: SESSION_NOT_FOUND.
 package struct SessionCloseRequest: WireMessage {
     package var id: Int64
 
@@ -165,40 +165,31 @@ extension SessionCloseResponse: @unsafe Packed {
     }
 }
 
-/// Carries out a write, unless this session has had it carried out already. The errors are those of
-/// the
-/// write, and: SESSION_NOT_FOUND, SEQUENCE_PASSED when the answer was acknowledged before,
-/// INVALID_ARGUMENT for a method that cannot be wrapped, OVERLOADED when the session has 1,024
-/// answers, or
-/// 4 MiB of them, that were not acknowledged. A refusal of the write is kept and repeated as an
-/// answer is,
-/// but for those that only say "not now" (OVERLOADED, NO_SPACE): then the number is still free.
+/// Executes a write unless this session has already executed it. Errors are those of the write,
+/// and: SESSION_NOT_FOUND; SEQUENCE_PASSED if the response was already acknowledged;
+/// INVALID_ARGUMENT for a method that cannot be wrapped; OVERLOADED if the session has 1,024
+/// unacknowledged responses, or 4 MiB of them. An error of the write is saved and repeated like a
+/// response. Transient errors (OVERLOADED, NO_SPACE) are not saved, and leave the sequence number
+/// unused.
 package struct OnceRequest: WireMessage {
     package var session: Int64
-    /// 1 or more; each number is carried out once.
+    /// 1 or more. Each number is executed once.
     package var sequence: Int64
-    /// The caller has the answers to all lower numbers. Never more than sequence. It only rises: a
-    /// lower
-    /// one than before says nothing.
+    /// The client has the responses to all lower numbers. At most `sequence`. A value lower than an
+    /// earlier one is ignored.
     package var acknowledgedBelow: Int64
     /// One of wire.Method: PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE, LOCK,
-    /// UNLOCK,
-    /// CAMPAIGN, PROCLAIM, RESIGN, TREE. 0 with sequence 0: only renew the session and acknowledge.
+    /// UNLOCK, CAMPAIGN, PROCLAIM, RESIGN, TREE. With method 0 and sequence 0 the request only
+    /// renews the session and acknowledges.
     ///
-    /// LOCK and CAMPAIGN take their place in line once. Asked for again, the caller waits at that
-    /// place,
-    /// and is answered with the same key and token; once the place was given back, or given up by a
-    /// deadline or a cancelled call, NOT_HELD: a request that was late on its way never takes the
-    /// lock a
-    /// second time.
+    /// LOCK and CAMPAIGN join the queue once. A retry waits at the same position and gets the same
+    /// key and token. After the position was released, or given up by a deadline or a cancellation,
+    /// a retry fails with NOT_HELD, so a delayed request never acquires the lock a second time.
     ///
-    /// The others need no session. Reads change nothing. A keep-alive, a quota, a cleared alarm are
-    /// the
-    /// same twice as once. Changes of users, roles and members say how things shall be: asked for
-    /// again they
-    /// are refused with what is the case (USER_EXISTS, ROLE_NOT_FOUND …) or change nothing more;
-    /// and what
-    /// they are about, passwords above all, must not lie in the answers that a session keeps.
+    /// Other methods need no session. Reads change nothing. Keep-alives, setting a quota and
+    /// clearing an alarm are idempotent. A repeated change to users, roles or members either has no
+    /// effect or fails with an error that shows the current state (USER_EXISTS, ROLE_NOT_FOUND …).
+    /// Their contents, passwords above all, must also not be kept in a session's saved responses.
     package var method: UInt32
     /// The request message of the method.
     package var body: [UInt8]
@@ -256,14 +247,11 @@ extension OnceRequest: @unsafe Packed {
 
 package struct OnceResponse: WireMessage {
     package var header: ResponseHeader?
-    /// The response message of the method, as it was when the write was carried out: its header has
-    /// the
-    /// revision of then, no member_id, and the term of the write. Of an answer over 256 KiB only
-    /// the first
-    /// asker hears; whoever repeats the request is told FRAME_TOO_LARGE, and that it was carried
-    /// out.
+    /// The method's response message from when the write was executed. Its header has the revision
+    /// and term of the write, and no member_id. A response over 256 KiB is delivered only to the
+    /// first attempt; a retry gets FRAME_TOO_LARGE with a message that the write was executed.
     package var answer: [UInt8]
-    /// It had been carried out before.
+    /// The write had already been executed.
     package var repeated: Bool
 
     package init() { self.init(header: nil) }
@@ -305,14 +293,14 @@ extension OnceResponse: @unsafe Packed {
     }
 }
 
-/// Stands in line for a lock and waits for it. LEASE_NOT_FOUND, also when the lease ends while it
-/// waits;
-/// NOT_HELD when the key is deleted while it waits, or with no_wait when another has the lock.
+/// Joins the queue of a lock and waits to acquire it. Errors: LEASE_NOT_FOUND, also if the lease
+/// expires while waiting; NOT_HELD if the key is deleted while waiting, or with no_wait if another
+/// client holds the lock.
 package struct LockRequest: WireMessage {
     /// 1 to 1,024 bytes.
     package var name: [UInt8]
     package var lease: Int64
-    /// Do not stand in line: where a line is, leave no key.
+    /// Fail instead of waiting if the queue is not empty, and leave no key.
     package var noWait: Bool
 
     package init() { self.init(name: []) }
@@ -399,7 +387,7 @@ extension LockResponse: @unsafe Packed {
     }
 }
 
-/// Gives a lock back, or leaves its line. NOT_HELD.
+/// Releases a lock or leaves its queue. Error: NOT_HELD.
 package struct UnlockRequest: WireMessage {
     package var key: [UInt8]
     /// If not 0, the key must have this token.
@@ -477,16 +465,15 @@ extension UnlockResponse: @unsafe Packed {
     }
 }
 
-/// Stands for election and waits until it is won. A second one with the same lease changes the
-/// value.
-/// Errors as LOCK has them.
+/// Joins an election and waits until elected. A second request with the same lease changes the
+/// value. Errors are as for LOCK.
 package struct CampaignRequest: WireMessage {
     /// 1 to 1,024 bytes.
     package var name: [UInt8]
     package var lease: Int64
-    /// What the others see of the leader: an address, perhaps.
+    /// The value that observers see for this leader, such as an address.
     package var value: [UInt8]
-    /// Stand only if nobody else does.
+    /// Campaign only if there is no other candidate.
     package var noWait: Bool
 
     package init() { self.init(name: []) }
@@ -576,7 +563,7 @@ extension CampaignResponse: @unsafe Packed {
     }
 }
 
-/// Changes the leader's value. NOT_HELD.
+/// Changes the leader's value. Error: NOT_HELD.
 package struct ProclaimRequest: WireMessage {
     package var key: [UInt8]
     package var token: Int64
@@ -657,7 +644,7 @@ extension ProclaimResponse: @unsafe Packed {
     }
 }
 
-/// Gives leadership up, or leaves the line. NOT_HELD.
+/// Gives up leadership or leaves the queue. Error: NOT_HELD.
 package struct ResignRequest: WireMessage {
     package var key: [UInt8]
     package var token: Int64
@@ -734,7 +721,7 @@ extension ResignResponse: @unsafe Packed {
     }
 }
 
-/// Who leads, linearizably.
+/// Reads the current leader, linearizably.
 package struct ElectionLeaderRequest: WireMessage {
     package var name: [UInt8]
 
@@ -773,7 +760,7 @@ extension ElectionLeaderRequest: @unsafe Packed {
 
 package struct ElectionLeaderResponse: WireMessage {
     package var header: ResponseHeader?
-    /// The oldest key of the election; not set when nobody leads.
+    /// The oldest key of the election; unset if there is no leader.
     package var leader: KeyValue?
 
     package init() { self.init(header: nil) }
@@ -812,10 +799,10 @@ extension ElectionLeaderResponse: @unsafe Packed {
     }
 }
 
-/// Follows an election, one STREAM frame of ElectionLeaderResponse at a time: at once, and whenever
-/// another leads, the leader's value changes, or nobody leads any more. Whoever reads slowly gets
-/// the
-/// newest and not all that was between. Ends when cancelled; after a lost connection, ask anew.
+/// Watches an election. A STREAM frame with an ElectionLeaderResponse is sent at once, and whenever
+/// the leader changes, its value changes, or there is no leader any more. A slow reader gets the
+/// latest state and may miss intermediate ones. Runs until cancelled. After a lost connection, send
+/// the request again.
 package struct ElectionObserveRequest: WireMessage {
     package var name: [UInt8]
 

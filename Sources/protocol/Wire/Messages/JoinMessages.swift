@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/join.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum JoinRole: RawRepresentable, Hashable, Sendable {
     case roleWorker
@@ -26,7 +26,7 @@ public enum JoinRole: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// Needs no client certificate. Anybody may ask.
+/// Needs no client certificate or token.
 package struct JoinStatusRequest: WireMessage {
 
     package init() {}
@@ -58,7 +58,7 @@ extension JoinStatusRequest: @unsafe Packed {
 
 package struct JoinStatusResponse: WireMessage {
     package var machine: String
-    /// This machine has founded or joined the cluster.
+    /// This machine has bootstrapped or joined the cluster.
     package var joined: Bool
     /// The CA certificate, in PEM. The caller checks it against the hash in its token.
     package var ca: [UInt8]
@@ -102,7 +102,7 @@ extension JoinStatusResponse: @unsafe Packed {
     }
 }
 
-/// Asks for a machine certificate: the first one with `token`, a renewal with the current
+/// Requests a machine certificate: the first one with `token`, a renewal with the current
 /// certificate as the client certificate.
 package struct JoinRequest: WireMessage {
     package var token: String
@@ -110,7 +110,7 @@ package struct JoinRequest: WireMessage {
     /// As in machine-id(5).
     package var machineID: String
     package var role: JoinRole
-    /// The addresses that the certificate is to name.
+    /// The addresses to put in the certificate.
     package var addresses: [String]
     /// The machine's public key, in PEM. The private key never leaves the machine.
     package var publicKey: [UInt8]
@@ -174,7 +174,7 @@ extension JoinRequest: @unsafe Packed {
 package struct JoinResponse: WireMessage {
     /// In PEM.
     package var certificate: [UInt8]
-    /// Where clients reach the store's members.
+    /// The client addresses of the store's members.
     package var endpoints: [String]
 
     package init() { self.init(certificate: []) }

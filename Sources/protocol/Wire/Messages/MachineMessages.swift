@@ -1,23 +1,24 @@
 // Made by proto/generate from proto/machine.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 package struct CallTicket: WireMessage {
-    /// 32 bytes that nobody can guess.
+    /// 32 random bytes.
     package var secret: [UInt8]
-    /// The command and its arguments; none: the user's shell. A name without a slash is looked for
-    /// in PATH.
+    /// The command and its arguments; empty for the user's shell. A name without a slash is looked
+    /// up in PATH.
     package var arguments: [String]
-    /// What TERM is to be. Empty: there is no terminal, and output and errors come apart.
+    /// The value of TERM. If empty, no terminal is allocated, and standard output and standard
+    /// error are separate.
     package var terminal: String
-    /// Of a journal: so many lines of what was said before.
+    /// For logs: the number of past lines to show.
     package var lines: UInt32
-    /// Of a journal: go on with what is said from now on.
+    /// For logs: keep streaming new entries.
     package var follow: Bool
-    /// Of a journal: only what was said since; microseconds since 1970.
+    /// For logs: only entries since this time, in microseconds since 1970.
     package var sinceUs: UInt64
-    /// Of a journal: each entry as an object of JSON, as journalctl writes it.
+    /// For logs: each entry as a JSON object, in journalctl's format.
     package var json: Bool
 
     package init() { self.init(secret: []) }
@@ -121,10 +122,10 @@ extension Window: @unsafe Packed {
 }
 
 package struct MachineCallRequest: WireMessage {
-    /// Of the ticket.
+    /// The ticket's key.
     package var key: [UInt8]
     package var secret: [UInt8]
-    /// With a terminal: its size.
+    /// The size of the terminal, if there is one.
     package var window: Window?
 
     package init() { self.init(key: []) }
@@ -207,9 +208,9 @@ extension MachineOutput: @unsafe Packed {
     }
 }
 
-/// How it ended.
+/// The result of the command.
 package struct MachineCallResponse: WireMessage {
-    /// The command's exit code; as shells have it, 128 and the number of a signal.
+    /// The exit code, or 128 plus the signal number, as in shells.
     package var code: UInt32
 
     package init() { self.init(code: 0) }
@@ -249,12 +250,11 @@ package struct MachineInputRequest: WireMessage {
     /// The number of the MACHINE_CALL on this connection.
     package var call: UInt32
     package var bytes: [UInt8]
-    /// Nothing more will be typed.
+    /// End of input.
     package var end: Bool
     /// The terminal's new size.
     package var window: Window?
-    /// A signal for the command and all that it has started: 2 for Ctrl-C where there is no
-    /// terminal.
+    /// A signal for the command and the processes it started: 2 for Ctrl-C without a terminal.
     package var signal: UInt32
 
     package init() { self.init(call: 0) }
@@ -337,7 +337,7 @@ extension MachineInputResponse: @unsafe Packed {
     }
 }
 
-/// Who is there, and how it fares? Anybody may ask who may connect.
+/// Reads the machine's identity and load. Allowed for any client that can connect.
 package struct MachineStatusRequest: WireMessage {
 
     package init() {}
@@ -372,14 +372,14 @@ package struct MachineStatusResponse: WireMessage {
     /// As in its MachineRecord.
     package var boot: String
     package var version: String
-    /// Hundredths; of the last minute.
+    /// The one-minute load average, in hundredths.
     package var load: UInt32
     /// Bytes.
     package var memory: UInt64
     package var memoryAvailable: UInt64
     package var uptimeSeconds: UInt64
-    /// Hundredths of a per cent of the last ten seconds in which something waited: for a processor,
-    /// for memory.
+    /// Pressure stall information: the share of the last ten seconds in which some task waited for
+    /// CPU or for memory, in hundredths of a percent.
     package var processorPressure: UInt32
     package var memoryPressure: UInt32
 
@@ -450,11 +450,12 @@ extension MachineStatusResponse: @unsafe Packed {
     }
 }
 
-/// Can you reach that machine? So a machine counts as lost only when others miss it, too.
+/// Asks this machine to probe another one, so that a machine counts as lost only if others cannot
+/// reach it either.
 package struct MachineReachRequest: WireMessage {
-    /// Where it listens.
+    /// The other machine's address.
     package var address: String
-    /// What it must call itself.
+    /// The name that it must report.
     package var machine: String
 
     package init() { self.init(address: "") }

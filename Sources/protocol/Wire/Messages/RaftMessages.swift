@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/raft.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum EntryKind: RawRepresentable, Hashable, Sendable {
     /// the first entry of a leader's term (section 3.6.2)
@@ -59,20 +59,19 @@ public enum Seat: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// One message from member to member. Exactly one of the body's fields is set.
+/// A message between members. Exactly one field of `body` is set.
 package struct PeerMessage: WireMessage {
-    /// Whom the HELLO of the connection named as member_id; with TLS the certificate must be for
-    /// that member
-    /// (URI "urn:martlet:member:NAME"). Else the connection ends with MEMBER_MISMATCH.
+    /// Must equal member_id in the connection's HELLO. With TLS, the certificate must be for that
+    /// member (URI "urn:martlet:member:NAME"). Otherwise the connection ends with MEMBER_MISMATCH.
     package var from: UInt64
     package var to: UInt64
     /// The sender's term. A receiver with a lower term adopts it, except for pre-votes (section
     /// 9.6).
     package var term: UInt64
-    /// The newest cluster version that the sender's program knows; 0 means 1. See CLUSTER VERSION
-    /// below.
+    /// The latest cluster version that the sender supports; 0 means 1. See CLUSTER VERSION below.
     package var version: UInt32
-    /// Drawn when the sender's data directory was made; 0 when it says nothing. See BIRTH below.
+    /// A random id chosen when the sender's data directory was created; 0 if not sent. See BIRTH
+    /// below.
     package var birth: UInt64
     package var body: Choice?
 
@@ -240,9 +239,8 @@ extension PeerMessage: @unsafe Packed {
     }
 }
 
-/// The sender is reached at another place than the membership says. Told to every member once a
-/// second
-/// until the membership says so.
+/// The sender's addresses differ from those in the membership. Sent to every member once a second
+/// until the membership is updated.
 package struct Announcement: WireMessage {
     package var peerAddress: String
     package var clientAddresses: [String]
@@ -288,30 +286,28 @@ extension Announcement: @unsafe Packed {
 ///
 /// Batch, the payload of COMMANDS: 32 bytes of header, then `count` commands.
 /// offset size
-/// 0    8 origin        the incarnation of the member that took these commands from clients
-/// 8    8 first         number of the first command at that origin; the rest follow by one
-/// 16    8 cluster time  nanoseconds, stamped by the leader; leases live by it
+/// 0    8 origin        incarnation of the member that received these commands
+/// 8    8 first         number of the first command at that origin; the rest are consecutive
+/// 16    8 cluster time  nanoseconds, set by the leader; leases expire by this time
 /// 24    4 count
-/// 28    4 wall clock    seconds since 1970 by the leader's clock, 0 when it did not look; tells
-/// people
-/// when an entry was (restoring up to a point in time), and nothing else
-/// and each command: 4 bytes length of body, 4 bytes method (wire.Method), then the body, which is
-/// the
-/// client's request message as it was received. All little endian. Methods from 0x1000 on are the
-/// leader's own, but for three. 0x1001: keep-alives that came in together, 8 bytes for each lease.
-/// 0x1002:
-/// a client's command with the user who gave it, while rights are asked for:
+/// 28    4 wall clock    seconds since 1970 on the leader's clock, 0 if not set; used only
+/// to date entries, for point-in-time restore
+/// Each command is a 4-byte body length, a 4-byte method (wire.Method), and the body, which is the
+/// client's request message as received. All integers are little endian. Methods from 0x1000 up are
+/// the leader's own commands, with three exceptions.
+/// 0x1001: keep-alives that arrived together, 8 bytes for each lease.
+/// 0x1002: a client command with its user, while authentication is enabled:
 /// offset size
-/// 0    8 revision      of users and roles, by which it was let in
-/// 8    4 method        the client's
-/// 12    2 length        of the user's name
-/// 14      name          then the client's request message
-/// 0x1008: keep-alives while rights are asked for, one after the other for each user who asked:
+/// 0    8 revision      the access revision at which it was authorized
+/// 8    4 method        the client's method
+/// 12    2 length        of the user name
+/// 14      name          followed by the client's request message
+/// 0x1008: keep-alives while authentication is enabled, one group for each user:
 /// offset size
-/// 0    8 revision      of users and roles, by which they were let in
-/// 8    2 length        of the user's name; 0: rights were not asked for when they came in
-/// 10      name          then 4 bytes count, and 8 bytes for each lease
-/// Rights are looked at again when a command is carried out.
+/// 0    8 revision      the access revision at which they were authorized
+/// 8    2 length        of the user name; 0 if authentication was off when they arrived
+/// 10      name          followed by a 4-byte count, and 8 bytes for each lease
+/// Permissions are checked again when a command is applied.
 package struct EntryMessage: WireMessage {
     package var term: UInt64
     package var index: UInt64
@@ -365,16 +361,16 @@ extension EntryMessage: @unsafe Packed {
     }
 }
 
-/// Section 3.4 and 9.6. The reply is held until the vote is durable.
+/// Sections 3.4 and 9.6. The response is sent only after the vote is durable.
 package struct VoteRequest: WireMessage {
     package var lastIndex: UInt64
     package var lastTerm: UInt64
     /// Asks whether a vote would be given, and changes no term (section 9.6).
     package var preVote: Bool
-    /// The leader asked for this election, so that followers must not hold it off (section 4.2.3).
+    /// The leader requested this election, so followers must not delay it (section 4.2.3).
     package var transfer: Bool
-    /// The candidate knows what the vote of a recovering member counts for. Who does not say so
-    /// gets none.
+    /// The candidate counts the votes of recovering members correctly. Without this flag it gets no
+    /// such vote.
     package var countsRecovering: Bool
 
     package init() { self.init(lastIndex: 0) }
@@ -431,11 +427,9 @@ extension VoteRequest: @unsafe Packed {
 package struct VoteResponse: WireMessage {
     package var granted: Bool
     package var preVote: Bool
-    /// The voter's log may lack entries that it acknowledged. Its vote is one of the majority that
-    /// makes a
-    /// leader; but the votes of the others must meet every majority that may have committed
-    /// something:
-    /// more than N minus a majority of N voters.
+    /// The voter's log may lack entries that it acknowledged. Its vote counts towards the majority
+    /// that elects a leader, but the other votes must intersect every majority that may have
+    /// committed an entry: with N voters, there must be more of them than N minus a majority of N.
     package var recovering: Bool
 
     package init() { self.init(granted: false) }
@@ -483,11 +477,10 @@ package struct AppendRequest: WireMessage {
     package var previousTerm: UInt64
     package var commit: UInt64
     package var entries: [EntryMessage]
-    /// It only tells `commit`: nobody needs an answer.
+    /// The message only advances `commit`, and needs no response.
     package var news: Bool
-    /// The leader has its majority without the receiver, who may wait a few milliseconds and write
-    /// what comes
-    /// meanwhile together. Its answer means what it always does.
+    /// The leader has a quorum without the receiver, which may wait a few milliseconds to batch
+    /// writes. The meaning of its response is unchanged.
     package var unhurried: Bool
 
     package init() { self.init(previousIndex: 0) }
@@ -550,20 +543,16 @@ package struct AppendResponse: WireMessage {
     /// True: everything up to `index` is durable and equal to the leader's log.
     package var matched: Bool
     package var index: UInt64
-    /// When not matched: the follower's hint where to try, section 3.5 (the end of its log, or the
-    /// first
-    /// index of the conflicting term), and the term there.
+    /// If not matched: the index at which the leader should retry (the end of the follower's log,
+    /// or the first index of the conflicting term), and the term there. Section 3.5.
     package var hintIndex: UInt64
     package var hintTerm: UInt64
-    /// Which life of the sender's log this is said of: a number that grows whenever entries that
-    /// were
-    /// written may be lost, and never falls. A leader forgets what was acknowledged in an earlier
-    /// life
-    /// as soon as it hears of a later one, and takes nothing more from the earlier.
+    /// The generation of the sender's log. It increases whenever written entries may have been
+    /// lost, and never decreases. When the leader sees a later generation, it discards the
+    /// acknowledgements of earlier ones and accepts no more of them.
     package var life: UInt64
-    /// No client is connected here: `commit` can wait for the next entries or heartbeat, and
-    /// entries a few
-    /// milliseconds when the leader has its majority without them.
+    /// The sender has no clients. The leader may delay `commit` until the next entries or
+    /// heartbeat, and may delay entries by a few milliseconds if it has a quorum without them.
     package var alone: Bool
 
     package init() { self.init(matched: false) }
@@ -621,10 +610,10 @@ extension AppendResponse: @unsafe Packed {
     }
 }
 
-/// Keeps the leader known, tells the commit index, and confirms reads (section 6.4).
+/// Asserts leadership, carries the commit index, and confirms reads (section 6.4).
 package struct Heartbeat: WireMessage {
     package var commit: UInt64
-    /// Number of the newest read round that this heartbeat confirms; 0 for none.
+    /// The latest read round that this heartbeat confirms; 0 for none.
     package var readRound: UInt64
 
     package init() { self.init(commit: 0) }
@@ -732,10 +721,9 @@ extension TimeoutNow: @unsafe Packed {
 /// A follower asks for an index at which it may serve a linearizable read (section 6.4).
 package struct ReadIndexRequest: WireMessage {
     package var id: UInt64
-    /// As in AppendResponse. A member whose log may have lost what it acknowledged asks in this way
-    /// how far
-    /// the leader has committed; until it holds everything up to there its votes are those of a
-    /// recovering member.
+    /// As in AppendResponse. A member whose log may have lost acknowledged entries uses this
+    /// request to learn the leader's commit index. It votes as a recovering member until it has all
+    /// entries up to that index.
     package var life: UInt64
 
     package init() { self.init(id: 0) }
@@ -777,7 +765,7 @@ extension ReadIndexRequest: @unsafe Packed {
 package struct ReadIndexResponse: WireMessage {
     package var id: UInt64
     package var index: UInt64
-    /// The receiver is not leader, or has not committed in its term yet: ask again.
+    /// The receiver is not the leader, or has not committed an entry in its term yet. Retry.
     package var refused: Bool
 
     package init() { self.init(id: 0) }
@@ -819,29 +807,26 @@ extension ReadIndexResponse: @unsafe Packed {
     }
 }
 
-/// Part of a state too old for the log to bring up to date (section 5).
+/// Part of a snapshot, for a follower that is too far behind to catch up from the log (section 5).
 package struct SnapshotChunk: WireMessage {
     package var lastIndex: UInt64
     package var lastTerm: UInt64
     package var membership: MembershipMessage?
-    /// Which transfer this belongs to; a new transfer starts at sequence 0.
+    /// The id of the transfer. A new transfer starts at sequence 0.
     package var transfer: UInt64
     package var sequence: UInt64
     package var last: Bool
-    /// Records of the state: 1 byte table, 4 bytes key length, 4 bytes value length, key, value;
-    /// little
-    /// endian, as many as fit.
+    /// As many state records as fit: 1 byte table, 4 bytes key length, 4 bytes value length, key,
+    /// value. Little endian.
     package var records: [UInt8]
     /// On the last chunk: the digest of the whole state.
     package var digest: UInt64
-    /// A hash of all records up to here, each chunk's seeded by that of the one before
-    /// (martlet_hash64 in
-    /// Sources/c/CChecksum); 0: not told. A receiver that comes to another one refuses the
-    /// transfer.
+    /// A hash of all records so far; each chunk's hash is seeded with the previous one
+    /// (martlet_hash64 in Sources/c/CChecksum). 0 if not sent. The receiver rejects the transfer on
+    /// a mismatch.
     package var recordsHash: UInt64
-    /// The sender can go on where the receiver stands: see `resume` below. The digest is told with
-    /// every
-    /// chunk then.
+    /// The sender can resume from the receiver's position; see `resume` below. If set, every chunk
+    /// carries the digest.
     package var resumable: Bool
 
     package init() { self.init(lastIndex: 0) }
@@ -917,22 +902,18 @@ extension SnapshotChunk: @unsafe Packed {
 
 package struct SnapshotChunkResponse: WireMessage {
     package var transfer: UInt64
-    /// The chunk that is expected next; one less or equal to the last sent means: send again from
-    /// here.
+    /// The next chunk expected. If it has already been sent, send again from there.
     package var nextSequence: UInt64
     package var installed: Bool
-    /// The transfer cannot go on: start anew.
+    /// The transfer cannot continue and must be restarted.
     package var refused: Bool
-    /// The receiver has kept the chunks before next_sequence of a snapshot with the same
-    /// last_index,
-    /// last_term and digest, from this transfer or another one. They have this hash. The sender
-    /// goes
-    /// on from there when its own chunks come to the same hash, or else begins another transfer
-    /// with
-    /// chunks that are not resumable.
+    /// The receiver has the chunks before next_sequence of a snapshot with the same last_index,
+    /// last_term and digest, from this or an earlier transfer; records_hash is their hash. The
+    /// sender resumes from there if its own chunks have the same hash, and otherwise starts a new
+    /// transfer that is not resumable.
     package var resume: Bool
     package var recordsHash: UInt64
-    /// With `refused`: the receiver has no room for the snapshot. Try again later.
+    /// With `refused`: the receiver has no disk space for the snapshot. Retry later.
     package var noSpace: Bool
 
     package init() { self.init(transfer: 0) }
@@ -994,7 +975,7 @@ extension SnapshotChunkResponse: @unsafe Packed {
     }
 }
 
-/// A batch of client commands that a follower hands to the leader.
+/// A batch of client commands that a follower forwards to the leader.
 package struct ForwardRequest: WireMessage {
     package var payload: [UInt8]
 
@@ -1031,7 +1012,8 @@ extension ForwardRequest: @unsafe Packed {
     }
 }
 
-/// The leader that was asked is none; commands from `first` on, of this origin, were not proposed.
+/// The receiver of a ForwardRequest is not the leader. The commands of this origin from `first` on
+/// were not proposed.
 package struct ForwardRefusal: WireMessage {
     package var origin: UInt64
     package var first: UInt64
@@ -1076,13 +1058,12 @@ extension ForwardRefusal: @unsafe Packed {
     }
 }
 
-/// What a member's state was, as a number, when it had applied everything before the mark at this
-/// entry.
-/// To the leader, which compares.
+/// A member's state digest after applying everything before the digest mark at this index. Sent to
+/// the leader, which compares the digests.
 package struct DigestReport: WireMessage {
     package var index: UInt64
     package var digest: UInt64
-    /// The member passed the mark without looking, by a snapshot or a restart, and cannot tell.
+    /// The member skipped the mark, through a snapshot or a restart, and has no digest for it.
     package var unknown: Bool
 
     package init() { self.init(index: 0) }
@@ -1124,7 +1105,7 @@ extension DigestReport: @unsafe Packed {
     }
 }
 
-/// The leader has not heard a member's report for the mark at this entry.
+/// The leader has not received a member's report for the digest mark at this index.
 package struct DigestQuery: WireMessage {
     package var index: UInt64
 
@@ -1161,9 +1142,8 @@ extension DigestQuery: @unsafe Packed {
     }
 }
 
-/// A member's state, which has applied everything up to `applied`, is damaged: it wants a newer
-/// one. Its
-/// log is whole.
+/// The sender's state, applied up to `applied`, is corrupt, and it needs a newer snapshot. Its log
+/// is intact.
 package struct RepairRequest: WireMessage {
     package var applied: UInt64
 
@@ -1202,16 +1182,16 @@ extension RepairRequest: @unsafe Packed {
 
 package struct MemberMessage: WireMessage {
     package var id: UInt64
-    /// In the configuration that is coming, or the only one.
+    /// The member's role in the current configuration, or in the incoming one during a change.
     package var seat: Seat
-    /// A voter of the outgoing configuration, while two are in force (section 4.3).
+    /// A voter in the outgoing configuration, during joint consensus (section 4.3).
     package var outgoing: Bool
     package var name: String
-    /// Where other members reach it: "host:port".
+    /// The address for other members: "host:port".
     package var peerAddress: String
-    /// Where clients reach it: "host:port" or "unix:/path".
+    /// The addresses for clients: "host:port" or "unix:/path".
     package var clientAddresses: [String]
-    /// A learner that stays one.
+    /// A learner that is not promoted automatically.
     package var standing: Bool
 
     package init() { self.init(id: 0) }
@@ -1274,11 +1254,11 @@ extension MemberMessage: @unsafe Packed {
     }
 }
 
-/// Who belongs to the cluster. The only source of truth is the newest one in the log.
+/// The members of the cluster. The latest membership entry in the log is authoritative.
 package struct MembershipMessage: WireMessage {
     package var clusterID: UInt64
     package var members: [MemberMessage]
-    /// Two configurations are in force.
+    /// Joint consensus: two configurations are in effect.
     package var joint: Bool
 
     package init() { self.init(clusterID: 0) }

@@ -1,13 +1,13 @@
 // Made by proto/generate from proto/scheduler.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
-/// What fleet calls a unit's target state.
+/// A unit's desired state; fleet's "target state".
 public enum UnitTarget: RawRepresentable, Hashable, Sendable {
-    /// Kept, and nowhere.
+    /// Stored, but not assigned to a machine.
     case inactive
-    /// On a machine, known to its systemd, not started.
+    /// Assigned to a machine and loaded by its systemd, but not started.
     case loaded
     case launched
     /// A number that this version has no name for.
@@ -34,12 +34,12 @@ public enum UnitTarget: RawRepresentable, Hashable, Sendable {
 
 public enum RolloutPhase: RawRepresentable, Hashable, Sendable {
     case spreading
-    /// The first have it and are well; somebody is to say that the others get it, too.
+    /// The canaries are updated and healthy, and the rollout waits for approval.
     case asking
     case paused
-    /// One has failed, and the others stay as they are.
+    /// An instance failed, and the others are not updated.
     case stopped
-    /// One has failed, and the wish has its text from before again.
+    /// An instance failed, and the previous unit file was restored.
     case reverted
     case done
     /// A number that this version has no name for.
@@ -71,7 +71,7 @@ public enum RolloutPhase: RawRepresentable, Hashable, Sendable {
 }
 
 public enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
-    /// To be stopped where it runs, and forgotten.
+    /// Stop the unit if it is running, and remove it.
     case gone
     case held
     case running
@@ -97,11 +97,11 @@ public enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// What Health= has found, beyond systemd's word.
+/// The result of a unit's Health= check, in addition to its systemd state.
 public enum UnitHealth: RawRepresentable, Hashable, Sendable {
-    /// The unit has no Health=, or does not run.
+    /// The unit has no Health=, or is not running.
     case unchecked
-    /// It runs, and was not found well yet.
+    /// The unit is running, but has not passed a check yet.
     case unproven
     case well
     case unwell
@@ -130,17 +130,16 @@ public enum UnitHealth: RawRepresentable, Hashable, Sendable {
 }
 
 package struct UnitWish: WireMessage {
-    /// The unit's file, as it was submitted.
+    /// The unit file, as submitted.
     package var text: String
     package var target: UnitTarget
-    /// Instances of a template; 0: what its file says.
+    /// The number of instances of a template; 0 for the number in its unit file.
     package var count: UInt32
-    /// It is restarted once for each number that this comes to.
+    /// The unit is restarted once for each new value.
     package var restarts: UInt64
-    /// Hashes of texts, as in UnitReport, so that a word about one text is none about the next: the
-    /// one that goes
-    /// on to all after the first have shown that it is good, and the one that goes no further for
-    /// now.
+    /// Hashes of unit files, as in UnitReport, so that a decision about one version does not apply
+    /// to the next. `approved` is the version that may roll out to all instances after the canaries
+    /// are healthy, and `paused` is the version whose rollout is paused.
     package var approved: UInt64
     package var paused: UInt64
 
@@ -200,12 +199,12 @@ extension UnitWish: @unsafe Packed {
 }
 
 package struct RolloutRecord: WireMessage {
-    /// What all ran before: the way back.
+    /// The previous unit file, for rollback.
     package var before: String
-    /// Of the text that is brought to them.
+    /// The hash of the unit file being rolled out.
     package var hash: UInt64
     package var phase: RolloutPhase
-    /// Why it does not go on, for people.
+    /// Why the rollout is not progressing; human-readable.
     package var reason: String
     /// Nanoseconds since 1970.
     package var since: UInt64
@@ -261,18 +260,18 @@ extension RolloutRecord: @unsafe Packed {
     }
 }
 
-/// The run of a job that is under way, or was the last one.
+/// The current or most recent run of a job.
 package struct JobRecord: WireMessage {
     /// When it was due, in seconds since 1970; 0 for a job without a schedule.
     package var run: UInt64
-    /// Of the text and the restarts that it is run by; with others it is run anew.
+    /// A hash of the unit file and the restart counter. If it changes, the job runs again.
     package var version: UInt64
-    /// Instances from 1 to this have ended, and these beyond it.
+    /// Instances 1 to `through` have finished, as have those in `beyond`.
     package var through: UInt32
     package var beyond: [Int64]
-    /// Those of them that have failed; only the first ones are told.
+    /// The finished instances that failed; only the first few are listed.
     package var failed: [Int64]
-    /// Nanoseconds since 1970; 0 while it is under way.
+    /// Nanoseconds since 1970; 0 while the job is running.
     package var ended: UInt64
 
     package init() { self.init(run: 0) }
@@ -332,15 +331,15 @@ extension JobRecord: @unsafe Packed {
     }
 }
 
-/// Whoever wants to go down writes `asked`, waits until it is granted, and deletes it when it is
-/// back. In each
-/// zone (a machine's label "zone") one has its turn at a time, and is emptied before.
+/// The reboot lock. A machine that wants to reboot writes `asked`, waits for `granted`, and deletes
+/// the record when it is back. In each zone (the machine label "zone") one machine holds the lock
+/// at a time, and it is drained first.
 package struct RebootRecord: WireMessage {
     /// Nanoseconds since 1970.
     package var asked: UInt64
-    /// By the leading scheduler; 0: not yet.
+    /// Set by the leader; 0 until granted.
     package var granted: UInt64
-    /// Why not yet, for people.
+    /// Why it has not been granted yet; human-readable.
     package var reason: String
 
     package init() { self.init(asked: 0) }
@@ -422,18 +421,18 @@ extension MachineLabel: @unsafe Packed {
     }
 }
 
-/// How busy a machine is, measured and smoothed. It is told anew only when it has moved by a lot:
-/// nothing is
-/// written while nothing happens.
+/// A machine's measured, smoothed load. It is rewritten only after a large change, so an idle
+/// cluster writes nothing.
 package struct MachineLoad: WireMessage {
-    /// What the cluster's units use there: thousandths of a core, and bytes.
+    /// Usage by the cluster's units on this machine, in millicores and bytes.
     package var cpu: UInt32
     package var memory: UInt64
-    /// Thousandths of the last 10 seconds in which some had to wait for cores, memory or disks.
+    /// The share of the last 10 seconds in which some task waited for CPU, memory or disk, in
+    /// thousandths.
     package var cpuPressure: UInt32
     package var memoryPressure: UInt32
     package var diskPressure: UInt32
-    /// The same, in which nobody got on for want of memory.
+    /// The share in which all tasks were stalled on memory.
     package var memoryStall: UInt32
 
     package init() { self.init(cpu: 0) }
@@ -492,19 +491,20 @@ extension MachineLoad: @unsafe Packed {
 }
 
 package struct MachineRecord: WireMessage {
-    /// Of /etc/machine-id: two machines with one name are told apart by it.
+    /// From /etc/machine-id. It distinguishes two machines with the same name.
     package var id: String
-    /// Anew with each boot.
+    /// Changes with each boot.
     package var boot: String
     package var address: String
     package var labels: [MachineLabel]
-    /// Thousandths of a core.
+    /// Millicores.
     package var cpu: UInt32
     /// Bytes.
     package var memory: UInt64
     package var version: String
     package var load: MachineLoad?
-    /// Where its scheduler takes calls (machine.proto): "10.0.0.1:2385". Empty: it takes none.
+    /// The address of its scheduler's port (machine.proto), such as "10.0.0.1:2385". Empty if it
+    /// does not listen.
     package var listen: String
 
     package init() { self.init(id: "") }
@@ -577,12 +577,12 @@ extension MachineRecord: @unsafe Packed {
 
 package struct MachineMark: WireMessage {
     package var labels: [MachineLabel]
-    /// Gets nothing new.
+    /// No new units are assigned to it.
     package var cordoned: Bool
-    /// What it has goes elsewhere, too.
+    /// Its units are also moved to other machines.
     package var draining: Bool
-    /// Nanoseconds since 1970: what is still there then is stopped; 0: it stays until there is a
-    /// place for it.
+    /// When the remaining units are stopped, in nanoseconds since 1970. With 0 they keep running
+    /// until they can be placed elsewhere.
     package var deadline: UInt64
 
     package init() { self.init(labels: []) }
@@ -637,7 +637,7 @@ package struct Assignment: WireMessage {
     package var text: String
     package var target: AssignmentTarget
     package var restarts: UInt64
-    /// Only in the notes that a machine keeps for itself: it was started.
+    /// The unit was started. Used only in a machine's local state.
     package var started: Bool
 
     package init() { self.init(text: "") }
@@ -688,21 +688,21 @@ extension Assignment: @unsafe Packed {
 }
 
 package struct UnitReport: WireMessage {
-    /// As systemd has them: "active", "running".
+    /// systemd's ActiveState and SubState, such as "active" and "running".
     package var active: String
     package var sub: String
-    /// Of the text that it runs; see Assignment.
+    /// The hash of the unit file that it runs; see Assignment.
     package var hash: UInt64
     /// Nanoseconds since 1970.
     package var since: UInt64
-    /// Why it cannot do what it was told, for people.
+    /// Why the assignment cannot be carried out; human-readable.
     package var trouble: String
-    /// It was started again and again, and goes elsewhere if it can.
+    /// The unit is in a crash loop, and is moved to another machine if possible.
     package var hopeless: Bool
-    /// Of the assignment that it was last started by.
+    /// The restart counter of the assignment that last started it.
     package var restarts: UInt64
     package var health: UnitHealth
-    /// It was started by the assignment, and has ended well.
+    /// The assignment started it, and it exited successfully.
     package var ended: Bool
 
     package init() { self.init(active: "") }
@@ -773,7 +773,7 @@ extension UnitReport: @unsafe Packed {
 }
 
 package struct Verdict: WireMessage {
-    /// "no machine has 4.0 GB free (the largest: 'm2', 3.1 GB)"
+    /// Why the unit cannot be scheduled; human-readable.
     package var reason: String
 
     package init() { self.init(reason: "") }

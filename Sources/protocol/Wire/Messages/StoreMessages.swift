@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/store.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum SortOrder: RawRepresentable, Hashable, Sendable {
     case unsorted
@@ -174,12 +174,12 @@ public enum Role: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// Stands in every answer.
+/// Part of every response.
 package struct ResponseHeader: WireMessage {
     package var clusterID: UInt64
-    /// The member that answered.
+    /// The member that responded.
     package var memberID: UInt64
-    /// The store's newest revision as the answer was made.
+    /// The store's latest revision at the time of the response.
     package var revision: Int64
     package var raftTerm: UInt64
 
@@ -231,10 +231,10 @@ package struct KeyValue: WireMessage {
     package var key: [UInt8]
     package var createRevision: Int64
     package var modRevision: Int64
-    /// 1 when created, then up by one with every put. In events of deletion: 0.
+    /// 1 on creation, incremented by every put. 0 in delete events.
     package var version: Int64
     package var value: [UInt8]
-    /// The lease whose end deletes this key; 0 for none.
+    /// The lease that the key is attached to; 0 for none.
     package var lease: Int64
 
     package init() { self.init(key: []) }
@@ -292,17 +292,17 @@ extension KeyValue: @unsafe Packed {
     }
 }
 
-/// Sets one key: a new revision, even when the value is the same. VALUE_TOO_LARGE, LEASE_NOT_FOUND,
-/// KEY_NOT_FOUND (see ignore_value).
+/// Sets one key. It creates a revision even if the value is unchanged. Errors: VALUE_TOO_LARGE,
+/// LEASE_NOT_FOUND, KEY_NOT_FOUND (see ignore_value).
 package struct PutRequest: WireMessage {
     package var key: [UInt8]
     package var value: [UInt8]
     package var lease: Int64
-    /// Answer with the pair that was replaced.
+    /// Return the previous key-value pair.
     package var previous: Bool
-    /// Keep the present value; the key must exist.
+    /// Keep the current value. The key must exist.
     package var ignoreValue: Bool
-    /// Keep the present lease; the key must exist.
+    /// Keep the current lease. The key must exist.
     package var ignoreLease: Bool
 
     package init() { self.init(key: []) }
@@ -362,7 +362,7 @@ extension PutRequest: @unsafe Packed {
 
 package struct PutResponse: WireMessage {
     package var header: ResponseHeader?
-    /// What was replaced, when asked for and there was something.
+    /// The previous pair, if requested and the key existed.
     package var previous: KeyValue?
 
     package init() { self.init(header: nil) }
@@ -401,45 +401,41 @@ extension PutResponse: @unsafe Packed {
     }
 }
 
-/// Reads. INVALID_ARGUMENT for a negative limit or revision, COMPACTED, FUTURE_REVISION. The pairs
-/// of a
-/// linearizable read include every write that was answered, anywhere, before the read was sent.
+/// Reads a range. A linearizable read includes every write that any member acknowledged before the
+/// read was sent. Errors: INVALID_ARGUMENT for a negative limit or revision, COMPACTED,
+/// FUTURE_REVISION.
 ///
-/// Pairs come in ascending order of key unless sort_order or sort_target say otherwise; pairs that
-/// are
-/// equal in what they are sorted by come in ascending order of key. A range of any length can be
-/// sorted
-/// and sifted, a part at a time so that others have their turn; what is sorted by must fit into 64
-/// MiB.
-/// Inside a transaction it may be of at most 100,000 keys. Both INVALID_ARGUMENT.
+/// Pairs are in ascending key order unless sort_order or sort_target is set; ties are in ascending
+/// key order. A range of any length can be sorted and filtered; this is done in steps, so that
+/// other requests are not blocked. The sort keys must fit in 64 MiB, and inside a transaction such
+/// a range may have at most 100,000 keys. Exceeding either limit fails with INVALID_ARGUMENT.
 package struct RangeRequest: WireMessage {
     package var key: [UInt8]
     package var rangeEnd: [UInt8]
-    /// At most so many pairs; 0 for all.
+    /// The maximum number of pairs; 0 for no limit.
     package var limit: Int64
-    /// As of this revision; 0 for the newest.
+    /// Read at this revision; 0 for the latest.
     package var revision: Int64
-    /// False: linearizable. True: what this member has now, without asking the others; may be old.
+    /// False: linearizable. True: read this member's local state, which may be stale.
     package var serializable: Bool
-    /// Pairs without their values.
+    /// Omit the values.
     package var keysOnly: Bool
-    /// No pairs at all.
+    /// Return only the count.
     package var countOnly: Bool
-    /// Answer by STREAM frames, each a RangeResponse with part of the pairs, then a RESPONSE
-    /// without pairs
-    /// but with the count; header.revision there is the one revision at which all pairs were read.
-    /// Needed
-    /// when the pairs exceed one frame.
+    /// Respond with STREAM frames, each a RangeResponse with some of the pairs, and then a RESPONSE
+    /// with the count and no pairs. Its header.revision is the revision at which all pairs were
+    /// read. Required if the pairs do not fit in one frame.
     package var chunked: Bool
-    /// UNSORTED is ASCENDING.
+    /// UNSORTED is the same as ASCENDING.
     package var sortOrder: SortOrder
     package var sortTarget: SortTarget
-    /// Only pairs that were last written at or after this revision; 0 for all. So the next three.
+    /// Only pairs last modified at or after this revision; 0 for no bound. The next three fields
+    /// are analogous.
     package var minModRevision: Int64
     package var maxModRevision: Int64
     package var minCreateRevision: Int64
     package var maxCreateRevision: Int64
-    /// At most so many bytes of keys and values, but at least one pair; 0 for all.
+    /// The maximum bytes of keys and values, but at least one pair is returned; 0 for no limit.
     package var limitBytes: Int64
 
     package init() { self.init(key: []) }
@@ -536,11 +532,10 @@ extension RangeRequest: @unsafe Packed {
 package struct RangeResponse: WireMessage {
     package var header: ResponseHeader?
     package var kvs: [KeyValue]
-    /// There are more pairs than the limits, or, not chunked, more than fit into one frame.
+    /// More pairs exist than the limits allow or, without `chunked`, than fit in one frame.
     package var more: Bool
-    /// How many pairs are in the range, whatever the limits, and whether or not their revisions are
-    /// wanted. With `chunked`: in the last frame only. For the newest revision nothing is scanned
-    /// for it.
+    /// The number of pairs in the range, ignoring limits and revision filters. With `chunked`, set
+    /// only in the last frame. At the latest revision it is computed without a scan.
     package var count: Int64
 
     package init() { self.init(header: nil) }
@@ -588,7 +583,7 @@ extension RangeResponse: @unsafe Packed {
     }
 }
 
-/// Deletes all keys of the range at one revision; deleting nothing makes none.
+/// Deletes all keys in the range in one revision. If there are none, no revision is created.
 package struct DeleteRangeRequest: WireMessage {
     package var key: [UInt8]
     package var rangeEnd: [UInt8]
@@ -636,7 +631,7 @@ extension DeleteRangeRequest: @unsafe Packed {
 package struct DeleteRangeResponse: WireMessage {
     package var header: ResponseHeader?
     package var deleted: Int64
-    /// What was deleted, in order of key, when asked for.
+    /// The deleted pairs in key order, if requested.
     package var previous: [KeyValue]
 
     package init() { self.init(header: nil) }
@@ -679,14 +674,13 @@ extension DeleteRangeResponse: @unsafe Packed {
     }
 }
 
-/// A key that does not exist has version, create and mod 0, lease 0, and no value: a compare of
-/// VALUE
-/// with it is false.
+/// A missing key has version, create revision, mod revision and lease 0, and no value. A VALUE
+/// compare against it is false.
 package struct Compare: WireMessage {
     package var result: CompareResult
     package var target: CompareTarget
     package var key: [UInt8]
-    /// With a range, the compare holds when it holds for every key in it.
+    /// With a range, the compare must hold for every key in it.
     package var rangeEnd: [UInt8]
     /// For VERSION, CREATE, MOD, LEASE.
     package var number: Int64
@@ -882,13 +876,10 @@ extension OperationResponse: @unsafe Packed {
     }
 }
 
-/// If all compares hold then `success`, else `failure`; all at one revision, all or nothing. At
-/// most
-/// 128 operations, and no key may be put twice. An operation sees what those before it did.
-/// Transactions
-/// may nest fifteen deep, as messages nest at most 32. TOO_MANY_OPERATIONS, DUPLICATE_KEY, and
-/// those of
-/// the operations.
+/// Executes `success` if all compares hold and `failure` otherwise, atomically and in one revision.
+/// At most 128 operations are allowed, and no key may be put twice. Each operation sees the effects
+/// of the earlier ones. Transactions may nest 15 deep, because messages nest at most 32 deep.
+/// Errors: TOO_MANY_OPERATIONS, DUPLICATE_KEY, and those of the operations.
 package struct TxnRequest: WireMessage {
     package var compare: [Compare]
     package var success: [Operation]
@@ -940,7 +931,7 @@ package struct TxnResponse: WireMessage {
     package var header: ResponseHeader?
     /// Whether the compares held.
     package var succeeded: Bool
-    /// One for each operation that was done, in their order.
+    /// One for each executed operation, in order.
     package var responses: [OperationResponse]
 
     package init() { self.init(header: nil) }
@@ -985,9 +976,9 @@ extension TxnResponse: @unsafe Packed {
     }
 }
 
-/// Forget what was before `revision`, except what is still current at it: reading at `revision`
-/// goes on,
-/// below it ends with COMPACTED. COMPACTED when that has been done already, FUTURE_REVISION.
+/// Discards the history before `revision`, except the versions that are current at it. Reads at
+/// `revision` still work, and earlier ones fail with COMPACTED. Errors: COMPACTED if it is already
+/// compacted, FUTURE_REVISION.
 package struct CompactRequest: WireMessage {
     package var revision: Int64
 
@@ -1060,34 +1051,32 @@ extension CompactResponse: @unsafe Packed {
     }
 }
 
-/// Follows a range, one STREAM frame of WatchResponse at a time, until cancelled or the connection
-/// ends. COMPACTED, at the start or later: a watcher that waited for credit so long that what it
-/// has not
-/// seen is gone. One connection carries any number of watches, each a call of its own.
+/// Watches a range. Each STREAM frame is a WatchResponse, until the call is cancelled or the
+/// connection ends. COMPACTED can occur at the start, or later if the watcher waited for credit
+/// until its unsent events were compacted. A connection can carry any number of watches, each as a
+/// separate call.
 package struct WatchRequest: WireMessage {
     package var key: [UInt8]
     package var rangeEnd: [UInt8]
-    /// The first revision whose events are wanted; 0 from now on.
+    /// The first revision to watch; 0 for changes from now on.
     package var startRevision: Int64
-    /// Events carry the pair that was replaced or deleted.
+    /// Include the previous pair in events.
     package var previous: Bool
-    /// Leave out events of this kind.
+    /// Omit put events.
     package var noPut: Bool
-    /// Leave out events of this kind.
+    /// Omit delete events.
     package var noDelete: Bool
-    /// Now and then an answer without events whose header.revision says: everything up to it was
+    /// Send periodic responses without events. All events up to their header.revision have been
     /// sent.
     package var progress: Bool
-    /// Events without values, of the previous pair too.
+    /// Omit values, also from the previous pair.
     package var keysOnly: Bool
-    /// Only events of keys that this pattern matches as a whole: `*` stands for any bytes but '/',
-    /// `**` for
-    /// any bytes, `?` for one byte but '/', `[a-z]` and `[!a-z]` for one byte of a set, `\` takes
-    /// the next
-    /// byte as it is. At most 1,024 bytes (INVALID_ARGUMENT, as for a set without end). Empty: all.
+    /// Only keys that match this pattern as a whole. `*` matches any bytes except '/', `**` any
+    /// bytes, `?` one byte except '/', `[a-z]` and `[!a-z]` one byte in or not in a set, and `\`
+    /// escapes the next byte. Empty matches all keys. A pattern over 1,024 bytes or with an
+    /// unterminated set fails with INVALID_ARGUMENT.
     package var glob: [UInt8]
-    /// Milliseconds between the answers that `progress` asks for; 0 lets the store choose. At least
-    /// 100.
+    /// Milliseconds between progress responses, at least 100; 0 lets the store choose.
     package var progressIntervalMs: UInt32
 
     package init() { self.init(key: []) }
@@ -1161,11 +1150,9 @@ extension WatchRequest: @unsafe Packed {
     }
 }
 
-/// Asks for such an answer now: one without events, on the stream of a watch of this connection, as
-/// soon
-/// as everything before it was sent. stream 0: on all watches of this connection. INVALID_ARGUMENT
-/// when
-/// the stream is no watch.
+/// Requests a progress response on a watch of this connection, sent as soon as all earlier events
+/// have been. With stream 0 it applies to all watches of the connection. INVALID_ARGUMENT if the
+/// stream is not a watch.
 package struct WatchProgressRequest: WireMessage {
     package var stream: UInt32
 
@@ -1204,7 +1191,7 @@ extension WatchProgressRequest: @unsafe Packed {
 
 package struct WatchProgressResponse: WireMessage {
     package var header: ResponseHeader?
-    /// On how many watches it will come.
+    /// The number of watches that will get a progress response.
     package var watches: Int64
 
     package init() { self.init(header: nil) }
@@ -1245,10 +1232,9 @@ extension WatchProgressResponse: @unsafe Packed {
 
 package struct Event: WireMessage {
     package var type: EventType
-    /// The pair as it is now. Of a deletion: the key, and mod_revision, the revision that deleted
-    /// it.
+    /// The new pair. For a delete, only the key and mod_revision, the revision of the delete.
     package var kv: KeyValue?
-    /// The pair as it was, when asked for, there was one, and it is not compacted.
+    /// The previous pair, if it was requested, existed and is not compacted.
     package var previous: KeyValue?
 
     package init() { self.init(type: EventType(rawValue: 0)) }
@@ -1292,18 +1278,16 @@ extension Event: @unsafe Packed {
     }
 }
 
-/// The events of one revision stand in one answer, unless they do not fit into a frame or into the
-/// stream's credit: then `fragment` is set on every answer but the last of that revision. The first
-/// answer of a watch has `created`, no events, and header.revision: with start_revision 0, events
-/// begin
-/// after it. To resume after a lost connection, watch again from the last revision that was seen
-/// whole
-/// plus one. A watch that asks for a compacted revision ends with ERROR COMPACTED.
+/// The events of one revision are in one response, unless they exceed a frame or the stream's
+/// credit; then `fragment` is set on all but the last response of that revision. The first response
+/// of a watch has `created` and no events; with start_revision 0, events start after its
+/// header.revision. To resume after a lost connection, watch from the last completely received
+/// revision plus one. A watch for a compacted revision ends with ERROR COMPACTED.
 package struct WatchResponse: WireMessage {
     package var header: ResponseHeader?
     package var created: Bool
     package var events: [Event]
-    /// More events of the last event's revision follow in the next answer.
+    /// More events of the last event's revision follow in the next response.
     package var fragment: Bool
 
     package init() { self.init(header: nil) }
@@ -1354,15 +1338,14 @@ extension WatchResponse: @unsafe Packed {
     }
 }
 
-/// Begins a lease: when it is not kept alive for ttl seconds, its keys are deleted, at one
-/// revision;
-/// without keys it ends without one. The time that is left survives elections and restarts.
-/// OVERLOADED when there are 4,000,000.
-/// INVALID_ARGUMENT for a ttl out of range, LEASE_EXISTS.
+/// Grants a lease. If it is not kept alive for ttl seconds, its keys are deleted in one revision; a
+/// lease without keys expires without creating a revision. The remaining time survives elections
+/// and restarts. Errors: OVERLOADED if there are 4,000,000 leases; INVALID_ARGUMENT for a ttl out
+/// of range; LEASE_EXISTS.
 package struct LeaseGrantRequest: WireMessage {
     /// Seconds, 1 to 9,000,000,000.
     package var ttl: Int64
-    /// The id that is wanted; 0 lets the store choose.
+    /// The requested id; 0 lets the store choose.
     package var id: Int64
 
     package init() { self.init(ttl: 0) }
@@ -1445,7 +1428,7 @@ extension LeaseGrantResponse: @unsafe Packed {
     }
 }
 
-/// Ends the lease now and deletes its keys, at one revision. LEASE_NOT_FOUND.
+/// Revokes a lease and deletes its keys in one revision. Error: LEASE_NOT_FOUND.
 package struct LeaseRevokeRequest: WireMessage {
     package var id: Int64
 
@@ -1518,14 +1501,12 @@ extension LeaseRevokeResponse: @unsafe Packed {
     }
 }
 
-/// Starts the lease's time anew. LEASE_NOT_FOUND when it has ended. Those that come in together
-/// share one
-/// command of the log.
+/// Renews a lease. Keep-alives that arrive together share one log command. LEASE_NOT_FOUND if it
+/// has expired.
 package struct LeaseKeepAliveRequest: WireMessage {
     package var id: Int64
-    /// It may wait so long for others to share a command with, 1,000 at most: where many leases are
-    /// kept alive,
-    /// the disks of all members then have much less to do.
+    /// How long the request may be delayed to batch it with others, at most 1,000 ms. With many
+    /// leases this greatly reduces disk writes on all members.
     package var patienceMs: UInt32
 
     package init() { self.init(id: 0) }
@@ -1567,7 +1548,7 @@ extension LeaseKeepAliveRequest: @unsafe Packed {
 package struct LeaseKeepAliveResponse: WireMessage {
     package var header: ResponseHeader?
     package var id: Int64
-    /// Seconds that it lives from now.
+    /// Seconds until the lease expires.
     package var ttl: Int64
 
     package init() { self.init(header: nil) }
@@ -1609,7 +1590,7 @@ extension LeaseKeepAliveResponse: @unsafe Packed {
     }
 }
 
-/// Starts the time of many leases anew, in one request and one command of the log.
+/// Renews many leases with one request and one log command.
 package struct LeaseKeepAliveManyRequest: WireMessage {
     /// 1 to 100,000.
     package var ids: [Int64]
@@ -1650,7 +1631,7 @@ extension LeaseKeepAliveManyRequest: @unsafe Packed {
 
 package struct LeaseKeepAliveManyResponse: WireMessage {
     package var header: ResponseHeader?
-    /// Seconds that each lives from now, in the order of the request; 0 for one that has ended.
+    /// Seconds until each lease expires, in the order of the request; 0 if it has expired.
     package var ttls: [Int64]
 
     package init() { self.init(header: nil) }
@@ -1690,10 +1671,10 @@ extension LeaseKeepAliveManyResponse: @unsafe Packed {
     }
 }
 
-/// Asks how long a lease has left. LEASE_NOT_FOUND when it has ended.
+/// Reads a lease's remaining time. LEASE_NOT_FOUND if it has expired.
 package struct LeaseTimeToLiveRequest: WireMessage {
     package var id: Int64
-    /// Answer with the keys that it holds.
+    /// Also return the attached keys.
     package var keys: Bool
 
     package init() { self.init(id: 0) }
@@ -1792,11 +1773,12 @@ extension LeaseTimeToLiveResponse: @unsafe Packed {
     }
 }
 
-/// The leases, in order of id, by pages: ask again after the last one while there are more.
+/// Lists leases by id, one page at a time. While `more` is set, repeat with `after` set to the last
+/// id.
 package struct LeaseListRequest: WireMessage {
-    /// Those with a higher id than this; 0 for the first page.
+    /// Only leases with a higher id; 0 for the first page.
     package var after: Int64
-    /// At most so many; 0, or more than 100,000, means 100,000.
+    /// The page size. 0, or more than 100,000, means 100,000.
     package var limit: Int64
 
     package init() { self.init(after: 0) }
@@ -1838,7 +1820,7 @@ extension LeaseListRequest: @unsafe Packed {
 package struct LeaseListResponse: WireMessage {
     package var header: ResponseHeader?
     package var ids: [Int64]
-    /// There are leases beyond the last of these.
+    /// More leases follow.
     package var more: Bool
 
     package init() { self.init(header: nil) }
@@ -1881,7 +1863,7 @@ extension LeaseListResponse: @unsafe Packed {
     }
 }
 
-/// How the member that is asked is doing. Asks no other, so it answers without a leader.
+/// Reads one member's status. It contacts no other member, so it works without a leader.
 package struct StatusRequest: WireMessage {
 
     package init() {}
@@ -1917,7 +1899,7 @@ package struct StatusResponse: WireMessage {
     package var version: String
     package var name: String
     package var role: Role
-    /// 0 when none is known.
+    /// 0 if no leader is known.
     package var leaderID: UInt64
     package var commitIndex: UInt64
     package var appliedIndex: UInt64
@@ -1929,25 +1911,24 @@ package struct StatusResponse: WireMessage {
     /// Bytes on disk: log and state together.
     package var diskBytes: Int64
     package var residentBytes: Int64
-    /// Commands that were acknowledged by this member since it started.
+    /// Commands that this member has acknowledged since it started.
     package var proposals: UInt64
-    /// Digest of the state at applied_index: equal on every member at an equal index.
+    /// The state digest at applied_index. Equal on all members at the same index.
     package var digest: UInt64
     package var uptimeSeconds: Int64
-    /// Bytes of state that it may hold, 0 for as much as the disk takes; and that it holds. Space
-    /// that
-    /// deletes and compaction gave back is not counted.
+    /// The member's storage quota (0 if only the disk limits it), and the bytes of state in use.
+    /// Space freed by deletes and compaction is not counted.
     package var quotaBytes: Int64
     package var spaceBytes: Int64
-    /// Bytes that its disk still takes.
+    /// Free bytes on its disk.
     package var freeBytes: Int64
-    /// Alarms in force, of any member (ALARMS, upkeep.proto).
+    /// The number of active alarms on all members (ALARMS, upkeep.proto).
     package var alarms: UInt32
-    /// What the cluster agreed upon, and the newest that this member's program knows (raft.proto).
+    /// The cluster version, and the latest that this member supports (raft.proto).
     package var clusterVersion: UInt32
     package var supportedVersion: UInt32
-    /// Told by the leader: names of members that have no room for the snapshot that they need. It
-    /// is tried again.
+    /// From the leader: the names of members that lack disk space for a snapshot they need. The
+    /// leader keeps retrying.
     package var withoutRoom: [String]
 
     package init() { self.init(header: nil) }
@@ -2078,7 +2059,7 @@ extension StatusResponse: @unsafe Packed {
     }
 }
 
-/// Who belongs to the cluster.
+/// Lists the members.
 package struct MemberListRequest: WireMessage {
 
     package init() {}
@@ -2114,10 +2095,10 @@ package struct MemberInfo: WireMessage {
     package var peerAddress: String
     package var clientAddresses: [String]
     package var learner: Bool
-    /// As the leader sees it; false and 0 from others.
+    /// As seen by the leader; false and 0 from other members.
     package var reachable: Bool
     package var matchIndex: UInt64
-    /// A learner that stays one.
+    /// A learner that is not promoted automatically.
     package var standing: Bool
 
     package init() { self.init(id: 0) }
@@ -2184,10 +2165,9 @@ extension MemberInfo: @unsafe Packed {
     }
 }
 
-/// One member in place of another, step by step: the new one joins as learner, and when it has
-/// caught
-/// up, it gets the old one's seat in one change (both memberships are in force meanwhile, so that a
-/// quorum is never lost by it). Kept in the replicated state: it goes on whoever leads.
+/// The replacement of one member by another. The new member joins as a learner. When it has caught
+/// up, it takes the old member's place in one change, by joint consensus, so the change never loses
+/// quorum. The record is in the replicated state and survives leader changes.
 package struct Replacement: WireMessage {
     package var oldID: UInt64
     package var oldName: String
@@ -2195,7 +2175,7 @@ package struct Replacement: WireMessage {
     package var name: String
     package var peerAddress: String
     package var clientAddresses: [String]
-    /// It was given up: the new one leaves again, if it has no vote yet.
+    /// The replacement was aborted. The new member is removed unless it is already a voter.
     package var givenUp: Bool
 
     package init() { self.init(oldID: 0) }
@@ -2262,11 +2242,11 @@ package struct MemberListResponse: WireMessage {
     package var header: ResponseHeader?
     package var members: [MemberInfo]
     package var leaderID: UInt64
-    /// The one that is under way.
+    /// The replacement in progress.
     package var replacement: Replacement?
-    /// With MEMBER_ADD and MEMBER_REPLACE: who was added.
+    /// For MEMBER_ADD and MEMBER_REPLACE: the id of the new member.
     package var addedID: UInt64
-    /// With MEMBER_WATCH: the entry of the log after which these were the members.
+    /// For MEMBER_WATCH: the log index at which this list was current.
     package var appliedIndex: UInt64
 
     package init() { self.init(header: nil) }
@@ -2325,23 +2305,17 @@ extension MemberListResponse: @unsafe Packed {
     }
 }
 
-/// Follows who belongs to the cluster and who leads it. Each answer is the whole list, as it is
-/// after an
-/// entry of the log: one at once, then one whenever a member has joined, left, got or lost its
-/// vote, or is
-/// called or reached otherwise, and whenever another leads. What came and went between two answers
-/// is not
-/// told.
+/// Watches the membership and the leader. Each response is the whole list as of one log entry. One
+/// is sent at once, and another whenever a member joins, leaves, gains or loses its vote, or
+/// changes its name or addresses, and whenever the leader changes. Intermediate states may be
+/// skipped.
 ///
-/// So nothing is lost with a connection: whoever comes again, to any member, compares the first
-/// answer with
-/// the last one that it had. But a member may lag: an answer with a lower applied_index than one
-/// before
-/// tells of the members as they were, and one with a lower raft_term of who led; pass over that.
+/// After a lost connection, watch again at any member and compare the first response with the last
+/// one received. A member may lag: ignore the members of a response with a lower applied_index than
+/// an earlier one, and the leader of a response with a lower raft_term.
 ///
-/// There is no answer while the member knows no leader. After ten seconds of that it ends the call
-/// with
-/// NO_LEADER: others may know more.
+/// A member that knows no leader sends no response. After ten seconds it ends the call with
+/// NO_LEADER; try another member.
 package struct MemberWatchRequest: WireMessage {
 
     package init() {}
@@ -2371,25 +2345,21 @@ extension MemberWatchRequest: @unsafe Packed {
     }
 }
 
-/// A new member joins as learner. The leader gives it a vote by itself when it has caught up and
-/// stayed
-/// so for a second, unless it is a standing learner. Changes of members are made one at a time
-/// (MEMBERSHIP_BUSY). MEMBER_EXISTS for an id, a name or a peer_address that is taken; but the same
-/// name and peer_address again, before that member has ever been heard of, is answered as the first
-/// was,
-/// so that a machine can be admitted first and join later. VERSION_TOO_LOW for a program that is
-/// older
-/// than the cluster version.
+/// Adds a member as a learner. Unless `standing` is set, the leader promotes it once it has been
+/// caught up for a second. Only one membership change runs at a time (MEMBERSHIP_BUSY).
+/// MEMBER_EXISTS if the id, name or peer_address is taken. However, repeating the same name and
+/// peer_address before that member has ever connected returns the original response, so a machine
+/// can be added first and join later. VERSION_TOO_LOW for a program older than the cluster version.
 package struct MemberAddRequest: WireMessage {
     package var name: String
     package var peerAddress: String
     package var clientAddresses: [String]
-    /// The id of a member that joins by address; 0 lets the store choose. Ids of members that were
-    /// removed are not taken again.
+    /// The id of a member that joins by address; 0 lets the store choose. Ids of removed members
+    /// cannot be reused.
     package var id: UInt64
     /// It stays a learner until MEMBER_PROMOTE.
     package var standing: Bool
-    /// The newest cluster version that the joining program knows; 0 when an operator asks.
+    /// The latest cluster version that the joining program supports; 0 in an operator's request.
     package var version: UInt32
 
     package init() { self.init(name: "") }
@@ -2448,11 +2418,9 @@ extension MemberAddRequest: @unsafe Packed {
     }
 }
 
-/// A member leaves; it stops by itself when it learns of it. The leader hands leadership on first,
-/// and
-/// answers NOT_LEADER with the address of the next one. MEMBER_NOT_FOUND, QUORUM_AT_RISK when too
-/// few
-/// of the voters that stay are in touch.
+/// Removes a member, which stops when it learns of it. A leader that is to be removed first
+/// transfers leadership, and returns NOT_LEADER with the new leader's address. Errors:
+/// MEMBER_NOT_FOUND; QUORUM_AT_RISK if too few of the remaining voters are reachable.
 package struct MemberRemoveRequest: WireMessage {
     package var id: UInt64
 
@@ -2489,9 +2457,8 @@ extension MemberRemoveRequest: @unsafe Packed {
     }
 }
 
-/// A learner becomes a voter, now. MEMBER_NOT_FOUND, QUORUM_AT_RISK when it has not caught up yet.
-/// A
-/// voter stays one.
+/// Promotes a learner to voter immediately. No effect on a voter. Errors: MEMBER_NOT_FOUND;
+/// QUORUM_AT_RISK if it has not caught up.
 package struct MemberPromoteRequest: WireMessage {
     package var id: UInt64
 
@@ -2528,8 +2495,8 @@ extension MemberPromoteRequest: @unsafe Packed {
     }
 }
 
-/// A member is called otherwise, or is reached elsewhere. What is empty stays as it is.
-/// MEMBER_NOT_FOUND, MEMBER_EXISTS for a name or peer_address that is taken.
+/// Changes a member's name or addresses. Empty fields are left unchanged. Errors: MEMBER_NOT_FOUND;
+/// MEMBER_EXISTS if the name or peer_address is taken.
 package struct MemberUpdateRequest: WireMessage {
     package var id: UInt64
     package var name: String
@@ -2581,18 +2548,18 @@ extension MemberUpdateRequest: @unsafe Packed {
     }
 }
 
-/// Begins a Replacement, or gives the one up that is under way. The answer comes when it is written
-/// down, not when it is done. MEMBER_NOT_FOUND, MEMBER_EXISTS, MEMBERSHIP_BUSY when one is under
-/// way;
-/// VERSION_TOO_LOW. Name and peer_address may be the old member's.
+/// Starts a Replacement, or aborts the one in progress. The response is sent when the request is
+/// committed, not when the replacement is complete. The name and peer_address may be those of the
+/// old member. Errors: MEMBER_NOT_FOUND, MEMBER_EXISTS, VERSION_TOO_LOW, and MEMBERSHIP_BUSY if a
+/// replacement is in progress.
 package struct MemberReplaceRequest: WireMessage {
     package var oldID: UInt64
     package var name: String
     package var peerAddress: String
     package var clientAddresses: [String]
-    /// The id of the new one; 0 lets the store choose.
+    /// The new member's id; 0 lets the store choose.
     package var newID: UInt64
-    /// All else is ignored then.
+    /// Abort the replacement in progress. All other fields are ignored.
     package var giveUp: Bool
 
     package init() { self.init(oldID: 0) }
@@ -2651,7 +2618,7 @@ extension MemberReplaceRequest: @unsafe Packed {
     }
 }
 
-/// Another member becomes leader, without a gap in service. MEMBER_NOT_FOUND.
+/// Transfers leadership without interrupting service. Error: MEMBER_NOT_FOUND.
 package struct MoveLeaderRequest: WireMessage {
     /// 0 lets the leader choose.
     package var targetID: UInt64

@@ -1,30 +1,28 @@
 // Made by proto/generate from proto/tree.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum TreeAction: RawRepresentable, Hashable, Sendable {
     case get
-    /// Puts a file, or an empty directory, over whatever file was there. 102 over a directory, 104,
-    /// 107.
+    /// Writes a file or an empty directory, replacing any file at the path. Failures: 102 if a
+    /// directory is there, 104, 107.
     case set
-    /// Puts what must not be there yet. 104, 105, 107.
+    /// Creates a node that must not exist yet. Failures: 104, 105, 107.
     case create
-    /// Creates a child of `path` with the new index as its name, in twenty digits. 104, 105.
+    /// Creates a child of `path`, named by the new index in twenty digits. Failures: 104, 105.
     case createInOrder
-    /// Changes a node that must be there: value and time to live of a file, time to live of a
-    /// directory
-    /// (102 if there is a value). The event about a directory shows the new index, the directory
-    /// itself
-    /// keeps its old one. 100, 104, 107.
+    /// Updates an existing node: the value and ttl of a file, or the ttl of a directory (102 if a
+    /// value is given). The event for a directory shows the new index, but the directory keeps its
+    /// old one. Failures: 100, 104, 107.
     case update
-    /// UPDATE of a file, if it is as given. 100, 101, 102, 104, 107.
+    /// Updates a file if the comparison holds. Failures: 100, 101, 102, 104, 107.
     case compareAndSwap
-    /// DELETE of a file, if it is as given. 100, 101, 102, 104.
+    /// Deletes a file if the comparison holds. Failures: 100, 101, 102, 104.
     case compareAndDelete
-    /// 100, 102 (a directory, and neither `directory` nor `recursive`), 104, 107, 108.
+    /// Failures: 100, 102 (a directory, without `directory` or `recursive`), 104, 107, 108.
     case delete
-    /// Of events only: the node's time was over.
+    /// Only in events: the node expired.
     case expire
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -60,36 +58,34 @@ public enum TreeAction: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// One look or change. GET is linearizable unless `serializable`; all others go through the log.
+/// One read or change. GET is linearizable unless `serializable` is set; all other actions go
+/// through the log.
 package struct TreeRequest: WireMessage {
     package var action: TreeAction
     package var path: [UInt8]
     package var value: [UInt8]
-    /// SET, CREATE, CREATE_IN_ORDER: make a directory; the value is not used. DELETE: also a
-    /// directory,
-    /// if it is empty.
+    /// SET, CREATE, CREATE_IN_ORDER: create a directory, and ignore the value. DELETE: also allow
+    /// an empty directory.
     package var directory: Bool
-    /// GET: all that is below, not the children alone. DELETE: a directory with all that is in it.
+    /// GET: all descendants, not only the children. DELETE: a directory with its contents.
     package var recursive: Bool
-    /// The node ends after `ttl` seconds, 0 being at once. Without it, it stays, even if it was to
-    /// end.
+    /// The node expires after `ttl` seconds; 0 is immediately. If false, any existing ttl is
+    /// removed.
     package var expires: Bool
     package var ttl: UInt64
-    /// What the caller's clock will show then, in nanoseconds since 1970; for people.
+    /// The expiration time on the caller's clock, in nanoseconds since 1970; informational.
     package var expiration: Int64
-    /// SET, UPDATE, COMPARE_AND_SWAP: keep the value, which must not be given, and tell no watches.
+    /// SET, UPDATE, COMPARE_AND_SWAP: keep the value, which must not be given, and do not notify
+    /// watches.
     package var refresh: Bool
-    /// COMPARE_AND_…: the value is this, if it is not empty; the last change has this index, if it
-    /// is
-    /// not 0. With neither, any file will do.
+    /// COMPARE_AND_…: the required value, unless empty, and the required modified index, unless 0.
+    /// With neither, any file matches.
     package var previousValue: [UInt8]
     package var previousIndex: UInt64
-    /// GET: what this member has now, without asking the others; may be old.
+    /// GET: read this member's local state, which may be stale.
     package var serializable: Bool
-    /// GET: answered by a stream of `nodes`, and a last answer with `node`. One answer of more than
-    /// 2 MiB is refused with FRAME_TOO_LARGE, a stream of more than 64 MiB too. All parts show the
-    /// tree
-    /// at one index.
+    /// GET: respond with a stream of `nodes` and a final response with `node`, all at one index. A
+    /// single response over 2 MiB, or a stream over 64 MiB, fails with FRAME_TOO_LARGE.
     package var chunked: Bool
 
     package init() { self.init(action: TreeAction(rawValue: 0)) }
@@ -179,14 +175,15 @@ package struct TreeNode: WireMessage {
     /// Empty for the root.
     package var key: [UInt8]
     package var value: [UInt8]
-    /// Directories have none, nor has what is gone.
+    /// False for directories and deleted nodes.
     package var hasValue: Bool
     package var directory: Bool
-    /// The node ends after `ttl` seconds; 0 is at once.
+    /// The node expires after `ttl` seconds; 0 is immediately.
     package var expires: Bool
     package var ttl: Int64
     package var expiration: Int64
-    /// Index of the last change, and of the creation. SET creates anew. 0 for the root.
+    /// The indexes of the last change and of the creation. SET counts as a creation. 0 for the
+    /// root.
     package var modifiedIndex: UInt64
     package var createdIndex: UInt64
 
@@ -261,7 +258,7 @@ package struct TreeFailure: WireMessage {
     /// 100 to 401, as above.
     package var code: UInt32
     package var message: String
-    /// Bytes, as paths and values are.
+    /// Bytes, like paths and values.
     package var cause: [UInt8]
     package var index: UInt64
 
@@ -309,24 +306,23 @@ extension TreeFailure: @unsafe Packed {
 
 package struct TreeResponse: WireMessage {
     package var clusterID: UInt64
-    /// The member that answered.
+    /// The member that responded.
     package var memberID: UInt64
     package var raftTerm: UInt64
     package var raftIndex: UInt64
-    /// The tree's index as the answer was made; of a change, its own.
+    /// The tree's index at the time of the response; for a change, the index of that change.
     package var index: UInt64
     package var action: TreeAction
     package var node: TreeNode?
-    /// As it was before the change.
+    /// The node before the change.
     package var previous: TreeNode?
-    /// Of a listing, in order of their names; each directory before what is in it.
+    /// For a listing: sorted by name, each directory before its contents.
     package var nodes: [TreeNode]
-    /// The first answer of a watch: it is there. No event.
+    /// The first response of a watch, which confirms it. It has no event.
     package var created: Bool
-    /// Why nothing was done. Then there are no nodes.
+    /// Why the request failed. If set, there are no nodes.
     package var failure: TreeFailure?
-    /// Of GET: the member that answered knows no leader. What it says may be old, and nobody can
-    /// tell.
+    /// For GET: the member knows no leader, so the response may be stale.
     package var leaderless: Bool
 
     package init() { self.init(clusterID: 0) }
@@ -409,24 +405,21 @@ extension TreeResponse: @unsafe Packed {
     }
 }
 
-/// Tells of events, one in each answer, from an index on: first of those that are remembered (the
-/// last
-/// 10,000, or fewer if they are over 64 MiB, but always 1,000), then as they happen. What happens
-/// at
-/// `path` is told of, and what happens below it if `recursive`; and the end of a directory above,
-/// with
-/// that directory's event. Refreshes are not told of.
+/// Streams events from an index on, one per response: first from the history, then live. The
+/// history holds the last 10,000 events, or fewer if they exceed 64 MiB, but at least 1,000. The
+/// watch reports changes at `path`, changes below it if `recursive` is set, and the removal of a
+/// parent directory, with that directory's event. Refreshes are not reported.
 ///
-/// The first answer is `created`, with the index at that time. A slow reader loses nothing while
-/// what it has not seen is remembered; after that the stream ends, as one does that begins too
-/// early,
-/// with a last answer that holds failure 401: look again, and watch from that index + 1.
+/// The first response has `created` and the current index. A slow reader loses nothing while its
+/// unsent events are in the history. Otherwise, or if the watch starts before the history, the
+/// stream ends with a response that has failure 401: read the tree again, and watch from that index
+/// + 1.
 package struct TreeWatchRequest: WireMessage {
     package var path: [UInt8]
     package var recursive: Bool
-    /// The first index that is wanted; 0 from now on. One that is to come is waited for.
+    /// The first index to watch; 0 for changes from now on. It may be in the future.
     package var waitIndex: UInt64
-    /// The first event ends the stream, as its last answer.
+    /// End the stream with the first event as its final response.
     package var once: Bool
 
     package init() { self.init(path: []) }
@@ -502,8 +495,8 @@ extension TreeStatisticsRequest: @unsafe Packed {
     }
 }
 
-/// What was done how often. Looks and watches are this member's since its start; the others are the
-/// cluster's since it was founded.
+/// Operation counts. Gets and watches are counted by this member since it started; the others cover
+/// the whole cluster since it was created.
 package struct TreeStatisticsResponse: WireMessage {
     package var index: UInt64
     package var getsSuccess: UInt64

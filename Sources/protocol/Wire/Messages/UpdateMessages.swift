@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/update.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum SlotState: RawRepresentable, Hashable, Sendable {
     /// no boot entry
@@ -42,9 +42,9 @@ package struct SlotStatus: WireMessage {
     /// The release in the slot; empty if the slot is empty.
     package var version: String
     package var state: SlotState
-    /// Of a slot in SLOT_TRIAL: how often the boot loader will still try it.
+    /// For SLOT_TRIAL: how many more times the boot loader will try it.
     package var triesLeft: UInt32
-    /// The machine runs from this slot.
+    /// The machine is running from this slot.
     package var running: Bool
     /// The boot loader will choose this slot at the next boot.
     package var next: Bool
@@ -142,7 +142,7 @@ package struct UpdateStatusResponse: WireMessage {
     package var slots: [SlotStatus]
     /// What the daemon is doing: "idle", "verifying-boot", "installing" or "rebooting".
     package var activity: String
-    /// Details of the activity, for people.
+    /// Details of the activity; human-readable.
     package var detail: String
     /// The last release whose trial boot failed, and why; empty if there is none.
     package var failedVersion: String

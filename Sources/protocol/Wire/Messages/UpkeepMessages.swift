@@ -1,21 +1,21 @@
 // Made by proto/generate from proto/upkeep.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum SlowCause: RawRepresentable, Hashable, Sendable {
     case none
-    /// nobody led
+    /// there was no leader
     case slowNoLeader
-    /// other writes went to the disk first, or too much was under way
+    /// it queued behind other writes, or too many were in flight
     case slowQueue
-    /// the member's own disk was the last of the majority
+    /// this member's disk was the slowest of the quorum
     case slowSync
-    /// another member was: `member_id`, or 0 when only the leader knows
+    /// another member was slowest: `member_id`, or 0 if only the leader knows
     case slowQuorum
-    /// carrying it out, with `commands` and `reads` in the same turn
+    /// execution, with `commands` and `reads` in the same event loop iteration
     case slowWork
-    /// the caller gave no credit for the answer
+    /// the caller gave no credit for the response
     case slowCredit
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -49,13 +49,13 @@ public enum SlowCause: RawRepresentable, Hashable, Sendable {
 
 public enum AlarmKind: RawRepresentable, Hashable, Sendable {
     case none
-    /// the member's state is as large as its quota allows
+    /// the member's state has reached its quota
     case quota
     /// the member's state differs from the others', or is damaged
     case corrupt
-    /// the member's state could not be compared for too long
+    /// the member's state has not been compared for too long
     case digestUnchecked
-    /// the member's disk has hardly any space left
+    /// the member's disk is almost full
     case disk
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -85,7 +85,7 @@ public enum AlarmKind: RawRepresentable, Hashable, Sendable {
 
 public enum AlarmAction: RawRepresentable, Hashable, Sendable {
     case list
-    /// the alarms of this kind and member; it comes back if its cause remains
+    /// the alarms of this kind and member; they return if the cause remains
     case clear
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -109,9 +109,9 @@ public enum AlarmAction: RawRepresentable, Hashable, Sendable {
 
 public enum Health: RawRepresentable, Hashable, Sendable {
     case sound
-    /// the log lost entries; it does not lead until it has them again
+    /// the log lost entries; the member cannot lead until it has them again
     case recovering
-    /// the state is damaged; a fresh one is on its way
+    /// the state is damaged; the member is fetching a fresh snapshot
     case suspect
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -135,7 +135,7 @@ public enum Health: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// What the member counts and times.
+/// Reads the member's metrics.
 package struct MetricsRequest: WireMessage {
 
     package init() {}
@@ -210,7 +210,7 @@ extension MetricsResponse: @unsafe Packed {
     }
 }
 
-/// The last operations that took longer than the member's --slow-operation, at most 128.
+/// Lists the latest operations, at most 128, that took longer than the member's --slow-operation.
 package struct SlowOperationsRequest: WireMessage {
 
     package init() {}
@@ -241,24 +241,25 @@ extension SlowOperationsRequest: @unsafe Packed {
 }
 
 package struct SlowOperationInfo: WireMessage {
-    /// Counts from 1 since the member's start.
+    /// Counts from 1 since the member started.
     package var number: UInt64
-    /// Microseconds since it was over.
+    /// Microseconds since it finished.
     package var agoUs: UInt64
-    /// wire.Method of the first.
+    /// The wire.Method of the first operation.
     package var method: UInt32
-    /// How many fared alike: commands of one entry, reads of one round.
+    /// The number of operations in this record: the commands of one entry, or the reads of one
+    /// round.
     package var operations: UInt32
-    /// The first bytes of the first one's key.
+    /// The first bytes of the first operation's key.
     package var key: [UInt8]
     package var totalUs: UInt64
     package var cause: SlowCause
-    /// The part of total_us that the cause took.
+    /// The part of total_us due to the cause.
     package var waitedUs: UInt64
     package var memberID: UInt64
     package var commands: UInt64
     package var reads: UInt64
-    /// All of it as one line for people.
+    /// A human-readable summary in one line.
     package var words: String
 
     package init() { self.init(number: 0) }
@@ -344,7 +345,7 @@ extension SlowOperationInfo: @unsafe Packed {
 package struct SlowOperationsResponse: WireMessage {
     package var header: ResponseHeader?
     package var operations: [SlowOperationInfo]
-    /// From how long on an operation is slow; 0 when nothing is.
+    /// The threshold for a slow operation; 0 if disabled.
     package var limitUs: UInt64
 
     package init() { self.init(header: nil) }
@@ -389,9 +390,8 @@ extension SlowOperationsResponse: @unsafe Packed {
     }
 }
 
-/// What the member's flight recorder holds: the last 65,536 events that its core was given, in at
-/// most
-/// 16 MiB. It holds keys and values as clients sent them; words that are secret are left out.
+/// Reads the member's flight recorder: the last 65,536 input events of its state machine, in at
+/// most 16 MiB. It contains keys and values as clients sent them; credentials are omitted.
 package struct RecordingRequest: WireMessage {
 
     package init() {}
@@ -421,11 +421,9 @@ extension RecordingRequest: @unsafe Packed {
     }
 }
 
-/// A piece of the recording: STREAM frames have `part`, and the parts one after the other are the
-/// file
-/// that Sources/store/Store/Recording.swift describes. The RESPONSE has `bytes` and `checksum` of
-/// the whole.
-/// OVERLOADED while others are being sent.
+/// Part of the recording. STREAM frames have `part`; concatenated, they form the recording file,
+/// whose format the Store target defines. The RESPONSE has the `bytes` and `checksum` of the whole.
+/// OVERLOADED while other recordings are being sent.
 package struct RecordingResponse: WireMessage {
     package var header: ResponseHeader?
     package var part: [UInt8]
@@ -479,18 +477,17 @@ extension RecordingResponse: @unsafe Packed {
 
 package struct Alarm: WireMessage {
     package var kind: AlarmKind
-    /// Whom it is about; 0 when nobody knows, or the whole cluster.
+    /// The affected member; 0 if unknown, or for the whole cluster.
     package var member: UInt64
-    /// When it was raised, in nanoseconds of the time by which leases live.
+    /// When it was raised, in nanoseconds of cluster time.
     package var since: UInt64
-    /// For people: one line.
+    /// A human-readable description in one line.
     package var words: String
-    /// The entry of the log that raised it last.
+    /// The log entry that last raised it.
     package var index: UInt64
-    /// Of QUOTA and DISK, as it was raised: bytes of state that the member had, and how many it may
-    /// have.
-    /// QUOTA: its quota. DISK: what it would have if it left only the space on its disk that is
-    /// needed.
+    /// For QUOTA and DISK, at the time it was raised: the size of the member's state, and its
+    /// limit. For QUOTA the limit is the quota; for DISK it is the size that would leave only the
+    /// required free space.
     package var usedBytes: Int64
     package var limitBytes: Int64
 
@@ -604,9 +601,9 @@ extension AlarmsRequest: @unsafe Packed {
 
 package struct AlarmsResponse: WireMessage {
     package var header: ResponseHeader?
-    /// By kind, then by member.
+    /// Sorted by kind, then by member.
     package var alarms: [Alarm]
-    /// The time by which leases live, now: how old an alarm is.
+    /// The current cluster time, to compute the age of an alarm.
     package var clusterTime: UInt64
 
     package init() { self.init(header: nil) }
@@ -649,12 +646,11 @@ extension AlarmsResponse: @unsafe Packed {
     }
 }
 
-/// Of the member that is asked, whether it is in touch with others or not.
+/// Reads one member's digest. It works without contact to other members.
 package struct DigestRequest: WireMessage {
-    /// Reads all pairs at `revision` (0: the newest) and digests them too. Comparable between
-    /// members
-    /// whatever they have applied since. COMPACTED, FUTURE_REVISION; OVERLOADED when too many are
-    /// under way.
+    /// Also hash all pairs at `revision` (0 for the latest). The result is comparable between
+    /// members regardless of what they have applied since. Errors: COMPACTED, FUTURE_REVISION, and
+    /// OVERLOADED if too many are in progress.
     package var keys: Bool
     package var revision: Int64
 
@@ -696,15 +692,15 @@ extension DigestRequest: @unsafe Packed {
 
 package struct DigestResponse: WireMessage {
     package var header: ResponseHeader?
-    /// The digest of everything that was applied up to this entry.
+    /// `digest` covers everything applied up to this entry.
     package var appliedIndex: UInt64
     package var digest: UInt64
     package var compactedRevision: Int64
-    /// With `keys`: the revision, how many pairs there were, and their digest.
+    /// With `keys`: the revision, the number of pairs, and their digest.
     package var revision: Int64
     package var keys: Int64
     package var keysDigest: UInt64
-    /// The newest mark that this member passed, and its digest there; 0 when it passed none.
+    /// The latest digest mark that this member applied, and its digest there; 0 for none.
     package var markIndex: UInt64
     package var markDigest: UInt64
     package var name: String
@@ -781,7 +777,7 @@ extension DigestResponse: @unsafe Packed {
 }
 
 package struct ScrubRequest: WireMessage {
-    /// Begins a pass at once, unless one is under way, and goes through it quickly.
+    /// Start a pass now, unless one is running, and run it at high speed.
     package var now: Bool
 
     package init() { self.init(now: false) }
@@ -817,24 +813,24 @@ extension ScrubRequest: @unsafe Packed {
     }
 }
 
-/// What a member found out about its own disk.
+/// The result of scrubbing a member's disk.
 package struct ScrubResponse: WireMessage {
     package var header: ResponseHeader?
     package var name: String
-    /// A pass is under way, and how far it is.
+    /// Whether a pass is running, and its progress.
     package var running: Bool
     package var bytesDone: UInt64
-    /// Passes that ended since the member started.
+    /// Passes completed since the member started.
     package var passes: UInt64
-    /// Of the last pass: how long ago it ended, what it read, how many records and groups, and
-    /// damage.
+    /// For the last pass: seconds since it ended, bytes read, records and groups checked, and how
+    /// many were damaged.
     package var secondsAgo: UInt64
     package var bytes: UInt64
     package var checked: UInt64
     package var damaged: UInt64
-    /// What was found since the member started, newest last, at most 16; one line each.
+    /// The damage found since the member started: at most 16 lines, newest last.
     package var damage: [String]
-    /// Bytes per second in the background; 0 when it is off.
+    /// The background rate in bytes per second; 0 if disabled.
     package var rate: UInt64
     package var health: Health
 
@@ -918,25 +914,21 @@ extension ScrubResponse: @unsafe Packed {
     }
 }
 
-/// Asks for a backup. Every acknowledged write that came before the request is in it, unless
-/// `serializable` is set. OVERLOADED when too many backups are under way on this member; COMPACTED
-/// when
-/// the log no longer reaches back to `since_index`, and INVALID_ARGUMENT when it was never part of
-/// this
-/// log: then only a full backup helps.
+/// Requests a backup. Unless `serializable` is set, it contains every write acknowledged before the
+/// request. OVERLOADED if too many backups are running on this member. COMPACTED if the log no
+/// longer reaches back to `since_index`, and INVALID_ARGUMENT if that entry was never in this log;
+/// in both cases take a full backup.
 package struct BackupRequest: WireMessage {
-    /// Only the log after this entry, which an earlier backup ended with. 0: the whole state.
+    /// For an incremental backup: the last entry of the previous backup. 0 for a full backup.
     package var sinceIndex: UInt64
     package var sinceTerm: UInt64
-    /// At most so many bytes a second; 0: as fast as they are taken.
+    /// A rate limit; 0 for none.
     package var bytesPerSecond: UInt64
-    /// What this member has, without asking the others: works without a majority, may be old.
+    /// Back up this member's local state. It works without a quorum, but may be stale.
     package var serializable: Bool
-    /// With since_index: the revision with which the earlier backup ended. When the log no longer
-    /// reaches
-    /// back, but the history of the keys does, what changed since is sent in its place, if the
-    /// client
-    /// says with `changes` that it knows what to do with that.
+    /// With since_index: the revision of the previous backup. If the log no longer reaches back
+    /// that far but the key history does, the changed records are sent instead, provided that the
+    /// client sets `changes`.
     package var sinceRevision: Int64
     package var changes: Bool
 
@@ -995,33 +987,27 @@ extension BackupRequest: @unsafe Packed {
     }
 }
 
-/// Part of a backup. The first one has `head`. The RESPONSE that ends the call has `parts` and
-/// `bytes`, and nothing else: what came before is whole only with it. When the call is made again,
-/// on
-/// another connection or with another member, it begins anew, with another head.
+/// Part of a backup. The first part has `head`. The final RESPONSE has only `parts` and `bytes`;
+/// without it the backup is incomplete. A repeated call, on another connection or member, starts
+/// over with a new head.
 ///
-/// Before the first part the member writes down all that it has, which takes long when that is much
-/// and its
-/// disk is slow. Every five seconds it then sends `waiting`, and nothing else: so silence means
-/// that the
-/// member is gone. NO_SPACE when there has been no room for it on the disk for a minute.
+/// Before the first part the member flushes its state to disk, which can take long. Meanwhile it
+/// sends a response with only `waiting` every five seconds, so silence means that the member has
+/// failed. NO_SPACE if the disk has had no space for the flush for a minute.
 package struct BackupResponse: WireMessage {
     package var header: ResponseHeader?
     package var head: BackupHead?
-    /// Whole backups: records of the state, as many as fit: 1 byte table, 4 bytes key length, 4
-    /// bytes
-    /// value length, key, value. Increments: entries of the log: 4 bytes payload length, 1 byte
-    /// kind,
-    /// 3 bytes zero, 8 bytes term, 8 bytes index, payload; kinds and payloads as in raft.Entry.
-    /// Changes:
-    /// records of the state, of tables 1 to 3 those that were written after since_revision, of all
-    /// other
-    /// tables all. All little endian; none is ever split.
+    /// Full backup: as many state records as fit (1 byte table, 4 bytes key length, 4 bytes value
+    /// length, key, value). Incremental backup: log entries (4 bytes payload length, 1 byte kind, 3
+    /// zero bytes, 8 bytes term, 8 bytes index, payload), with kinds and payloads as in raft.Entry.
+    /// With `changes`: the state records of tables 1 to 3 written after since_revision, and all
+    /// records of the other tables. All integers are little endian. No record is split across
+    /// parts.
     package var records: [UInt8]
-    /// How many parts with records came, and how many bytes they held together.
+    /// The number of parts with records, and their total bytes.
     package var parts: UInt64
     package var bytes: UInt64
-    /// For people: what the first part waits for. One line.
+    /// What the first part is waiting for; one human-readable line.
     package var waiting: String
 
     package init() { self.init(header: nil) }
@@ -1079,21 +1065,21 @@ extension BackupResponse: @unsafe Packed {
     }
 }
 
-/// As of when the backup is.
+/// The point in time of a backup.
 package struct BackupHead: WireMessage {
-    /// The last entry whose effect is in it.
+    /// The last log entry included.
     package var index: UInt64
     package var term: UInt64
-    /// Of the state after that entry.
+    /// The revision and digest of the state after that entry.
     package var revision: Int64
     package var digest: UInt64
-    /// Nanoseconds by which leases live, after that entry.
+    /// The cluster time after that entry, in nanoseconds.
     package var clusterTime: UInt64
-    /// The member's clock on the wall, nanoseconds since 1970.
+    /// The member's wall clock, in nanoseconds since 1970.
     package var wallTime: UInt64
-    /// Increments: bytes of entries that will come. 0 when nobody knows yet.
+    /// For an incremental backup: the bytes of entries to follow; 0 if unknown.
     package var expectedBytes: UInt64
-    /// These are changes.
+    /// The backup consists of changed records; see BackupRequest.changes.
     package var changes: Bool
 
     package init() { self.init(index: 0) }
@@ -1159,9 +1145,9 @@ extension BackupHead: @unsafe Packed {
     }
 }
 
-/// What the cluster agreed upon (raft.proto, CLUSTER VERSION), and who knows what.
+/// Reads the cluster version (raft.proto, CLUSTER VERSION) and the versions that members support.
 package struct ClusterVersionRequest: WireMessage {
-    /// When set: whether programs of this version could take over the data.
+    /// If set, check whether programs of this cluster version could use the data.
     package var downgradeTo: UInt32
 
     package init() { self.init(downgradeTo: 0) }
@@ -1200,9 +1186,8 @@ extension ClusterVersionRequest: @unsafe Packed {
 package struct MemberVersion: WireMessage {
     package var memberID: UInt64
     package var name: String
-    /// The newest that its program knows; 0 when the member that is asked has not heard it say so.
-    /// The
-    /// leader hears all, another member perhaps only the leader.
+    /// The latest version that it supports; 0 if the responding member does not know. The leader
+    /// knows it for all members; a follower may know it only for the leader.
     package var supported: UInt32
 
     package init() { self.init(memberID: 0) }
@@ -1248,7 +1233,8 @@ package struct ClusterVersionResponse: WireMessage {
     package var header: ResponseHeader?
     package var clusterVersion: UInt32
     package var members: [MemberVersion]
-    /// With downgrade_to: empty when it is possible, else why not and what to do, in one line.
+    /// With downgrade_to: empty if the downgrade is possible, otherwise the reason and the remedy
+    /// in one line.
     package var objection: String
 
     package init() { self.init(header: nil) }

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/wire.proto. Do not edit.
 
-package import Base
 internal import CProtobuf
+package import Base
 
 public enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     /// body: Hello
@@ -29,13 +29,14 @@ public struct FrameFlags: OptionSet, Hashable, Sendable {
 
     @inlinable public init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// REQUEST: no answer is wanted
+    /// REQUEST: no response is wanted
     @inlinable public static var oneWay: FrameFlags { FrameFlags(rawValue: 1) }
     /// PING: this is the echo
     @inlinable public static var ack: FrameFlags { FrameFlags(rawValue: 2) }
 }
 
-/// The calls. The comment names request → response; "stream" means STREAM frames come first.
+/// The RPC methods. Each comment gives request → response; "stream" means that STREAM frames come
+/// first.
 public enum Method: RawRepresentable, Hashable, Sendable {
     case none
     /// Keys (store.proto)
@@ -110,7 +111,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case treeWatch
     /// TreeStatisticsRequest → TreeStatisticsResponse
     case treeStatistics
-    /// Who may do what (access.proto)
+    /// Authentication and access control (access.proto)
     case authenticate
     /// AuthEnableRequest → AuthStatusResponse
     case authEnable
@@ -148,7 +149,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case quotaSet
     /// QuotaListRequest → QuotaListResponse
     case quotaList
-    /// Upkeep (upkeep.proto)
+    /// Maintenance (upkeep.proto)
     case alarms
     /// DigestRequest → DigestResponse
     case digest
@@ -164,7 +165,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case clusterVersion
     /// ScrubRequest → ScrubResponse
     case scrub
-    /// Of machines, not of the store (machine.proto)
+    /// Served by martlet-scheduler (machine.proto)
     case machineStatus
     /// MachineReachRequest → MachineReachResponse
     case machineReach
@@ -172,7 +173,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case machineCall
     /// MachineInputRequest → MachineInputResponse
     case machineInput
-    /// Of martlet-update (update.proto)
+    /// Served by martlet-update (update.proto)
     case updateStatus
     /// UpdateInstallRequest → UpdateStatusResponse
     case updateInstall
@@ -180,7 +181,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case updateReboot
     /// UpdateRollbackRequest → UpdateStatusResponse
     case updateRollback
-    /// Of martlet-provision (join.proto)
+    /// Served by martlet-provision (join.proto)
     case joinStatus
     /// JoinRequest → JoinResponse
     case join
@@ -348,38 +349,38 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// Each code is one way in which a caller can react.
+/// Error codes, grouped by how a caller should react.
 public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     case none
-    /// The frame layer: the connection ends.
+    /// Framing errors: the connection ends.
     case badMagic
     /// another major version of the framing
     case badVersion
-    /// damaged on its way: connect again
+    /// corrupted in transit: reconnect
     case badChecksum
     /// a body over the receiver's maximum_frame
     case frameTooLarge
-    /// what "WHAT BELONGS WHERE" refuses
+    /// a violation of "FRAME RULES"
     case badFrame
     /// more STREAM bytes than there was credit for
     case creditOverrun
-    /// a required feature bit that the receiver does not know
+    /// a required feature bit that the receiver does not support
     case unknownFeature
     /// the receiver belongs to another cluster
     case clusterMismatch
     /// the receiver is another member
     case memberMismatch
-    /// Between members, in a GOAWAY: calling again will not help.
+    /// Between members, in a GOAWAY: do not reconnect.
     case memberRemoved
-    /// the caller's data is not the data that this member had
+    /// the caller no longer has the data that this member had
     case identityLost
-    /// another process that is alive says it is this member
+    /// another running process claims to be this member
     case identityTaken
-    /// The request is wrong: sending it again will not help.
+    /// Invalid requests: do not retry.
     case unknownMethod
-    /// the body is not the message of its frame: see "MESSAGES"
+    /// the body does not parse as the frame's message: see "MESSAGES"
     case badMessage
-    /// parsed, but a value is out of range; the message names it
+    /// a value is out of range; the message names it
     case invalidArgument
     case keyEmpty
     /// over 4,096 bytes
@@ -387,11 +388,11 @@ public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     /// over 1 MiB
     case valueTooLarge
     case leaseNotFound
-    /// the id asked for is taken
+    /// the requested id is taken
     case leaseExists
-    /// the revision asked for is older than compacted_revision
+    /// the requested revision is older than compacted_revision
     case compacted
-    /// the revision asked for has not been written yet
+    /// the requested revision does not exist yet
     case futureRevision
     /// ignore_value or ignore_lease on a key that does not exist
     case keyNotFound
@@ -400,17 +401,17 @@ public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     case duplicateKey
     case memberNotFound
     case memberExists
-    /// a change of members that could leave the cluster without a majority
+    /// a membership change that could lose quorum
     case quorumAtRisk
-    /// not for this caller
+    /// permission denied
     case notPermitted
-    /// the caller did not say who it is, or not truly
+    /// missing or invalid credentials
     case unauthenticated
-    /// the session of a client has ended: what it did before is done
+    /// the session has expired or was closed; its earlier writes stand
     case sessionNotFound
-    /// the answer to this sequence was given up by the client itself
+    /// the client has already acknowledged the response to this sequence
     case sequencePassed
-    /// the lock or the leadership is not held, or no longer
+    /// the caller does not hold the lock or the leadership
     case notHeld
     case userNotFound
     case userExists
@@ -418,28 +419,28 @@ public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     case roleExists
     /// the quota of a user or of a prefix
     case quotaExceeded
-    /// kept for later: failures of the tree are answers, see tree.proto
+    /// reserved: tree failures are responses, see tree.proto
     case treeFailed
-    /// not until every member runs a program that knows this
+    /// not available until every member runs a version that supports it
     case versionTooLow
-    /// The request is right, but not now: try again, here or at another member.
+    /// Transient errors: retry, at this or another member.
     case notLeader
     case noLeader
     /// outcome unknown for writes
     case deadlineExceeded
-    /// retry_after_ms tells when
+    /// retry after retry_after_ms
     case overloaded
     /// the disk is full: reads, deletes and compaction still work
     case noSpace
-    /// this member stops: try another
+    /// this member is stopping: try another
     case shuttingDown
-    /// another change of members is under way
+    /// another membership change is in progress
     case membershipBusy
-    /// The call ended on request.
+    /// The caller cancelled the call.
     case cancelled
-    /// The write may or may not have happened: the leader changed while it was on its way.
+    /// The write may or may not have been executed: the leader changed while it was in flight.
     case outcomeUnknown
-    /// A fault of the server's own, named in the message.
+    /// An internal server error, described in the message.
     case `internal`
     /// A number that this version has no name for.
     case unrecognized(Int32)
@@ -559,34 +560,32 @@ public enum ErrorCode: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// Who is calling, and what it can do. Sent once by each side.
+/// The sender's identity and capabilities. Sent once by each side.
 package struct Hello: WireMessage {
-    /// Features that the other side must know or part. Bit 0: the caller is a member of a cluster
-    /// at
-    /// version 2 or later (raft.proto).
+    /// Features that the peer must support, or else close the connection. Bit 0: the caller is a
+    /// member of a cluster at version 2 or later (raft.proto).
     package var requiredFeatures: UInt64
-    /// Features that may be used where both sides have the bit.
+    /// Features that may be used if both sides set the bit.
     package var optionalFeatures: UInt64
-    /// The longest body this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
+    /// The largest body that this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
     package var maximumFrame: UInt32
-    /// Bytes of STREAM body that the other side may send on each call before credit is given. With
-    /// 0
-    /// in either account nothing is streamed until a CREDIT frame.
+    /// The initial window of each call, in bytes of STREAM body. If either window is 0, nothing is
+    /// streamed until a CREDIT frame.
     package var streamCredit: UInt32
-    /// The same for all calls of the connection together.
+    /// The initial window of the connection, shared by all calls.
     package var connectionCredit: UInt32
-    /// The cluster this side belongs to or wants; 0 when it does not care. A mismatch between two
-    /// non-zero values is refused with CLUSTER_MISMATCH.
+    /// The cluster that this side belongs to or expects; 0 for any. Two different non-zero values
+    /// fail with CLUSTER_MISMATCH.
     package var clusterID: UInt64
-    /// The member that is calling; 0 for clients.
+    /// The sender's member id; 0 for clients.
     package var memberID: UInt64
-    /// The member that the caller believes it is calling; 0 when it does not care. A member that is
-    /// called by another's id refuses with MEMBER_MISMATCH.
+    /// The member that the caller expects to reach; 0 for any. Another member rejects the
+    /// connection with MEMBER_MISMATCH.
     package var targetID: UInt64
     /// Program and version, for logs: "martlet/0.2.0".
     package var software: String
-    /// Of a member: drawn at each start. Two that are alive with one member_id are told apart by
-    /// it.
+    /// A random id that a member chooses at each start. It distinguishes two running processes with
+    /// the same member_id.
     package var incarnation: UInt64
 
     package init() { self.init(requiredFeatures: 0) }
@@ -660,7 +659,7 @@ extension Hello: @unsafe Packed {
     }
 }
 
-/// More bytes of STREAM body may be sent.
+/// Allows the peer to send more bytes of STREAM body.
 package struct Credit: WireMessage {
     package var bytes: UInt32
 
@@ -697,12 +696,12 @@ extension Credit: @unsafe Packed {
     }
 }
 
-/// No new call is taken on this connection.
+/// No new calls are accepted on this connection.
 package struct Goaway: WireMessage {
     package var code: ErrorCode
-    /// For people, one line.
+    /// Human-readable, one line.
     package var message: String
-    /// Calls above this number were not looked at.
+    /// Calls above this number were not processed.
     package var lastStream: UInt32
 
     package init() { self.init(code: ErrorCode(rawValue: 0)) }
@@ -749,15 +748,14 @@ extension Goaway: @unsafe Packed {
 /// Why a call or a connection ended.
 package struct WireError: WireMessage {
     package var code: ErrorCode
-    /// For people: what failed, on what, why, and what to do. One line.
+    /// Human-readable, one line: what failed, on what, why, and what to do.
     package var message: String
     /// With NOT_LEADER.
     package var leaderID: UInt64
     package var leaderAddress: String
     /// With OVERLOADED and NO_LEADER.
     package var retryAfterMs: UInt32
-    /// With COMPACTED: the oldest revision that can still be asked for. With FUTURE_REVISION: the
-    /// newest.
+    /// With COMPACTED: the oldest available revision. With FUTURE_REVISION: the latest.
     package var revision: Int64
 
     package init() { self.init(code: ErrorCode(rawValue: 0)) }
