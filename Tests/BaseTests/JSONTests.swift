@@ -21,18 +21,18 @@ import Testing
     }
 
     @Test(arguments: [
-        ("", "it ends where a value should be", 1), ("[1", "a ',' or ']' is missing", 3),
-        ("{\"a\" 1}", "a ':' is missing", 6), ("{a:1}", "a name in quotes is missing", 2),
-        ("{\"a\":1,}", "a name in quotes is missing", 8), ("[1,]", "this is no value", 4),
-        ("01", "a number begins with 0", 3), ("1.", "a digit is missing", 3),
-        ("1e", "a digit is missing", 3), ("-", "this is no value", 1),
-        ("nul", "this is no value", 1), ("\"a", "a text has no end", 3),
+        ("", "unexpected end of input", 1), ("[1", "expected ',' or ']'", 3),
+        ("{\"a\" 1}", "expected ':'", 6), ("{a:1}", "expected a quoted name", 2),
+        ("{\"a\":1,}", "expected a quoted name", 8), ("[1,]", "expected a value", 4),
+        ("01", "a number has a leading zero", 3), ("1.", "expected a digit", 3),
+        ("1e", "expected a digit", 3), ("-", "expected a value", 1),
+        ("nul", "expected a value", 1), ("\"a", "unterminated string", 3),
         ("\"\n\"", "a control character is not escaped", 2),
-        ("\"\\x\"", "there is no such escape", 3),
-        ("\"\\u12\"", "four hexadecimal digits are missing", 6),
+        ("\"\\x\"", "invalid escape sequence", 3),
+        ("\"\\u12\"", "expected four hexadecimal digits", 6),
         ("\"\\ud83d\"", "half of a surrogate pair is missing", 8),
         ("\"\\udc26\"", "half of a surrogate pair is missing", 8),
-        ("1 2", "there is more after the value", 3),
+        ("1 2", "unexpected data after the value", 3),
     ])
     func mistakesAreNamedWithTheirPlace(text: String, what: String, at: Int) {
         #expect(throws: JSON.Fault(what: what, at: at)) { try JSON(parsing: Array(text.utf8)) }

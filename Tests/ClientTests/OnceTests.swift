@@ -5,14 +5,14 @@ import Wire
 
 @testable import Client
 
-/// A store of sessions, as far as a client can see it: it carries out each number once.
+/// A fake store with sessions, which executes each sequence number once.
 private final class Kitchen {
     var done: [Int64: [UInt8]] = [:]
     var session: Int64?
     var opened = 0
     var executed = 0
     var acknowledged: [Int64] = []
-    /// Called with each ONCE before it is answered; true when it took care of the answer itself.
+    /// Called for each ONCE request. Returns true if it has handled the response.
     var before: (FakeMember.Request) -> Bool = { _ in false }
 
     func serve(_ request: FakeMember.Request) {

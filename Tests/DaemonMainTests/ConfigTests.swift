@@ -58,9 +58,10 @@ private func parse(_ text: String, _ commandLine: [String] = []) throws -> Sampl
     }
 
     @Test(arguments: [
-        ("\nmachin = m1", ":2: 'machin' is not known"), ("rebalance = maybe", ":1: 'rebalance' is"),
-        ("\n\ncount = many", ":3: "), ("config = other", ":1: 'config' is not known"),
-        ("count = 1\ncount = 2", ":2: 'count' is set already"),
+        ("\nmachin = m1", ":2: unknown key 'machin'"),
+        ("rebalance = maybe", ":1: 'rebalance' must be"),
+        ("\n\ncount = many", ":3: "), ("config = other", ":1: unknown key 'config'"),
+        ("count = 1\ncount = 2", ":2: 'count' is already set"),
     ])
     func errorsNameTheLine(text: String, message: String) throws {
         let error = try #require(throws: ValidationError.self) { try parse(text) }

@@ -4,7 +4,7 @@ import EventLoop
 import Glibc
 import Testing
 
-/// A datagram socket that somebody sends to, as systemd or the journal would have one.
+/// A datagram socket that stands in for systemd's or the journal's.
 final class Mailbox {
     let path: String
     private let descriptor: Int32
@@ -41,7 +41,7 @@ final class Mailbox {
     var text: String? { next().map { String(decoding: $0, as: UTF8.self) } }
 }
 
-/// A pipe whose far end tells what was written.
+/// A pipe that captures what is written to it.
 final class Paper {
     let near: Int32
     private let far: Int32

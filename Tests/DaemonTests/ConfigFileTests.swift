@@ -45,22 +45,22 @@ struct ConfigFileTests {
     }
 
     @Test(arguments: [
-        ("data", "store.conf:1: write 'key = value'"),
-        ("\n\n= x", "store.conf:3: '' is not a key: small letters, digits and '-'"),
-        ("Data = x", "store.conf:1: 'Data' is not a key: small letters, digits and '-'"),
+        ("data", "store.conf:1: expected 'key = value'"),
+        ("\n\n= x", "store.conf:3: invalid key ''; use lower-case letters, digits and '-'"),
+        ("Data = x", "store.conf:1: invalid key 'Data'; use lower-case letters, digits and '-'"),
         ("data =", "store.conf:1: 'data' has no value"),
         ("data = # x", "store.conf:1: 'data' has no value"),
         ("data = \"\"", "store.conf:1: 'data' has no value"),
         ("data = \"x", "store.conf:1: the closing quote is missing"),
-        ("data = \"x\" y", "store.conf:1: 'y' stands after the closing quote"),
-        ("data = \"\\n\"", "store.conf:1: after '\\' only '\"' or '\\' can stand"),
-        ("data = a\u{1B}b", "store.conf:1: a control character does not belong here"),
-        ("haertbeat = 1s", "store.conf:1: 'haertbeat' is not known; did you mean 'heartbeat'?"),
-        ("colour = red", "store.conf:1: 'colour' is not known"),
-        ("data = a\ndata = b", "store.conf:2: 'data' is set already, in line 1"),
+        ("data = \"x\" y", "store.conf:1: unexpected 'y' after the closing quote"),
+        ("data = \"\\n\"", "store.conf:1: invalid escape; '\\' must be followed by '\"' or '\\'"),
+        ("data = a\u{1B}b", "store.conf:1: the line contains a control character"),
+        ("haertbeat = 1s", "store.conf:1: unknown key 'haertbeat'; did you mean 'heartbeat'?"),
+        ("colour = red", "store.conf:1: unknown key 'colour'"),
+        ("data = a\ndata = b", "store.conf:2: 'data' is already set in line 1"),
         (
             "data = " + String(repeating: "x", count: Limits.configLine),
-            "store.conf:1: a line has at most \(Limits.configLine) bytes"
+            "store.conf:1: the line is longer than \(Limits.configLine) bytes"
         ),
     ]) func aMistakeIsNamedWithItsLine(text: String, fault: String) {
         #expect(faults(text) == [fault])
@@ -71,7 +71,7 @@ struct ConfigFileTests {
         let many = String(repeating: "x\n", count: 1_000)
         #expect(faults(many).count == Limits.configFaults)
         let long = String(repeating: "\n", count: Limits.configFile + 1)
-        #expect(faults(long) == ["store.conf: longer than \(Limits.configFile) bytes"])
+        #expect(faults(long) == ["store.conf: the file is larger than \(Limits.configFile) bytes"])
     }
 
     @Test func bytesThatAreNoTextAreNamed() {
@@ -88,7 +88,7 @@ struct ConfigFileTests {
         }
         #expect(
             fault?.description
-                == "store.conf:2: 'heartbeat' is 'soon', and must be a time such as '5s'")
+                == "store.conf:2: 'heartbeat' must be a time such as '5s', not 'soon'")
     }
 
     @Test func filesAreLoadedOrTheReasonIsGiven() throws {
@@ -96,7 +96,7 @@ struct ConfigFileTests {
         let missing = #expect(throws: ConfigFile.Faults.self) {
             try ConfigFile.load(path, keys: keys)
         }
-        #expect(missing?.description == "\(path): cannot read it: No such file or directory")
+        #expect(missing?.description == "\(path): cannot read the file: No such file or directory")
         let text = Array("name = m1\n".utf8)
         let descriptor = creat(path, 0o600)
         _ = write(descriptor, text, text.count)

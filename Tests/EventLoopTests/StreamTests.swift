@@ -292,7 +292,7 @@ struct ListenerTests {
             #expect(
                 failure?.description
                     == "cannot listen on \(first.address): address in use; "
-                    + "stop the program that has it or choose another")
+                    + "stop the program that uses it, or choose another")
         }
     }
 
@@ -321,7 +321,7 @@ struct ListenerTests {
                 Issue.record()
                 return
             }
-            #expect(failure.description == "cannot connect to \(address): nobody listens there")
+            #expect(failure.description == "cannot connect to \(address): connection refused")
         }
     }
 
@@ -454,7 +454,7 @@ struct UnixListenerTests {
                 try Listener.open(on: loop, .unix(place + "/door")) { _ in }
             }
             #expect(failure?.reason == .noFolder(place))
-            #expect(failure?.description.contains("make it, or choose another") == true)
+            #expect(failure?.description.contains("create it, or choose another") == true)
         }
     }
 

@@ -47,10 +47,10 @@ import Testing
         let silent = door.address
         #expect(
             try fetch("http://\(silent)/", limit: .milliseconds(50))
-                == .failure(.init(message: "it did not answer in time")))
+                == .failure(.init(message: "timed out")))
         door.close()
         #expect(
-            try fetch("http://\(silent)/") == .failure(.init(message: "nobody listens there")))
+            try fetch("http://\(silent)/") == .failure(.init(message: "connection refused")))
         end()
     }
 }

@@ -3,7 +3,7 @@ import EventLoop
 import HTTP
 import Testing
 
-/// A server and people who call it, on one loop.
+/// A server and its clients on one loop.
 private final class House {
     let loop = Loop()
     var server: Server?
@@ -49,7 +49,7 @@ private final class House {
         #expect(held, "it did not happen", sourceLocation: location)
     }
 
-    /// All that comes until the server hangs up.
+    /// Everything that the server sends before it closes the connection.
     func answer(_ text: String) throws -> String {
         let caller = try call(text)
         turn { caller.hasEnded }
@@ -165,7 +165,7 @@ private final class Caller {
             "PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: \(size)\r\n\r\n"
                 + String(repeating: "x", count: size))
         #expect(answer.hasPrefix("HTTP/1.1 413 "))
-        #expect(answer.contains("the body is longer than \(HTTP.Limits.body) bytes"))
+        #expect(answer.contains("the request body is larger than \(HTTP.Limits.body) bytes"))
     }
 
     /// Shapes that one server reads in one way and the next in another, and what is no HTTP at all.

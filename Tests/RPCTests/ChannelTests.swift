@@ -108,7 +108,7 @@ struct ChannelTests {
             loop.turn { lost.isOver }
             #expect(lost.failure?.cause == .disconnected && lost.failure!.mayHaveRun)
             #expect(
-                downs == ["lost the connection to \(echo.address): the other side closed it"])
+                downs == ["lost the connection to \(echo.address): closed by the peer"])
             loop.turn { channel.isUp }
             let again = channel.call(.put, "again")
             loop.turn { again.isOver }
@@ -133,7 +133,7 @@ struct ChannelTests {
             let waiting = patient.call(.put, "at last")
             let limited = patient.call(.put, timeout: .milliseconds(1))
             loop.turn { first.isOver && limited.isOver }
-            #expect(first.failure?.message == "cannot connect to \(address): nobody listens there")
+            #expect(first.failure?.message == "cannot connect to \(address): connection refused")
             #expect(!first.failure!.mayHaveRun && !limited.failure!.mayHaveRun)
             let second = hasty.call(.put)
             loop.turn { second.isOver }
@@ -179,7 +179,7 @@ struct ChannelTests {
             let open = channel.call(.status)
             loop.turn { echo.waiting.count == 1 }
             channel.close()
-            #expect(open.failure?.message == "the channel to \(echo.address) was closed")
+            #expect(open.failure?.message == "the connection to \(echo.address) was closed")
             let late = channel.call(.put)
             loop.turn { late.isOver && echo.closed.count == 1 }
             #expect(late.failure?.cause == .disconnected)

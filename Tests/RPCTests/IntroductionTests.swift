@@ -6,7 +6,7 @@ import Wire
 
 /// Calls wait until the other side has answered who is calling.
 struct IntroductionTests {
-    /// A server that answers the first call as it is told, and echoes all others.
+    /// A server that gives a configured response to the first call, and echoes all others.
     private final class Doorman {
         let server: Server
         var verdict: ErrorCode

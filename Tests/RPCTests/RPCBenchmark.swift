@@ -77,7 +77,7 @@ private struct Cost: Sendable {
     }
 }
 
-/// What the two threads tell one another.
+/// The state shared by the two threads.
 private final class Desk: Sendable {
     private let place = Mutex<Address?>(nil)
     private let bell = Mutex<Wakeup.Sender?>(nil)

@@ -113,9 +113,9 @@ struct SecureTests {
             loop.turn { call.isOver && !echo.closed.isEmpty }
             #expect(
                 call.failure?.message
-                    == "cannot connect to \(echo.address): the other side says: this address wants "
-                    + "TLS; name the authority (--ca or MARTLET_CA; members: --peer-ca-file) and, "
-                    + "where it is asked for, a certificate of your own")
+                    == "cannot connect to \(echo.address): the peer reports: this address requires "
+                    + "TLS; set the CA (--ca or MARTLET_CA; members: --peer-ca-file) and, "
+                    + "if required, a client certificate")
             #expect(call.failure?.mayHaveRun == false)
             #expect(echo.closed[0] == .insecure(.plainMartlet) && echo.seen.isEmpty)
             channel.close()
@@ -131,9 +131,9 @@ struct SecureTests {
             loop.turn { call.isOver && !echo.closed.isEmpty }
             #expect(
                 call.failure?.message
-                    == "cannot connect to \(echo.address): the other side speaks without TLS, and "
-                    + "this side with it; give both TLS, or neither")
-            #expect(echo.closed[0].description.contains("this is TLS, and this address speaks"))
+                    == "cannot connect to \(echo.address): the peer does not use TLS; "
+                    + "enable TLS on both sides or on neither")
+            #expect(echo.closed[0].description.contains("this address does not use TLS"))
             channel.close()
             echo.server.close()
         }
@@ -151,12 +151,12 @@ struct SecureTests {
         Refusal(
             testDescription: "expired",
             client: { try $0.papery.keyring(.client("alice"), expired: true) },
-            caller: "the other side says that our certificate has expired",
+            caller: "the peer reports that our certificate has expired",
             callee: "its certificate has expired"),
         Refusal(
             testDescription: "none", client: { try $0.papery.keyring(nil) },
-            caller: "the other side wants a certificate, and we gave none",
-            callee: "it gave no certificate, and one is wanted here"),
+            caller: "the peer requires a client certificate, and none was sent",
+            callee: "it sent no client certificate, and one is required"),
         Refusal(
             testDescription: "other authority",
             client: { tests in
@@ -165,11 +165,11 @@ struct SecureTests {
                     try Context(
                         papers: other.issuer.issue(.client("alice"), other.valid),
                         authorities: [tests.papery.issuer.certificate]))
-            }, caller: "the other side does not trust the authority of our certificate",
-            callee: "its certificate is from an authority that is not trusted here"),
+            }, caller: "the peer does not trust the CA of our certificate",
+            callee: "its certificate is signed by an unknown CA"),
         Refusal(
             testDescription: "no member", client: { try $0.papery.client() },
-            caller: "the other side does not accept our certificate",
+            caller: "the peer rejected our certificate",
             callee: "its certificate is for 'alice', not for a member", welcoming: .anyMember),
     ]
 
@@ -290,7 +290,7 @@ struct SecureTests {
             let calls = [old.call(.put, "2"), refused.call(.put, "3"), welcome.call(.put, "4")]
             loop.turn { calls.allSatisfy { $0.isOver } }
             #expect(calls[0].text == "2" && calls[2].text == "4")
-            #expect(calls[1].failure?.message.contains("not trusted here") == true)
+            #expect(calls[1].failure?.message.contains("unknown CA") == true)
             for channel in [old, refused, welcome] { channel.close() }
             echo.server.close()
         }

@@ -47,7 +47,7 @@ struct PapersTests {
 
     @Test func aLeafIsNoAuthority() {
         let leaf = town.papers(.server("s", addresses: ["s"]))
-        #expect(throws: PaperFault.unfit("it is no authority's certificate")) {
+        #expect(throws: PaperFault.unfit("not a CA certificate")) {
             try Issuer(certificate: leaf.certificate, key: leaf.key)
         }
     }

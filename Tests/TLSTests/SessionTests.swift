@@ -208,7 +208,7 @@ struct SessionTests {
         let foreign = elsewhere.papers(.client("x"))
         let list = try elsewhere.issuer.revoke(foreign.certificate, in: nil, at: Town.now)
         #expect(throws: PaperFault.self) { try town.context(nil, revoked: [list]) }
-        #expect(throws: PaperFault.unfit("another authority made it")) {
+        #expect(throws: PaperFault.unfit("issued by another CA")) {
             try town.issuer.revoke(foreign.certificate, in: nil, at: Town.now)
         }
     }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import TLS
 
-/// An authority and whoever it vouches for, valid from a day ago for a year unless told otherwise.
+/// A CA for tests. By default its certificates are valid from yesterday for a year.
 struct Town {
     static let day: Int64 = 86_400
     /// Seconds since 1970, now.
@@ -28,7 +28,7 @@ struct Town {
     }
 }
 
-/// Two who talk, and the wire between them.
+/// A client and a server session, connected in memory.
 final class Talk {
     var caller: TLS::Session
     var callee: TLS::Session
@@ -45,7 +45,7 @@ final class Talk {
         callee = TLS::Session(answering: welcoming, server)
     }
 
-    /// Carries what there is, in pieces of at most `size`, until nobody says anything.
+    /// Transfers pending bytes in pieces of at most `size`, until both sides are idle.
     func carry(pieces size: Int = .max) {
         while !toCallee.isEmpty || !toCaller.isEmpty {
             let forth = toCallee

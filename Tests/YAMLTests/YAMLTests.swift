@@ -17,18 +17,18 @@ import YAML
     }
 
     @Test(arguments: [
-        ("a: 1\nb: 2\na: 3\n", "line 3: 'a' stands here twice, first in line 1"),
-        ("a: *b\n", "line 1: '*b' stands for nothing that came before"),
+        ("a: 1\nb: 2\na: 3\n", "line 3: duplicate key 'a'; it is already set in line 1"),
+        ("a: *b\n", "line 1: '*b' is an unknown alias"),
         (
             "a: !!binary aGk=\n",
-            "line 1: the tag 'tag:yaml.org,2002:binary' is not understood: leave it out"
+            "line 1: the tag 'tag:yaml.org,2002:binary' is not supported; remove it"
         ),
         (
             "x: &x {a: 1}\ny:\n  <<: *x\n",
-            "line 3: '<<' is not understood: write out what it brings in"
+            "line 3: the merge key '<<' is not supported; write out the merged keys"
         ),
-        ("[a]: 1\n", "line 1: a key is a text, not a list or a map"),
-        ("a: \"\\0\"\n", "line 1: a text holds a zero byte"),
+        ("[a]: 1\n", "line 1: a key must be a string, not a list or a map"),
+        ("a: \"\\0\"\n", "line 1: a string contains a zero byte"),
         ("a:\n\t- b\n", "line 2: found character that cannot start any token"),
     ])
     func whatIsWrongIsToldWithItsLine(_ text: String, _ complaint: String) {

@@ -1,7 +1,8 @@
-/// The words that every room shares: points in time, chance that can be replayed, checksums.
+/// Types shared by all targets: time, seeded random numbers, checksums, byte buffers, JSON and
+/// number formats.
 ///
-/// Nothing here looks at the machine. An `Instant` is handed in, never read; a `Chance` is seeded,
-/// never drawn from the system; a checksum depends on its bytes alone.
+/// Everything here is deterministic. An `Instant` is passed in, never read from a clock; a
+/// `Chance` is seeded by its caller; a checksum depends only on its input.
 ///
 /// Imports: `CChecksum`. Never: clocks, files, sockets, the system's randomness.
 

@@ -1,12 +1,12 @@
-/// Random numbers that can be replayed: xoshiro256** (Blackman and Vigna, 2018), seeded by a number
-/// and a name, so that a draw in one component never shifts those of another.
+/// A reproducible random number generator: xoshiro256** (Blackman and Vigna, 2018). It is seeded by
+/// a number and a name, so that drawing in one component does not affect another.
 package struct Chance: RandomNumberGenerator, Equatable, Sendable {
     private var a: UInt64
     private var b: UInt64
     private var c: UInt64
     private var d: UInt64
 
-    /// The sub-stream called `name` of the run with this seed.
+    /// The stream called `name` for this seed.
     package init(seed: UInt64, name: String) {
         var state = Hash64.of(Array(name.utf8), seed: seed)
         func next() -> UInt64 {
@@ -38,12 +38,12 @@ package struct Chance: RandomNumberGenerator, Equatable, Sendable {
         (word << count) | (word >> (64 - count))
     }
 
-    /// A whole number from 0 up to but not `limit`, which must be above 0.
+    /// A number in `0..<limit`. `limit` must be positive.
     package mutating func below(_ limit: UInt64) -> UInt64 {
         next().multipliedFullWidth(by: limit).high
     }
 
-    /// True in `parts` of a million draws.
+    /// True with a probability of `parts` in a million.
     package mutating func happens(perMillion parts: UInt64) -> Bool {
         below(1_000_000) < parts
     }

@@ -135,9 +135,10 @@ extension Glob.Fault: CustomStringConvertible {
         switch self {
         case .tooLong(let limit): "the pattern is longer than \(limit) bytes; use a shorter one"
         case .badSet(let at):
-            "the set that begins at byte \(at + 1) of the pattern has no end, or a range that runs "
-                + "backwards; write it as [a-z]"
-        case .danglingEscape: "the pattern ends with a lone '\\'; write '\\\\' for the byte itself"
+            "the character class at byte \(at + 1) of the pattern is unterminated or has a "
+                + "reversed range; write it as [a-z]"
+        case .danglingEscape:
+            "the pattern ends with a lone '\\'; write '\\\\' for a literal backslash"
         }
     }
 }

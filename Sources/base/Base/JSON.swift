@@ -126,7 +126,7 @@ struct JSONReader {
     mutating func document() throws(JSON.Fault) -> JSON {
         let value = try value(depth: 1)
         skipSpace()
-        guard at == bytes.count else { throw fault("there is more after the value") }
+        guard at == bytes.count else { throw fault("unexpected data after the value") }
         return value
     }
 
@@ -142,11 +142,11 @@ struct JSONReader {
 
     private mutating func value(depth: Int) throws(JSON.Fault) -> JSON {
         guard depth <= JSONReader.depth else {
-            throw fault("it nests deeper than \(JSONReader.depth)")
+            throw fault("nested deeper than \(JSONReader.depth) levels")
         }
         skipSpace()
         switch next {
-        case nil: throw fault("it ends where a value should be")
+        case nil: throw fault("unexpected end of input")
         case UInt8(ascii: "{"): return try object(depth)
         case UInt8(ascii: "["): return try array(depth)
         case UInt8(ascii: "\""): return .string(try string())
@@ -158,7 +158,7 @@ struct JSONReader {
     }
 
     private mutating func word(_ text: String, _ value: JSON) throws(JSON.Fault) -> JSON {
-        guard bytes[at...].starts(with: text.utf8) else { throw fault("this is no value") }
+        guard bytes[at...].starts(with: text.utf8) else { throw fault("expected a value") }
         at += text.utf8.count
         return value
     }
@@ -178,7 +178,7 @@ struct JSONReader {
             items.append(try value(depth: depth + 1))
             skipSpace()
             if take("]") { return .array(items) }
-            guard take(",") else { throw fault("a ',' or ']' is missing") }
+            guard take(",") else { throw fault("expected ',' or ']'") }
         }
     }
 
@@ -189,14 +189,14 @@ struct JSONReader {
         if take("}") { return .object(members) }
         while true {
             skipSpace()
-            guard next == UInt8(ascii: "\"") else { throw fault("a name in quotes is missing") }
+            guard next == UInt8(ascii: "\"") else { throw fault("expected a quoted name") }
             let name = try string()
             skipSpace()
-            guard take(":") else { throw fault("a ':' is missing") }
+            guard take(":") else { throw fault("expected ':'") }
             members.append(JSON.Member(name, try value(depth: depth + 1)))
             skipSpace()
             if take("}") { return .object(members) }
-            guard take(",") else { throw fault("a ',' or '}' is missing") }
+            guard take(",") else { throw fault("expected ',' or '}'") }
         }
     }
 
@@ -206,20 +206,20 @@ struct JSONReader {
         let first = at
         guard digits() > 0 else {
             at = start
-            throw fault("this is no value")
+            throw fault("expected a value")
         }
         guard at == first + 1 || bytes[first] != UInt8(ascii: "0") else {
-            throw fault("a number begins with 0")
+            throw fault("a number has a leading zero")
         }
         var isWhole = true
         if take(".") {
             isWhole = false
-            guard digits() > 0 else { throw fault("a digit is missing") }
+            guard digits() > 0 else { throw fault("expected a digit") }
         }
         if take("e") || take("E") {
             isWhole = false
             if !take("-") { _ = take("+") }
-            guard digits() > 0 else { throw fault("a digit is missing") }
+            guard digits() > 0 else { throw fault("expected a digit") }
         }
         let text = String(decoding: bytes[start..<at], as: UTF8.self)
         if isWhole, let number = Int64(text) { return .integer(number) }
@@ -244,18 +244,19 @@ struct JSONReader {
             if take("\"") { break }
             guard take("\\") else {
                 throw fault(
-                    next == nil ? "a text has no end" : "a control character is not escaped")
+                    next == nil ? "unterminated string" : "a control character is not escaped")
             }
             try escape(into: &text)
         }
         guard let string = String(validating: text, as: UTF8.self) else {
-            throw fault("a text is not UTF-8; write such bytes as base64 in \"key64\", \"value64\"")
+            throw fault(
+                "a string is not valid UTF-8; write such bytes as base64 in \"key64\", \"value64\"")
         }
         return string
     }
 
     private mutating func escape(into text: inout [UInt8]) throws(JSON.Fault) {
-        guard let letter = next else { throw fault("a text has no end") }
+        guard let letter = next else { throw fault("unterminated string") }
         at += 1
         switch letter {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): text.append(letter)
@@ -267,7 +268,7 @@ struct JSONReader {
         case UInt8(ascii: "u"): text.append(contentsOf: String(try scalar()).utf8)
         default:
             at -= 1
-            throw fault("there is no such escape")
+            throw fault("invalid escape sequence")
         }
     }
 
@@ -290,7 +291,7 @@ struct JSONReader {
         var number: UInt16 = 0
         for _ in 0..<4 {
             guard let byte = next, let digit = Hex.value(byte) else {
-                throw fault("four hexadecimal digits are missing")
+                throw fault("expected four hexadecimal digits")
             }
             number = number << 4 | UInt16(digit)
             at += 1

@@ -1,14 +1,12 @@
-/// Situations that are rare, counted where the code meets them.
+/// Counts coverage marks: rare code paths that a simulation should reach.
 ///
-/// Picture a birdwatcher's list: it says which birds there are, so that it also shows the ones that were
-/// never seen. Whoever simulates the store learns from it what the simulated worlds have never made.
-///
-/// Only a simulation counts. Elsewhere a mark costs one look at a word that never changes.
+/// Each target lists its marks in an enum, so a report can also show those that were never reached.
+/// Only simulations enable counting; otherwise a mark costs one load of a flag.
 public enum Marks {
     @usableFromInline nonisolated(unsafe) private(set) static var isCounting = false
     nonisolated(unsafe) private static var counts: [String: Int] = [:]
 
-    /// Begins to count, from nothing. For programs that do one thing at a time.
+    /// Resets the counts and enables counting. Not thread-safe.
     package static func count() {
         unsafe counts = [:]
         unsafe isCounting = true
@@ -27,10 +25,10 @@ public enum Marks {
     }
 }
 
-/// What each room lists as `Rare`: a name for the code, and words for people that nothing else has.
+/// A target's enum of coverage marks. Each raw value is a unique, human-readable description.
 public protocol Situation: CaseIterable, RawRepresentable<String>, Sendable {}
 
 extension Situation {
-    /// It is so here and now.
+    /// Records that this code path was reached.
     @inlinable public func mark() { Marks.note(self) }
 }

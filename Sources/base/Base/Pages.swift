@@ -1,5 +1,4 @@
-/// A list of plain values that grows by pages, so that growth moves nothing and an element is changed
-/// where it lies. A value: a copy shares the pages until one of the two changes something.
+/// An array of plain values that grows by pages, so that elements never move. It is copy-on-write.
 public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
     @usableFromInline var storage: Storage
     @usableFromInline var size = 0
@@ -12,7 +11,7 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
     @inlinable
     public var count: Int { size }
 
-    /// Bytes that the elements take.
+    /// The size of all elements in bytes.
     @inlinable
     public var byteCount: Int { size * MemoryLayout<Element>.stride }
 
@@ -39,14 +38,14 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         }
     }
 
-    /// Asks for an element, or a block, that will soon be read.
+    /// Prefetches `count` elements.
     @inlinable
     public func prefetch(_ index: Int, count: Int = 1) {
         precondition(index >= 0 && index < size, "no such element")
         unsafe prefetchMemory(storage.address(of: index), count * MemoryLayout<Element>.size)
     }
 
-    /// Adds a block: `count` copies of `element` that fit into what is left of a page.
+    /// Appends `count` copies of `element`, which must fit in the current page.
     @inlinable
     public mutating func append(repeating element: Element, count: Int) {
         makeUnique()
@@ -56,8 +55,8 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         unsafe storage.address(of: size - count).initialize(repeating: element, count: count)
     }
 
-    /// The `count` elements from `start` on. They must lie in one page: blocks of a power of two, up
-    /// to a page's size, at multiples of it always do.
+    /// The `count` elements from `start`. They must be in one page, which holds for
+    /// aligned blocks whose size is a power of two up to the page size.
     @inlinable
     @_lifetime(borrow self)
     public func block(at start: Int, count: Int) -> Swift.Span<Element> {
@@ -67,8 +66,8 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         return unsafe _overrideLifetime(span, borrowing: self)
     }
 
-    /// Puts `element` at `place` and what was in the `count` places from there one further; the last
-    /// of them falls out. All lie in one page.
+    /// Inserts `element` at `place` in a block of `count` elements, dropping the block's
+    /// last element. The block must be in one page.
     @inlinable
     public mutating func shift(_ element: Element, at place: Int, count: Int) {
         check(place, count)
@@ -85,7 +84,7 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
             start >> Storage.shift == (start + count - 1) >> Storage.shift, "block over two pages")
     }
 
-    /// Forgets all elements but keeps room for the next ones.
+    /// Removes all elements and keeps one page.
     @inlinable
     public mutating func removeAll() {
         size = 0
@@ -102,7 +101,7 @@ public struct Pages<Element: BitwiseCopyable & Sendable>: Sendable {
         storage = Storage(copying: storage, size)
     }
 
-    /// The pages: memory that never moves while any copy lives.
+    /// The pages, which do not move while any copy is alive.
     @safe @usableFromInline
     final class Storage: @unchecked Sendable {
         @usableFromInline var pages: [UnsafeMutablePointer<Element>] = unsafe []

@@ -1,7 +1,8 @@
-/// Bytes that are only ever added, as in an `Arena`; but those that lie in an array that was lent are not
-/// copied: the array is kept instead. For arrays that somebody else holds as long anyway.
+/// An append-only byte store like `Arena` that avoids copying: for bytes inside an array passed
+/// to `lend`, it retains the array instead. Use it for arrays that are kept alive anyway.
 public struct Shelf: Sendable {
-    /// Where a piece begins: twice its address and one if it is in an array, else twice its steps in the arena.
+    /// The location of a slice: its address times two plus one if it is in a retained array,
+    /// otherwise its arena offset times two.
     public struct Place: Sendable, BitwiseCopyable {
         @usableFromInline let word: UInt
 
@@ -11,19 +12,19 @@ public struct Shelf: Sendable {
     }
 
     @usableFromInline var arena = Arena()
-    /// An array's elements stay where they are while somebody holds it who does not change it.
+    /// An array's elements do not move while it is retained and not mutated.
     private var kept: [[UInt8]] = []
-    /// The one that was lent last, until it is kept; and the addresses of its bytes.
+    /// The array last passed to `lend`, until it is retained, and its address range.
     private var lent: [UInt8]?
     private var addresses: Range<UInt> = 0..<0
     private var lentCount = 0
 
     public init() {}
 
-    /// Bytes of all pieces, wherever they are, each rounded up to eight.
+    /// The total size of all slices, each rounded up to eight bytes.
     public var count: Int { arena.count + lentCount }
 
-    /// Until the next one is lent, pieces of this array are left in it.
+    /// Until the next call, slices of this array are referenced instead of copied.
     public mutating func lend(_ array: [UInt8]) {
         lent = array
         addresses = Shelf.addresses(of: array.span)
@@ -39,7 +40,7 @@ public struct Shelf: Sendable {
         return Place(word: piece.lowerBound << 1 | 1)
     }
 
-    /// The `count` bytes at `place`, which were put there.
+    /// The `count` bytes that were appended at `place`.
     @inlinable
     @_lifetime(borrow self)
     public func bytes(at place: Place, count: Int) -> Swift.Span<UInt8> {
@@ -48,13 +49,13 @@ public struct Shelf: Sendable {
         return unsafe _overrideLifetime(Swift.Span(_unsafeElements: piece), borrowing: self)
     }
 
-    /// Asks for the `count` bytes at `place`, which will soon be read.
+    /// Prefetches the `count` bytes at `place`.
     public func prefetch(_ place: Place, count: Int) {
         guard place.isLent else { return arena.prefetch(place.offset, count: count) }
         if let start = unsafe place.start { unsafe prefetchMemory(start, count) }
     }
 
-    /// Forgets all pieces and arrays.
+    /// Removes all slices and releases the arrays.
     public mutating func removeAll() {
         arena.removeAll()
         kept.removeAll()

@@ -112,13 +112,13 @@ extension Address {
 extension Address.Fault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .empty: "the address is empty; write 'host:port', '[v6]:port' or 'unix:/path'"
-        case .noPort: "the address has no port; write 'host:port'"
-        case .badPort(let text): "'\(text)' is not a port; write a number from 0 to 65535"
-        case .noHost: "the address has no host; write 'host:port'"
-        case .badHost(let text): "'\(text)' is not a host; write an IPv6 address in brackets"
-        case .noPath: "the address has no path; write 'unix:/path'"
-        case .pathTooLong(let limit): "the path of a unix socket has at most \(limit) bytes"
+        case .empty: "the address is empty; use 'host:port', '[v6]:port' or 'unix:/path'"
+        case .noPort: "the address has no port; use 'host:port'"
+        case .badPort(let text): "'\(text)' is not a valid port; use a number from 0 to 65535"
+        case .noHost: "the address has no host; use 'host:port'"
+        case .badHost(let text): "'\(text)' is not a valid host; put an IPv6 address in brackets"
+        case .noPath: "the address has no path; use 'unix:/path'"
+        case .pathTooLong(let limit): "the unix socket path is longer than \(limit) bytes"
         case .openBracket: "the address has '[' without ']'"
         }
     }

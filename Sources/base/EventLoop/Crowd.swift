@@ -1,10 +1,10 @@
 internal import Glibc
 internal import Synchronization
 
-/// What many streams have to say at the end of one turn, written out by two threads.
+/// Writes the output of many streams at the end of a turn, on two threads.
 ///
-/// Picture two who hand out leaflets from one pile, and take a few at a time until none is left. Who comes
-/// late finds nothing to do, and nobody waits for him.
+/// Both threads take small batches from a shared array until it is empty. If the helper thread
+/// starts late, it finds no work, and the loop does not wait for it.
 @safe final class Crowd: @unchecked Sendable {
     private struct Leaflet {
         let descriptor: Int32
@@ -13,18 +13,19 @@ internal import Synchronization
         var written = 0
     }
 
-    /// Each is touched by the one who took it, until all are done.
+    /// Until all are done, each element is accessed only by the thread that took it.
     private let pile: UnsafeMutableBufferPointer<Leaflet>
     private let next = Atomic(0)
     private let done = Atomic(0)
 
-    /// For each of `streams` as much as the kernel takes at once. What is left they write as ever.
+    /// Writes as much of each stream's output as the kernel accepts. The streams write the rest as
+    /// usual.
     static func write(for streams: [Stream], with helper: Worker<Void>) {
         let ready = streams.filter(\.mayWriteAtOnce)
         let crowd = Crowd(ready)
         helper.perform({ _ in crowd.work() }, then: {})
         crowd.work()
-        // The other has a few in hand at most.
+        // The helper has at most one batch left.
         while crowd.done.load(ordering: .acquiring) < ready.count { sched_yield() }
         for (place, stream) in ready.enumerated() {
             stream.taken += unsafe crowd.pile[place].written
@@ -65,7 +66,7 @@ internal import Synchronization
 }
 
 extension Stream {
-    /// Nothing stands between what was sent and the kernel.
+    /// The output can be written directly to the socket.
     fileprivate var mayWriteAtOnce: Bool {
         !isClosed && !hasFailed && inFlight == 0 && seal == nil && taken < out.count
     }

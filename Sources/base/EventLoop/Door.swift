@@ -1,10 +1,10 @@
 internal import CUV
 internal import Glibc
 
-/// A door whose visitors are served by a library with ways of its own: it hands on bare descriptors,
-/// which then belong to whoever takes them.
+/// A listener that hands over accepted connections as raw descriptors, which the receiver then
+/// owns. `Listener` yields streams instead.
 package final class Door {
-    /// Where it listens; with the real port if 0 was asked for.
+    /// The bound address, with the actual port if 0 was requested.
     package private(set) var address: Address
     private let loop: Loop
     private let descriptor: Int32
@@ -12,8 +12,9 @@ package final class Door {
     private var pause: Timer?
     private let onVisitor: (Int32) -> Void
 
-    /// Listens on `address`. Of a name's addresses the first is taken; a unix socket that nobody
-    /// answers any more is replaced, and only our own user comes in there, unless `access` says who else.
+    /// Listens on `address`; for a host name, on its first address. A stale unix socket
+    /// is replaced. Only this user may connect to a unix socket, unless `access` is
+    /// given.
     package static func open(
         on loop: Loop, _ address: Address, for access: Listener.Access? = nil,
         onVisitor: @escaping (Int32) -> Void
@@ -31,11 +32,10 @@ package final class Door {
         }
     }
 
-    /// A socket that has an address but nobody behind it yet: for `adopt`, here or in another process.
-    /// It belongs to the caller.
+    /// Returns a listening socket for `adopt`, in this or another process. The caller owns it.
     package static func reserve(_ address: Address) throws(LoopFailure) -> Int32 {
         let descriptor = try bound(address)
-        // Whoever comes before it is adopted waits in the queue.
+        // Connections wait in the backlog until the socket is adopted.
         guard Glibc.listen(descriptor, Limits.backlog) == 0 else {
             let code = errno
             Glibc.close(descriptor)
@@ -44,8 +44,8 @@ package final class Door {
         return descriptor
     }
 
-    /// Listens on a socket that somebody else has bound, as socket activation does, or which is in
-    /// another network namespace.
+    /// Listens on a socket that is already bound, such as by socket activation or in another
+    /// network namespace.
     package static func adopt(
         on loop: Loop, descriptor: Int32, onVisitor: @escaping (Int32) -> Void
     ) throws(LoopFailure) -> Door {
@@ -88,7 +88,7 @@ package final class Door {
         }
     }
 
-    /// There are no descriptors left: those who wait stay in the queue for a moment.
+    /// Out of descriptors: leaves connections in the backlog for a moment.
     private func rest() {
         readiness?.close()
         readiness = nil

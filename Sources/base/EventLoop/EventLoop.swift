@@ -1,17 +1,18 @@
-/// One thread that waits for everything at once: sockets, timers, signals, children, its workers.
+/// A single-threaded event loop on libuv: sockets, timers, signals, child processes and worker
+/// threads.
 ///
-/// Picture a night porter with a switchboard. He sleeps until a lamp lights, deals with every lamp
-/// that is lit, writes down what is to be sent, and only then goes round the pigeonholes once,
-/// taking each guest all their letters in one walk. A porter who ran upstairs for every single
-/// letter would be ten times slower; that is measured, and so `Stream.send` only ever writes down.
+/// Entry points: `Loop`, `Stream`, `Listener`, `Connect`, `Timer`, `Child` and `Worker`. A
+/// "turn" is one iteration of the loop. `Stream.send` buffers its output, and the loop writes
+/// each stream once per turn; one write per message was measured to be ten times slower.
 ///
 /// Invariants:
-/// - A turn is: timers and input, then the `onTurn` hooks, then one write per stream with output.
-/// - Everything here belongs to the loop's thread, except `Wakeup.Sender` and a worker's jobs.
-/// - A handle lives until its close callback has run, one turn after `close`; until then it keeps
-///   itself and its callbacks alive, and afterwards it has let go of both.
-/// - After `close`, or after it was told of an end, an owner hears nothing more from a handle.
-/// - Callbacks are plain closures and are never called from inside the call that set them up.
-/// - `Loop.stop` closes every handle; `run` returns when the last of them is gone.
+/// - A turn runs timers and input, then the `onTurn` hooks, then one write per stream with
+///   output.
+/// - Everything belongs to the loop's thread, except `Wakeup.Sender` and a worker's jobs.
+/// - A handle retains itself and its callbacks until its close callback has run, one turn after
+///   `close`, and then releases both.
+/// - A handle makes no callbacks after `close`, or after it has reported its end.
+/// - Callbacks are plain closures, and are never called from within the call that registered them.
+/// - `Loop.stop` closes every handle, and `run` returns when the last one is closed.
 ///
-/// Imports: `CUV` (nobody else does), `Base`, the C library. Never: anything of ours, `async`.
+/// Imports: `CUV` (no other target does), `Base`, the C library. Never: other targets, `async`.

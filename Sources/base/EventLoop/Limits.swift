@@ -1,6 +1,6 @@
 package import Base
 
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
     /// One read takes at most this much. The buffer is the loop's, shared by all its streams.
     package static let input = 256 * 1024
@@ -16,7 +16,8 @@ package enum Limits {
     package static let outputBlock = 256 * 1024
     /// Output from which on it pays to write it before the turn ends; see `Stream.push`.
     package static let pushedOutput = 16 * 1024
-    /// Streams with output from which on two threads write it, and how many one of them takes at a time.
+    /// The number of streams with output from which two threads write, and how many each takes at a
+    /// time.
     package static let crowd = 256
     package static let handful = 32
     /// Output buffers that are kept between turns, and the largest that is worth keeping.
@@ -28,7 +29,7 @@ package enum Limits {
     package static let spaciousBufferSize = 2 * 1024 * 1024
     /// Connections that wait to be accepted.
     package static let backlog: Int32 = 1024
-    /// Connections that a door takes in one turn, and how long it rests when there are no descriptors.
+    /// Connections that a `Door` accepts per turn, and its pause when out of descriptors.
     package static let visitorsPerTurn = 64
     package static let doorPause = Instant.Span.milliseconds(100)
     /// Datagrams that are taken with one call, if the loop's buffer has room for so many.

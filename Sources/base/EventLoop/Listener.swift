@@ -1,16 +1,16 @@
 internal import CUV
 internal import Glibc
 
-/// A door: takes connections on a TCP address or a unix socket.
+/// Accepts connections on a TCP address or a unix socket.
 package final class Listener: Handle {
     package let kind: Stream.Kind
     /// Where it listens; with the real port if 0 was asked for.
     package private(set) var address: Address
     private var onStream: ((Stream) -> Void)?
-    /// A connection could not be taken; the door stays open.
+    /// Called when accepting fails. The listener stays open.
     package var onFailure: ((LoopFailure) -> Void)?
 
-    /// Who may knock at a unix socket.
+    /// The mode and group of a unix socket.
     package struct Access: Equatable, Sendable {
         package var mode: UInt32
         package var group: String?

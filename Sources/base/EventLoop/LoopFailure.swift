@@ -65,21 +65,21 @@ extension LoopFailure.Reason {
 extension LoopFailure.Reason: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .addressInUse: "address in use; stop the program that has it or choose another"
+        case .addressInUse: "address in use; stop the program that uses it, or choose another"
         case .addressNotHere: "this machine does not have that address"
-        case .notPermitted: "not permitted"
-        case .refused: "nobody listens there"
+        case .notPermitted: "permission denied"
+        case .refused: "connection refused"
         case .notFound: "no such file or directory"
-        case .unreachable: "no route to it"
-        case .timedOut: "it did not answer in time"
-        case .reset: "the other side closed the connection"
-        case .cancelled: "it was cancelled"
+        case .unreachable: "no route to host"
+        case .timedOut: "timed out"
+        case .reset: "connection reset by peer"
+        case .cancelled: "cancelled"
         case .tooManyDescriptors: "too many open files; raise LimitNOFILE"
         case .nameTooLong(let limit): "the name is longer than \(limit) bytes; choose a shorter one"
         case .unknownHost: "no such host"
-        case .noFolder(let path): "there is no directory '\(path)'; make it, or choose another"
-        case .unknownGroup(let group): "there is no group '\(group)'"
-        case .notASocket: "there is a file that is not a socket; move it away"
+        case .noFolder(let path): "directory '\(path)' does not exist; create it, or choose another"
+        case .unknownGroup(let group): "group '\(group)' does not exist"
+        case .notASocket: "the file exists and is not a socket; move it away"
         case .unreadInput(let limit): "more than \(limit) bytes were left unread"
         case .other(let status): unsafe String(cString: uv_strerror(status))
         }

@@ -14,7 +14,7 @@ package final class Pseudoterminal {
         var near: Int32 = 0
         far = -1
         guard unsafe openpty(&near, &far, nil, nil, nil) == 0, let path = unsafe ttyname(far) else {
-            throw LoopFailure(status: -errno, "make", "a terminal")
+            throw LoopFailure(status: -errno, "create", "a terminal")
         }
         for end in [near, far] { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         name = unsafe String(cString: path)
@@ -68,7 +68,7 @@ package struct Pipe {
 
     private static func ends() throws(LoopFailure) -> (Int32, Int32) {
         var ends: [Int32] = [0, 0]
-        guard unsafe pipe(&ends) == 0 else { throw LoopFailure(status: -errno, "make", "a pipe") }
+        guard unsafe pipe(&ends) == 0 else { throw LoopFailure(status: -errno, "create", "a pipe") }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         return (ends[0], ends[1])
     }

@@ -106,7 +106,7 @@ extension SocketAddress {
 
     /// A new socket for datagrams to and from here alone.
     func connect() throws(LoopFailure) -> Int32 {
-        try socket(.datagrams, "talk to", address) { descriptor in
+        try socket(.datagrams, "connect to", address) { descriptor in
             unsafe withPointer { unsafe Glibc.connect(descriptor, $0, length) }
         }
     }

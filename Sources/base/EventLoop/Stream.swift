@@ -72,7 +72,7 @@ package final class Stream: Handle {
     package static func pair(on loop: Loop) throws(LoopFailure) -> (Stream, Stream) {
         var ends: [Int32] = [0, 0]
         guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0 else {
-            throw LoopFailure(status: -errno, "make", "a pair of sockets")
+            throw LoopFailure(status: -errno, "create", "a socket pair")
         }
         return (
             try Stream(adopting: ends[0], .unix, on: loop),

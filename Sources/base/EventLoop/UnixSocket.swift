@@ -84,7 +84,7 @@ enum UnixSocket {
                 throw failure(.unknownGroup(name), path)
             }
             guard unsafe chown(path, uid_t.max, group.pointee.gr_gid) == 0 else {
-                throw LoopFailure(status: -errno, "give to group '\(name)'", path)
+                throw LoopFailure(status: -errno, "set group '\(name)' on", path)
             }
         }
         guard unsafe chmod(path, mode_t(access.mode)) == 0 else {

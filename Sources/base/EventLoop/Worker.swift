@@ -95,8 +95,8 @@ private final class Slot<Value>: @unchecked Sendable {
     var value: Value?
 }
 
-/// Between the two threads: jobs go in, counts of finished ones come out. It knows nothing of their types, which
-/// would be looked up anew for each.
+/// The queue between the loop and the thread: jobs go in, and counts of finished jobs come out. It
+/// is not generic, which avoids a metadata lookup for each job.
 @safe private final class Desk: @unchecked Sendable {
     typealias Job = @Sendable () -> Void
 
@@ -135,7 +135,7 @@ private final class Slot<Value>: @unchecked Sendable {
         unsafe uv_mutex_lock(lock)
         jobs.append(job)
         unsafe uv_mutex_unlock(lock)
-        // Whoever wakes finds the lock free.
+        // Signalled after unlocking, so that the woken thread finds the lock free.
         unsafe uv_cond_signal(arrived)
     }
 
@@ -146,7 +146,7 @@ private final class Slot<Value>: @unchecked Sendable {
         unsafe uv_mutex_unlock(lock)
     }
 
-    /// The next jobs, or none when it is time to go.
+    /// Waits for the next jobs. An empty batch means that the queue is closed.
     private func take(into batch: inout [Job]) {
         unsafe uv_mutex_lock(lock)
         while jobs.isEmpty && !isClosing { unsafe uv_cond_wait(arrived, lock) }

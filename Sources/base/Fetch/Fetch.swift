@@ -1,17 +1,14 @@
 package import Base
-/// Asks HTTP servers for something, by libcurl on our loop.
+/// An HTTP(S) GET client that runs libcurl on the event loop.
 ///
-/// Picture an errand boy with a bicycle of a good make: we say where to and how long he may take, and he
-/// comes back with what he was given at the door, or with the reason why he has nothing.
-///
-/// Why this library: everybody's client for HTTP and TLS, kept for decades; its sockets live in one epoll
-/// descriptor, so that it needs no thread.
+/// The entry point is `Fetcher.get`. libcurl is the standard client for HTTP and TLS. Its
+/// sockets are in one epoll descriptor, so it needs no thread.
 ///
 /// Invariants:
-/// - Each errand ends once, in a later turn, within its time.
-/// - The library is woken with the first errand: who never asks does not pay for it.
+/// - Each request completes once, in a later loop iteration, within its timeout.
+/// - libcurl is loaded by the first request, so a program that makes none does not pay for it.
 ///
-/// Imports: `CCurl`, `EventLoop`, `Base`. Never: what an answer means.
+/// Imports: `CCurl`, `EventLoop`, `Base`, the C library. Never: the meaning of a response.
 internal import CCurl
 package import EventLoop
 internal import Glibc
@@ -60,7 +57,7 @@ internal import Glibc
                 }, context)
         else {
             unsafe Unmanaged<Errand>.fromOpaque(context).release()
-            let words = "libcurl cannot be loaded, or has no memory; is 'libcurl4' installed?"
+            let words = "cannot load libcurl, or out of memory; check that 'libcurl4' is installed"
             return loop.nextTurn { then(.failure(Failure(message: words))) }
         }
         unsafe _ = ccurl_begin(multi, easy)
@@ -112,14 +109,14 @@ internal import Glibc
 
     private static func words(_ code: CURLcode) -> String {
         switch code {
-        case CURLE_COULDNT_CONNECT: "nobody listens there"
-        case CURLE_OPERATION_TIMEDOUT: "it did not answer in time"
-        case CURLE_GOT_NOTHING, CURLE_RECV_ERROR: "it closed the connection without an answer"
+        case CURLE_COULDNT_CONNECT: "connection refused"
+        case CURLE_OPERATION_TIMEDOUT: "timed out"
+        case CURLE_GOT_NOTHING, CURLE_RECV_ERROR: "connection closed without a response"
         default: unsafe String(cString: ccurl_words(code))
         }
     }
 
-    /// Errands that are under way come to nothing.
+    /// Abandons the requests in progress.
     package func close() {
         guard let multi = unsafe multi else { return }
         unsafe self.multi = nil

@@ -1,7 +1,7 @@
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
     /// Bytes of an answer that are kept; the rest is read and forgotten.
     package static let body = 64 << 10
-    /// Errands under way at one time; more wait inside the library.
+    /// Concurrent requests. Further ones are queued by libcurl.
     package static let connections = 64
 }

@@ -4,7 +4,7 @@ package final class Exchange {
     /// As it was sent: path and query, percent signs and all.
     package let target: String
     package let body: [UInt8]
-    /// By which door the caller came in: the number that `Server.open` was given.
+    /// The number of the listener that accepted the connection, as given to `Server.open`.
     package var door: Int { line.door }
 
     enum Phase {
@@ -93,7 +93,7 @@ package final class Exchange {
         line.close()
     }
 
-    /// The line is dead.
+    /// Called when the connection has closed.
     func abandon() {
         guard phase != .over else { return }
         phase = .over

@@ -1,19 +1,19 @@
-/// HTTP/1.1 for programs of this machine, on our loop.
+/// An HTTP/1.1 server on the event loop.
 ///
-/// Picture a hotel's switchboard: an operator on each line (`Line`) hears one request after the other,
-/// and holds the line until there is an answer. What was said is understood by an interpreter who was
-/// hired, not trained here (`Reader`: llhttp, the parser of Node.js). Our people only hear what a caller
-/// wants (`Exchange`), and say what to tell him, now or later.
+/// `Server` accepts connections. Each `Line` parses one request at a time with `Reader`
+/// (llhttp, the parser of Node.js) and passes it to the handler as an `Exchange`, which the
+/// handler answers now or later.
 ///
-/// Why not a whole server from elsewhere: GNU libmicrohttpd was here first. It took half of the
-/// instructions of a change of a key (it clears its memory for each request), three system calls more
-/// wherever an answer takes longer than a moment, and 32 KiB for everybody who waits.
+/// GNU libmicrohttpd is not used because of its cost: it took half the instructions of a key update
+/// (it clears its memory for each request), three more system calls for each deferred response, and
+/// 32 KiB for each waiting client.
 ///
 /// Invariants:
-/// - An exchange is answered once, in the turn of the request or in any later one.
-/// - Where a request ends is never a matter of opinion: what is ambiguous is refused, and the line closed.
-/// - Who waits and leaves is noticed: `Exchange.onLeft`.
-/// - Everything is bounded: connections, head, body, and how long a caller may take to ask or to read.
+/// - An exchange is answered once, in the turn of the request or a later one.
+/// - A request with ambiguous framing is rejected, and its connection is closed.
+/// - A client that disconnects while waiting is reported through `Exchange.onLeft`.
+/// - Connections, header size, body size, and the time to send a request or read a response are
+///   bounded.
 ///
-/// Imports: `CHTTP`, `EventLoop`, `Base`. Never: what a path means.
+/// Imports: `CHTTP`, `EventLoop`, `Base`, the C library. Never: the meaning of a path.
 internal import EventLoop

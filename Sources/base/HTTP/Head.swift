@@ -1,6 +1,6 @@
 internal import Base
 
-/// The head of a request: its target, and names and values of its headers, one after the other.
+/// A request's target and headers, stored back to back in one buffer.
 struct Head {
     private var text: [UInt8] = []
     private var targetEnd = 0
@@ -12,7 +12,7 @@ struct Head {
 
     var target: String { String(decoding: text[..<targetEnd], as: UTF8.self) }
 
-    // MARK: Writing down
+    // MARK: Building
 
     mutating func clear() {
         text.removeAll(keepingCapacity: true)
@@ -39,7 +39,7 @@ struct Head {
 
     // MARK: Looking up
 
-    /// Of several headers with one name the first.
+    /// The value of the first header with this name.
     subscript(name: String) -> String? {
         guard let place = place(of: name, from: 0) else { return nil }
         return String(decoding: text[fields[place].nameEnd..<fields[place].end], as: UTF8.self)
@@ -63,7 +63,7 @@ struct Head {
         return nil
     }
 
-    /// Letters of either case are one.
+    /// Compares case-insensitively.
     private func isName(_ name: String, at start: Int) -> Bool {
         var place = start
         for letter in name.utf8 {

@@ -1,8 +1,8 @@
 package import Base
 
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
-    /// Connections that are open at one time; one more is hung up on.
+    /// Open connections. Further ones are closed.
     package static let connections = 10_000
     /// Bytes of a request's head; a longer one is answered with 431 or 414.
     package static let head = 32 << 10
@@ -10,13 +10,13 @@ package enum Limits {
     package static let headers = 256
     /// Bytes of a body; a longer one is answered with 413.
     package static let body = 2 << 20
-    /// Of a body that is too long, what is read on so that the caller can hear of it.
+    /// How much of an oversized body is read and discarded, so that the client receives the error.
     package static let refusedBody = 16 << 20
-    /// How long a connection may be silent, a request may take to be whole, and an answer to be read on.
+    /// How long a connection may be idle, take to send a request, or stall reading a response.
     package static let patience = Instant.Span.seconds(60)
-    /// Bytes that a caller has yet to read when his next request is heard.
+    /// The next request is read only when at most this much output is unsent.
     package static let unread = 64 << 10
-    /// Bytes of a stream that wait for a reader; one that is slower than that is hung up on.
+    /// Unsent bytes of a streamed response above which the connection is closed.
     package static let unsent = 4 << 20
 }
 

@@ -1,14 +1,16 @@
 internal import Base
 internal import EventLoop
 
-/// A caller's line: requests that come one after the other, each answered before the next is heard.
+/// One client connection. Requests are handled in order, each answered before the next is read.
 final class Line {
     private enum Phase {
-        /// → `asks` when a request is whole, → `over` when it is none.
+        /// → `asks` when a request is complete, → `over` if it is malformed.
         case hears
-        /// A request is with our people. → `hears` when it was answered, → `over` if it was the last.
+        /// The handler has the request. → `hears` when it is answered, → `over` if it was the
+        /// last.
         case asks
-        /// He has much to read first. → `hears`, → `over` if it was the last answer
+        /// Waits for the client to read buffered output. → `hears`, → `over` after the last
+        /// response.
         case rests
         case over
     }
@@ -19,12 +21,12 @@ final class Line {
     private let reader: Reader
     private var phase = Phase.hears
     private var exchange: Exchange?
-    /// Whether the answer that is being told comes in chunks, which say where it ends.
+    /// Whether the streamed response uses chunked encoding.
     private var isChunked = false
-    /// He says nothing more, and waits for his answer.
+    /// The client has shut down its side and waits for the response.
     private var isHalfClosed = false
     private var isLast = false
-    /// Since when something is expected of him, and what he had to read then.
+    /// When the connection last made progress, and the unsent bytes at the last check.
     private var since: Instant
     private var unread = 0
 
@@ -39,10 +41,10 @@ final class Line {
         stream.resumeReading()
     }
 
-    /// Of the request that was asked last.
+    /// The head of the latest request.
     var head: Head { reader.head }
 
-    // MARK: Hearing
+    // MARK: Reading
 
     private func read(_ bytes: Bytes) -> Int {
         var used = 0
@@ -57,7 +59,7 @@ final class Line {
             }
         }
         guard phase != .over else { return bytes.count }
-        // What he asks beforehand stays in the kernel until it is its turn.
+        // Pipelined requests stay in the kernel until this one is answered.
         if used < bytes.count { stream.pauseReading() }
         return used
     }
@@ -74,7 +76,7 @@ final class Line {
         server.handler(exchange)
     }
 
-    /// Where the next request would begin is not known: this is the last word.
+    /// Sends an error and closes, because the start of the next request is unknown.
     private func refuse(_ status: Int, _ words: String) {
         let body = Array("\(words)\n".utf8)
         let headers = [("Content-Type", "text/plain; charset=utf-8"), ("Connection", "close")]
@@ -93,7 +95,7 @@ final class Line {
         if phase == .hears { leave() }
     }
 
-    // MARK: Answering
+    // MARK: Responding
 
     private var keepsAlive: Bool { reader.keepsAlive && server.keepsAlive && !isHalfClosed }
 
@@ -139,7 +141,7 @@ final class Line {
     func send(_ part: Part, to method: String) {
         let bytes = method == "HEAD" ? [] : isChunked ? part.chunk : part.plain
         if !bytes.isEmpty {
-            // What thousands are told at one time lies in memory once.
+            // Shares the buffer, so that a chunk sent to many clients is stored once.
             stream.send { out in if out.isEmpty { out = bytes } else { out += bytes } }
         }
         if part.isLast {
@@ -169,9 +171,9 @@ final class Line {
         if stream.isPaused { stream.resumeReading() }
     }
 
-    // MARK: Leaving
+    // MARK: Closing
 
-    /// Says what there is to say, and hangs up.
+    /// Flushes the output and closes.
     private func leave() {
         guard phase != .over else { return }
         phase = .over
@@ -179,7 +181,7 @@ final class Line {
         server.left(self)
     }
 
-    /// Hangs up without another word.
+    /// Closes immediately.
     func close() {
         guard phase != .over else { return }
         phase = .over
@@ -190,11 +192,11 @@ final class Line {
         server.left(self)
     }
 
-    /// To be called now and then: hangs up on who neither asks nor reads.
+    /// Called periodically. Closes the connection if the client neither sends nor reads.
     func look(at now: Instant, patience: Instant.Span) {
         let rest = stream.buffered
         defer { unread = rest }
-        // An answer that is owed to him may take its time; reading it may not.
+        // The timeout does not run while the handler works or the client is reading.
         if rest != unread || (rest == 0 && phase == .asks) { since = now }
         guard now.since(since) >= patience else { return }
         guard phase == .hears, !server.keepsAlive else { return close() }

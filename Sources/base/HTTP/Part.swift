@@ -1,7 +1,7 @@
-/// A part of a body that comes bit by bit, written down once for any number of callers.
+/// A piece of a streamed body, encoded once for any number of clients.
 package struct Part {
     let plain: [UInt8]
-    /// The same for callers who are told where a part ends.
+    /// The same bytes in chunked encoding.
     let chunk: [UInt8]
     let isLast: Bool
 

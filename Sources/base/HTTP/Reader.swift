@@ -1,7 +1,7 @@
 internal import Base
 internal import CHTTP
 
-/// Understands requests, by llhttp: what it has told of the one that is being read.
+/// Parses requests with llhttp, and holds the parts of the current one.
 @safe final class Reader {
     enum Verdict {
         case incomplete
@@ -9,7 +9,7 @@ internal import CHTTP
         case refused(Refusal)
     }
 
-    /// What is wrong with a request, after which nobody knows where the next one begins.
+    /// A parse error, after which the connection cannot be used.
     struct Refusal {
         var status: Int
         var words: String
@@ -19,19 +19,19 @@ internal import CHTTP
 
     private(set) var head = Head()
     private(set) var body: [UInt8] = []
-    /// Bytes of the body that were too many to keep.
+    /// Body bytes that were discarded because they exceed the limit.
     private(set) var excess = 0
-    /// The caller holds the body back until he is told to send it.
+    /// The client sent `Expect: 100-continue` and waits before sending the body.
     private(set) var isWaitedFor = false
-    /// Whether the caller wants to ask again on this connection.
+    /// Whether the client wants to keep the connection open.
     private(set) var keepsAlive = true
-    /// Nothing of the next request was read yet.
+    /// No byte of the next request has been read yet.
     private(set) var isFresh = true
     private var place = Place.target
     private var isInName = false
     private var refusal: Refusal?
     private let parser = UnsafeMutablePointer<llhttp_t>.allocate(capacity: 1)
-    /// From what the parser is shown to what was sent.
+    /// The offset from the masked copy that llhttp sees to the original bytes.
     private var shift = 0
     private let limits: RequestLimits
 
@@ -53,7 +53,7 @@ internal import CHTTP
 
     // MARK: Reading
 
-    /// Reads up to the end of one request; how many bytes that took.
+    /// Parses up to the end of one request, and returns the number of bytes used.
     func read(_ bytes: Bytes) -> (used: Int, verdict: Verdict) {
         isWaitedFor = false
         isFresh = false
@@ -69,7 +69,8 @@ internal import CHTTP
         }
     }
 
-    /// llhttp wants targets in ASCII, and etcd does not: other bytes are shown to it as letters.
+    /// llhttp rejects non-ASCII targets, which etcd accepts. Returns a copy with such bytes
+    /// replaced by letters, or nil if there are none.
     private static func veil(_ bytes: Bytes) -> [UInt8]? {
         var end = 0
         var isPlain = true
@@ -96,18 +97,18 @@ internal import CHTTP
             let reason = unsafe llhttp_get_error_reason(parser).map { unsafe String(cString: $0) }
             return (
                 bytes.count,
-                .refused(refusal ?? Refusal(status: 400, words: reason ?? "this is no HTTP"))
+                .refused(refusal ?? Refusal(status: 400, words: reason ?? "malformed HTTP request"))
             )
         }
     }
 
-    /// The body, which is forgotten here.
+    /// Returns the body and clears it.
     func takeBody() -> [UInt8] {
         defer { body = [] }
         return body
     }
 
-    // MARK: What llhttp tells
+    // MARK: llhttp callbacks
 
     private func began() {
         head.clear()
@@ -129,16 +130,16 @@ internal import CHTTP
         switch part {
         case .body: return unsafe keep(bytes)
         case .target: unsafe head.addToTarget(bytes)
-        // After the body come trailers, which nobody here wants to know.
+        // Trailers are ignored.
         case .name where place == .headers, .value where place == .headers:
             unsafe hear(part, bytes)
         case .name, .value: break
         }
         guard head.exceeds(limits) else { return 0 }
         return place == .target
-            ? refuse(414, "the target is longer than \(limits.head) bytes")
+            ? refuse(414, "the request target is longer than \(limits.head) bytes")
             : refuse(
-                431, "the head is longer than \(limits.head) bytes or \(limits.headers) headers")
+                431, "the request headers exceed \(limits.head) bytes or \(limits.headers) fields")
     }
 
     private enum Part { case target, name, value, body }
@@ -164,13 +165,13 @@ internal import CHTTP
     private func headEnded() -> Int32 {
         place = .body
         keepsAlive = unsafe llhttp_should_keep_alive(parser) != 0
-        // Whoever asks for another protocol is answered in this one.
+        // Upgrade requests are answered in HTTP/1.1.
         unsafe parser.pointee.upgrade = 0
         guard unsafe parser.pointee.http_major == 1 else {
-            return refuse(505, "only HTTP/1.1 and HTTP/1.0 are spoken here")
+            return refuse(505, "only HTTP/1.1 and HTTP/1.0 are supported")
         }
         guard head.has("Host", times: 1) || (!isModern && head["Host"] == nil) else {
-            return refuse(400, "a request needs one header 'Host', no more and no less")
+            return refuse(400, "a request must have exactly one 'Host' header")
         }
         isWaitedFor = isModern && head["Expect"]?.lowercased() == "100-continue"
         return 0

@@ -2,7 +2,7 @@ package import Base
 package import EventLoop
 internal import Glibc
 
-/// Serves requests that come in by any number of doors.
+/// Serves HTTP requests on any number of listeners.
 package final class Server {
     let loop: Loop
     let handler: (Exchange) -> Void
@@ -11,14 +11,16 @@ package final class Server {
     private let connections: Int
     private let patience: Instant.Span
     private var doors: [(door: Door, number: Int)] = []
-    /// Connections that may still come in where there is a limit, by the number of the door.
+    /// The remaining connection capacity by listener number, for listeners with a limit.
     private var room: [Int: Int] = [:]
     private var lines: [ObjectIdentifier: Line] = [:]
-    /// Looks after those who neither ask nor read.
+    /// Closes idle connections.
     private var timer: Timer?
     private var isClosed = false
 
-    /// `handler` hears of each request when it is whole, and answers it, then or later.
+    /// `handler` is called with each complete request, and answers it now or later. If
+    /// `keepsAlive` is false, a connection carries one request, and gets 408 if that does
+    /// not arrive in time.
     package init(
         on loop: Loop, connections: Int = Limits.connections,
         patience: Instant.Span = Limits.patience, limits: RequestLimits = RequestLimits(),
@@ -34,13 +36,13 @@ package final class Server {
         loop.onStop { [weak self] in self?.close() }
     }
 
-    /// Connections that are open.
+    /// The number of open connections.
     package var callers: Int { lines.count }
 
-    // MARK: Doors
+    // MARK: Listeners
 
-    /// Listens on `address`; exchanges that come in here say `number`.
-    /// - Parameter access: who may knock at a unix socket; else only our own user.
+    /// Listens on `address`. Its exchanges carry `number`.
+    /// - Parameter access: who may connect to a unix socket; by default only this user.
     @discardableResult
     package func open(
         _ address: Address, number: Int = 0, for access: Listener.Access? = nil
@@ -53,9 +55,9 @@ package final class Server {
         return door.address
     }
 
-    /// The same for a socket that is bound already.
-    /// - Parameter limit: connections that may be open at one time through all doors with this number; one
-    ///   more is hung up on.
+    /// Listens on a socket that is already bound.
+    /// - Parameter limit: the maximum of open connections on all listeners with this number.
+    ///   Further ones are closed.
     @discardableResult
     package func adopt(
         descriptor: Int32, number: Int = 0, limit: Int? = nil
@@ -68,7 +70,7 @@ package final class Server {
         return door.address
     }
 
-    /// Nobody comes in by the doors with this number any more; who is inside stays.
+    /// Closes the listeners with this number. Their connections stay open.
     package func close(doors number: Int) {
         for entry in doors where entry.number == number { entry.door.close() }
         doors.removeAll { $0.number == number }
@@ -77,7 +79,7 @@ package final class Server {
 
     private func enter(_ socket: Int32, _ kind: EventLoop.Stream.Kind, _ number: Int) {
         guard !isClosed, lines.count < connections, room[number] != 0,
-            let stream = try? EventLoop.Stream(adopting: socket, kind, on: loop, peer: "a caller")
+            let stream = try? EventLoop.Stream(adopting: socket, kind, on: loop, peer: "a client")
         else {
             _ = Glibc.close(socket)
             return
@@ -102,7 +104,7 @@ package final class Server {
         if lines.removeValue(forKey: ObjectIdentifier(line)) != nil { room[line.door]? += 1 }
     }
 
-    /// Hangs up on everybody and closes the doors.
+    /// Closes all listeners and connections.
     package func close() {
         guard !isClosed else { return }
         isClosed = true
@@ -116,13 +118,13 @@ package final class Server {
 
     private var interval: Instant.Span { Instant.Span(nanoseconds: patience.nanoseconds / 4) }
 
-    /// As long as somebody is there.
+    /// Runs periodically while there are connections.
     private func look() {
         for line in Array(lines.values) { line.look(at: loop.now, patience: patience) }
         if !lines.isEmpty { timer?.start(after: interval) }
     }
 
-    /// The header that says what time it is; made once a second.
+    /// The Date header, cached for a second.
     var date: [UInt8] {
         if loop.now >= dateEnds { renewDate() }
         return dateLine

@@ -1,7 +1,7 @@
 internal import CTLS
 internal import Glibc
 
-/// A passport: who somebody is, until when, and who says so.
+/// An X.509 certificate.
 @safe package final class Certificate {
     let raw: OpaquePointer
 
@@ -114,7 +114,7 @@ internal import Glibc
             case .dns(let text), .ip(let text), .uri(let text): "'\(text)'"
             }
         }
-        if names.isEmpty { return commonName.map { "'\($0)'" } ?? "nobody" }
+        if names.isEmpty { return commonName.map { "'\($0)'" } ?? "no name" }
         return names.prefix(4).joined(separator: ", ") + (names.count > 4 ? " …" : "")
     }
 

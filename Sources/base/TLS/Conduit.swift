@@ -1,7 +1,7 @@
 internal import CTLS
 
-/// The hole through which OpenSSL gets and gives the bytes of the network: it reads straight from
-/// the receive buffer, and writes straight into what leaves.
+/// A custom OpenSSL BIO that reads directly from the receive buffer and appends directly to the
+/// output buffer.
 @safe final class Conduit {
     private var input: UnsafeRawBufferPointer
     private var position = 0
@@ -9,7 +9,7 @@ internal import CTLS
 
     init() { unsafe input = UnsafeRawBufferPointer(start: nil, count: 0) }
 
-    /// A BIO on this conduit. The conduit must outlive it.
+    /// Creates a BIO backed by this object, which must outlive it.
     func makeBIO() -> OpaquePointer? {
         let bio = unsafe BIO_new(Conduit.method)
         unsafe BIO_set_data(bio, Unmanaged.passUnretained(self).toOpaque())
@@ -29,14 +29,14 @@ internal import CTLS
         unsafe input = UnsafeRawBufferPointer(start: nil, count: 0)
     }
 
-    /// Bytes are left that nobody has read.
+    /// Whether unread input remains.
     var hasInput: Bool { unsafe position < input.count }
 
     fileprivate static func of(_ bio: OpaquePointer?) -> Conduit {
         unsafe Unmanaged<Conduit>.fromOpaque(BIO_get_data(bio)).takeUnretainedValue()
     }
 
-    /// How many bytes were there, or -1 when none are.
+    /// Returns the number of bytes read, or -1 if there is no input.
     fileprivate func read(_ target: UnsafeMutablePointer<CChar>, _ wanted: Int32) -> Int32 {
         let count = unsafe min(Int(wanted), input.count - position)
         guard count > 0 else { return -1 }
@@ -52,7 +52,7 @@ internal import CTLS
         return count
     }
 
-    /// Made once for the process; OpenSSL only reads it.
+    /// Created once per process; OpenSSL only reads it.
     nonisolated(unsafe) private static let method: OpaquePointer = unsafe makeMethod()
 
     private static func makeMethod() -> OpaquePointer {
@@ -68,7 +68,7 @@ internal import CTLS
             guard let source = unsafe source, count > 0 else { return 0 }
             return unsafe Conduit.of(bio).write(source, count)
         }
-        // Flushing is well at once; whatever else is asked does not concern us.
+        // Flushing always succeeds; other controls are unsupported.
         unsafe BIO_meth_set_ctrl(method) { _, command, _, _ in
             command == BIO_CTRL_FLUSH ? 1 : 0
         }

@@ -1,6 +1,6 @@
 internal import CTLS
 
-/// What all conversations of one kind share: our papers and those whom we trust.
+/// The configuration that TLS connections share: our certificate and key, and the trusted CAs.
 @safe package final class Context {
     let raw: OpaquePointer
     package let papers: Papers?
@@ -10,12 +10,12 @@ internal import CTLS
     let offer: String
 
     /// - Parameters:
-    ///   - papers: ours; a client may have none, if its server lets it.
-    ///   - authorities: who may vouch for the other side; at least one.
-    ///   - revoked: what authorities have taken back.
-    ///   - wantsClientCertificate: as a server, whether clients without one are refused. One that
-    ///     is given is checked in any case.
-    ///   - offer: as a client, the protocol that is asked for (RFC 7301). A server speaks ours alone.
+    ///   - papers: our certificate and key. A client may have none if the server allows it.
+    ///   - authorities: the CAs that verify the peer; at least one.
+    ///   - revoked: their revocation lists.
+    ///   - wantsClientCertificate: whether a server requires a client certificate. One that is
+    ///     presented is always verified.
+    ///   - offer: the ALPN protocol that a client offers (RFC 7301). A server accepts only ours.
     package init(
         papers: Papers?, authorities: [Certificate], revoked: [RevocationList] = [],
         wantsClientCertificate: Bool = true, offering offer: String = ALPN.name
@@ -46,7 +46,7 @@ internal import CTLS
         setRules()
     }
 
-    /// Whether one who has shown this certificate earlier is no longer welcome.
+    /// Whether the certificate is on one of the revocation lists.
     package func revokes(_ certificate: Certificate) -> Bool {
         revoked.contains { $0.revokes(certificate) }
     }
@@ -55,7 +55,7 @@ internal import CTLS
 
     private func setRules() {
         unsafe ctls_only_1_3(raw)
-        // AES-128 is the quickest of the three, and as good here.
+        // AES-128 is the fastest of the three, and sufficient.
         unsafe SSL_CTX_set_ciphersuites(
             raw,
             "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256")
@@ -69,7 +69,7 @@ internal import CTLS
         unsafe SSL_CTX_set_alpn_select_cb(raw, Context.choose, nil)
     }
 
-    /// The server's choice of a protocol: ours, or none.
+    /// The ALPN callback: selects our protocol, or fails.
     private static let choose:
         @convention(c) (
             OpaquePointer?, UnsafeMutablePointer<UnsafePointer<UInt8>?>?,
@@ -101,7 +101,7 @@ internal import CTLS
         guard !revoked.isEmpty else { return }
         for list in revoked {
             guard list.isOf(authorities), unsafe X509_STORE_add_crl(store, list.raw) == 1 else {
-                throw .unfit("its revocation list is not of an authority that is trusted here")
+                throw .unfit("the revocation list is not signed by a trusted CA")
             }
         }
         unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_CRL_CHECK))
@@ -119,8 +119,7 @@ internal import CTLS
     }
 }
 
-/// Holds the context of the moment for those who make connections: what is put in later serves the
-/// connections that are made later.
+/// Holds the current `Context`. Replacing it affects only later connections.
 package final class Keyring {
     package var context: Context
     /// A buffer for whoever reads next.
@@ -143,18 +142,19 @@ package final class Keyring {
     }
 }
 
-/// What the library says.
+/// OpenSSL's error queue.
 enum Library {
-    /// Before a call whose error is to be known. Clearing goes through all of the queue, though it is empty.
+    /// Clears the queue before a call. It checks first, because clearing walks the whole queue even
+    /// if it is empty.
     static func forgetErrors() {
         if ERR_peek_error() != 0 { ERR_clear_error() }
     }
 
-    /// The reason of the last error, in its words; forgets all errors.
+    /// Returns the reason of the last error, and clears the queue.
     static func lastWords() -> String {
         defer { ERR_clear_error() }
         guard let words = unsafe ERR_reason_error_string(ERR_peek_last_error()) else {
-            return "for no known reason"
+            return "unknown OpenSSL error"
         }
         return unsafe String(cString: words)
     }

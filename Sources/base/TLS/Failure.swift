@@ -1,20 +1,20 @@
-/// What is wrong with a certificate of the other side.
+/// Why a peer's certificate was rejected.
 package enum Objection: Equatable, Sendable {
     case expired
     case notYetValid
-    /// Its authority has taken it back.
+    /// Its CA has revoked it.
     case revoked
-    /// No authority that we trust has signed it.
+    /// It is not signed by a trusted CA.
     case unknownAuthority
-    /// It is for somebody else: who was expected, and for whom it is.
+    /// It is for another name than expected.
     case otherName(expected: String, found: String)
-    /// None was given.
+    /// The peer sent none.
     case missing
-    /// It may not be used for this: a client's at a server, or the other way round.
+    /// Its extended key usage is wrong: client instead of server, or the reverse.
     case wrongUse
-    /// It has no common name, or not one that can stand for a user.
+    /// It has no common name that is a valid user name.
     case nameless
-    /// In the library's words.
+    /// OpenSSL's message.
     case other(String)
 }
 
@@ -60,21 +60,21 @@ package enum Alert: Equatable, Sendable {
 }
 
 extension Objection: CustomStringConvertible {
-    /// Follows after "its certificate".
+    /// A clause about the peer, for use after a colon.
     package var description: String {
         switch self {
-        case .expired: "its certificate has expired; renew it ('martlet cert')"
+        case .expired: "its certificate has expired; renew it with 'martlet cert'"
         case .notYetValid:
             "its certificate is not valid yet; compare the clocks of both machines"
         case .revoked: "its certificate was revoked"
-        case .unknownAuthority: "its certificate is from an authority that is not trusted here"
+        case .unknownAuthority: "its certificate is signed by an unknown CA"
         case .otherName(let expected, let found):
             "its certificate is for \(found), not for \(expected)"
-        case .missing: "it gave no certificate, and one is wanted here"
+        case .missing: "it sent no client certificate, and one is required"
         case .wrongUse:
-            "its certificate is not made for this use (a client's at a server, or the reverse)"
-        case .nameless: "its certificate has no common name that could be a user"
-        case .other(let words): "its certificate is not accepted: \(words)"
+            "its certificate has the wrong key usage (client instead of server, or the reverse)"
+        case .nameless: "its certificate has no common name that is a valid user name"
+        case .other(let words): "its certificate was rejected: \(words)"
         }
     }
 }
@@ -85,10 +85,10 @@ extension Failure: CustomStringConvertible {
         case .refused(let objection): objection.description
         case .refusedByThem(let alert): alert.description
         case .plainMartlet:
-            "the other side speaks without TLS, and this side with it; give both TLS, or neither"
-        case .notTLS: "what came is not TLS; is the address right?"
+            "the peer does not use TLS; enable TLS on both sides or on neither"
+        case .notTLS: "the peer sent data that is not TLS; check the address"
         case .noCommonGround(let words): words
-        case .broken(let words): "TLS went wrong: \(words)"
+        case .broken(let words): "TLS error: \(words)"
         }
     }
 }
@@ -97,16 +97,16 @@ extension Alert: CustomStringConvertible {
     package var description: String {
         switch self {
         case .certificateRequired:
-            "the other side wants a certificate, and we gave none"
-        case .certificateExpired: "the other side says that our certificate has expired"
-        case .certificateRevoked: "the other side says that our certificate was revoked"
+            "the peer requires a client certificate, and none was sent"
+        case .certificateExpired: "the peer reports that our certificate has expired"
+        case .certificateRevoked: "the peer reports that our certificate was revoked"
         case .unknownAuthority:
-            "the other side does not trust the authority of our certificate"
-        case .badCertificate: "the other side does not accept our certificate"
-        case .noCommonVersion: "the other side does not speak TLS 1.3"
+            "the peer does not trust the CA of our certificate"
+        case .badCertificate: "the peer rejected our certificate"
+        case .noCommonVersion: "the peer does not support TLS 1.3"
         case .noCommonProtocol:
-            "the other side speaks TLS, but not Martlet's protocol; is the address right?"
-        case .other(let number): "the other side ended TLS with alert \(number)"
+            "the peer uses TLS, but not Martlet's protocol; check the address"
+        case .other(let number): "the peer sent TLS alert \(number)"
         }
     }
 }

@@ -8,7 +8,7 @@ package struct Issuer {
 
     package init(certificate: Certificate, key: PrivateKey) throws(PaperFault) {
         _ = try Papers(chain: [certificate], key: key)
-        guard certificate.isAuthority else { throw .unfit("it is no authority's certificate") }
+        guard certificate.isAuthority else { throw .unfit("not a CA certificate") }
         self.certificate = certificate
         self.key = key
     }
@@ -38,12 +38,12 @@ package struct Issuer {
             Subject(commonName: name, callsServers: true)
         }
 
-        /// A member's door for clients.
+        /// A member's client port.
         package static func server(_ name: String, addresses: [String]) -> Subject {
             Subject(commonName: name, addresses: addresses, servesClients: true)
         }
 
-        /// A member, at all its doors and when it calls other members.
+        /// A member, on all its ports and as a client of other members.
         package static func member(_ name: String, addresses: [String]) -> Subject {
             Subject(
                 commonName: "member:\(name)", memberName: name, addresses: addresses,
@@ -58,7 +58,7 @@ package struct Issuer {
         }
     }
 
-    /// A new authority.
+    /// Creates a self-signed CA.
     package static func found(named name: String, _ validity: Validity) -> Issuer {
         let key = PrivateKey.make()
         let certificate = blank(name, key.publicKey, validity)
@@ -175,10 +175,10 @@ extension Issuer.Subject {
     package var fault: String? {
         if let fault = Issuer.Subject.fault(in: commonName) { return fault }
         if let memberName, memberName.utf8.contains(where: { $0 <= 0x20 || $0 == 0x7F }) {
-            return "the name '\(memberName)' has blanks"
+            return "the name '\(memberName)' contains whitespace or control characters"
         }
         guard addresses.count <= Limits.addresses else {
-            return "\(addresses.count) addresses are more than \(Limits.addresses)"
+            return "too many addresses (\(addresses.count)); the limit is \(Limits.addresses)"
         }
         for address in addresses where !Issuer.Subject.isAddress(address) {
             return "'\(address)' is neither an IP address nor a DNS name"
@@ -189,11 +189,11 @@ extension Issuer.Subject {
     package static func fault(in name: String) -> String? {
         let count = name.unicodeScalars.count
         guard count > 0, name.utf8.count <= Limits.name else {
-            return "a name has 1 to \(Limits.name) bytes"
-                + (name.hasPrefix("member:") ? ", 'member:' in front counted" : "")
+            return "a name must have 1 to \(Limits.name) bytes"
+                + (name.hasPrefix("member:") ? ", including the prefix 'member:'" : "")
         }
         guard !name.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
-            return "a name has no control characters"
+            return "a name must not contain control characters"
         }
         return nil
     }

@@ -1,4 +1,4 @@
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
     /// The longest plain text of one record (RFC 8446, 5.1).
     package static let record = 16 * 1024

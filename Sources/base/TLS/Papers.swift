@@ -1,7 +1,7 @@
 package import Base
 internal import CTLS
 
-/// What is wrong with a file of certificates or of a key. Words follow after the file's name.
+/// Why a certificate, key or revocation list cannot be used. The description follows the file name.
 package enum PaperFault: Error, Equatable, Sendable {
     case noCertificate
     case tooManyCertificates
@@ -9,30 +9,30 @@ package enum PaperFault: Error, Equatable, Sendable {
     case noList
     case noKey
     case lockedKey
-    /// The key is not that of the certificate.
+    /// The key does not match the certificate.
     case otherKey
-    /// The library does not take it, in its words: too weak, as a rule.
+    /// It was rejected for this reason, such as OpenSSL finding the key too weak.
     case unfit(String)
 }
 
 extension PaperFault: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .noCertificate: "there is no certificate in PEM form in it"
+        case .noCertificate: "no PEM certificate found"
         case .tooManyCertificates: "it has more than \(Limits.certificates) certificates"
-        case .badCertificate(let number): "certificate \(number) in it cannot be read"
-        case .noList: "there is no revocation list in PEM form in it"
-        case .noKey: "there is no private key in PEM form in it"
-        case .lockedKey: "the key is locked with a password; write it without one, mode 0600"
-        case .otherKey: "the key does not belong to the certificate"
-        case .unfit(let words): "it is not accepted: \(words)"
+        case .badCertificate(let number): "certificate \(number) in the file is malformed"
+        case .noList: "no PEM revocation list found"
+        case .noKey: "no PEM private key found"
+        case .lockedKey: "the key is encrypted; store it without a password, with mode 0600"
+        case .otherKey: "the key does not match the certificate"
+        case .unfit(let words): words
         }
     }
 }
 
-/// A certificate, those between it and its authority, and its key.
+/// A certificate with its intermediates and its private key.
 package struct Papers {
-    /// Ours first.
+    /// The leaf certificate comes first.
     package let chain: [Certificate]
     package let key: PrivateKey
 

@@ -40,7 +40,7 @@ internal import CTLS
     }
 }
 
-/// Bytes that OpenSSL reads or writes as if they were a file.
+/// An OpenSSL memory BIO.
 @safe final class Memory {
     let raw: OpaquePointer
     let asked: UnsafeMutablePointer<Bool>
@@ -63,7 +63,7 @@ internal import CTLS
         unsafe asked.deallocate()
     }
 
-    /// A password was asked for.
+    /// Whether OpenSSL requested a password.
     var wasAsked: Bool { unsafe asked.pointee }
 
     var content: [UInt8] {

@@ -52,7 +52,7 @@ extension Issuer {
     ) throws(PaperFault) -> RevocationList {
         let authority = self.certificate
         guard certificate.objection(trusting: [authority]) != .unknownAuthority else {
-            throw .unfit("another authority made it")
+            throw .unfit("issued by another CA")
         }
         let made = unsafe RevocationList(
             owning: list.map { unsafe X509_CRL_dup($0.raw)! } ?? X509_CRL_new()!)

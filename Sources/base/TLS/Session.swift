@@ -1,17 +1,17 @@
 package import Base
 internal import CTLS
 
-/// One conversation, without the way that its bytes take.
+/// One TLS connection, without I/O.
 ///
-/// Bytes of the network go in by `receive`, plain bytes by `send`; what comes out is appended to
-/// what the owner hands in.
+/// `receive` takes network bytes and `send` takes plaintext. Both append their output to the
+/// caller's buffers.
 @safe package struct Session: ~Copyable {
     package enum State: Equatable, Sendable {
-        /// → `open` when both have shown who they are, → `failed`.
+        /// → `open` when the handshake completes, → `failed`.
         case handshaking
         /// → `closed`, → `failed`.
         case open
-        /// They said farewell.
+        /// The peer sent close_notify.
         case closed
         case failed(Failure)
     }
@@ -25,7 +25,7 @@ internal import CTLS
     private var hasParted = false
     private var isProven = false
 
-    /// The side that connects: its first words are appended to `out`.
+    /// The client side. Its ClientHello is appended to `out`.
     package init(calling expectation: Expectation, _ context: Context, _ out: inout [UInt8]) {
         self.init(context, expectation)
         unsafe SSL_set_connect_state(raw)
@@ -38,7 +38,7 @@ internal import CTLS
         unsafe advance(UnsafeRawBufferPointer(start: nil, count: 0), &out)
     }
 
-    /// The side that is connected to.
+    /// The server side.
     package init(answering expectation: Expectation, _ context: Context) {
         self.init(context, expectation)
         unsafe SSL_set_accept_state(raw)
@@ -59,14 +59,14 @@ internal import CTLS
 
     deinit { unsafe SSL_free(raw) }
 
-    /// Who is there, once it was `open`; nil for a client that may go without.
+    /// The peer's verified certificate, after the handshake; nil if a client sent none.
     package var peer: Certificate? {
         guard isProven, let raw = unsafe SSL_get1_peer_certificate(raw) else { return nil }
         return unsafe Certificate(owning: raw)
     }
 
-    /// Takes all of `bytes`, which came from the network. What they say is appended to `plain`, what
-    /// has to leave in return to `out`.
+    /// Consumes all of `bytes` from the network. Decrypted data is appended to `plain`,
+    /// and bytes to send to `out`.
     package mutating func receive(
         _ bytes: Bytes, plain: inout [UInt8], out: inout [UInt8]
     ) {
@@ -80,7 +80,7 @@ internal import CTLS
         }
     }
 
-    /// Seals `plain` for the network. Only when `open`.
+    /// Encrypts `plain` into `out`. Has no effect unless the state is `open`.
     package mutating func send(_ plain: Bytes, out: inout [UInt8]) {
         guard state == .open, !hasParted, !plain.isEmpty else { return }
         unsafe plain.withUnsafeBytes { plain in
@@ -93,7 +93,7 @@ internal import CTLS
         }
     }
 
-    /// Says farewell, once. Nothing can be sent after it.
+    /// Sends close_notify, once. Nothing can be sent afterwards.
     package mutating func part(_ out: inout [UInt8]) {
         guard state == .open || state == .closed, !hasParted else { return }
         hasParted = true
@@ -105,7 +105,7 @@ internal import CTLS
 
     // MARK: Steps
 
-    /// Whether what came first can be TLS: a handshake, or an alert of one who cannot.
+    /// Whether the first bytes look like a TLS handshake or alert.
     private mutating func recognises(_ bytes: Bytes) -> Bool {
         guard state == .handshaking || state == .open else { return false }
         guard isNew else { return true }
@@ -137,14 +137,15 @@ internal import CTLS
         guard count == context.offer.utf8.count else {
             state = .failed(
                 .noCommonGround(
-                    "the other side speaks TLS, but not '\(context.offer)'; is the address right?"))
+                    "the peer uses TLS, but not '\(context.offer)'; check the address"))
             return
         }
         state = .open
         isProven = !context.authorities.isEmpty
     }
 
-    /// A record at a time, until nothing whole is left. There is room for the longest, so the library keeps none back.
+    /// Decrypts all complete records. Each read has room for the largest record, so OpenSSL holds
+    /// no plaintext back.
     private mutating func read(_ plain: inout [UInt8]) {
         while state == .open, conduit.hasInput {
             var status: Int32 = 0
@@ -173,7 +174,7 @@ internal import CTLS
         }
     }
 
-    /// What the library's error means.
+    /// Translates OpenSSL's error.
     private func failure() -> Failure {
         let reason = ctls_reason(ERR_peek_error())
         defer { ERR_clear_error() }
@@ -182,10 +183,10 @@ internal import CTLS
             return .refused(verifier.objection ?? .other("it cannot be verified"))
         case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE: return .refused(.missing)
         case SSL_R_UNSUPPORTED_PROTOCOL, SSL_R_NO_SHARED_CIPHER, SSL_R_WRONG_SSL_VERSION:
-            return .noCommonGround("the other side does not speak TLS 1.3; upgrade it")
+            return .noCommonGround("the peer does not support TLS 1.3; upgrade it")
         case SSL_R_NO_APPLICATION_PROTOCOL:
             return .noCommonGround(
-                "the other side speaks TLS, but not '\(context.offer)'; is the address right?")
+                "the peer uses TLS, but not '\(context.offer)'; check the address")
         case SSL_AD_REASON_OFFSET...(SSL_AD_REASON_OFFSET + 255):
             return .refusedByThem(Alert(number: UInt8(reason - SSL_AD_REASON_OFFSET)))
         default: return .broken(Library.lastWords())

@@ -1,6 +1,6 @@
 internal import CTLS
 
-/// Whom we want on the other side.
+/// The identity that the peer's certificate must have.
 package enum Expectation: Equatable, Sendable {
     /// A server that was dialled at this DNS name or IP address.
     case host(String)
@@ -8,12 +8,12 @@ package enum Expectation: Equatable, Sendable {
     case member(String)
     /// Any member.
     case anyMember
-    /// Whoever can be named.
+    /// Any certificate with a valid common name.
     case user
 }
 
 extension Expectation {
-    /// What speaks against a certificate that is in order otherwise.
+    /// Checks the identity of an otherwise valid certificate.
     func objection(to certificate: Certificate) -> Objection? {
         switch self {
         case .host(let host):
@@ -85,7 +85,8 @@ extension Objection {
 }
 
 extension Certificate {
-    /// What those who trust `authorities` would say about it, with `between` handed in with it.
+    /// Verifies the certificate against `authorities`, with the intermediates `between`.
+    /// Nil if it is valid.
     package func objection(
         trusting authorities: [Certificate], between: [Certificate] = []
     ) -> Objection? {

@@ -1,4 +1,4 @@
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
     /// Bytes of one file.
     package static let file = 4 << 20

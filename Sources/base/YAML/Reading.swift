@@ -7,11 +7,11 @@ extension YAML {
         _ bytes: [UInt8], allowsBinary: Bool = false
     ) throws(Fault) -> [YAML] {
         guard bytes.count <= Limits.file else {
-            throw Fault(line: 1, message: "the file is longer than \(Limits.file >> 20) MiB")
+            throw Fault(line: 1, message: "the file is larger than \(Limits.file >> 20) MiB")
         }
         let outcome = unsafe bytes.withUnsafeBufferPointer { buffer -> Result<[YAML], Fault> in
             guard let reader = unsafe cyaml_open(buffer.baseAddress, buffer.count) else {
-                return .failure(Fault(line: 1, message: "there is no memory for it"))
+                return .failure(Fault(line: 1, message: "out of memory"))
             }
             defer { unsafe cyaml_close(reader) }
             var tree = Growing(allowsBinary: allowsBinary)
@@ -34,9 +34,9 @@ extension YAML {
                 validating: UnsafeRawBufferPointer(start: start, count: event.count), as: UTF8.self)
         }
         let line = unsafe Int(event.line)
-        guard isSound else { throw Fault(line: line, message: (text ?? nil) ?? "it is no YAML") }
+        guard isSound else { throw Fault(line: line, message: (text ?? nil) ?? "invalid YAML") }
         guard text != .some(nil), text??.utf8.contains(0) != true else {
-            throw Fault(line: line, message: "a text holds a zero byte")
+            throw Fault(line: line, message: "a string contains a zero byte")
         }
         guard unsafe event.kind != CYAML_END else { return nil }
         return unsafe Event(
@@ -55,9 +55,9 @@ private struct Event {
     var tag: String?
 }
 
-/// The tree, as far as it has been read.
+/// Builds documents from parser events.
 private struct Growing {
-    /// A list or a map whose end is not there yet.
+    /// A list or map that is still open.
     private struct Branch {
         var isMap: Bool
         var line: Int
@@ -65,9 +65,9 @@ private struct Growing {
         var items: [YAML] = []
         var entries: [YAML.Entry] = []
         var lines: [String: Int] = [:]
-        /// Read, and its value is next.
+        /// The key whose value comes next.
         var key: (text: String, line: Int)?
-        /// Of all that is in it.
+        /// The number of nodes in it, including itself.
         var weight = 1
     }
 
@@ -85,7 +85,7 @@ private struct Growing {
         case CYAML_MAP, CYAML_LIST:
             try checkTag(event)
             guard branches.count < Limits.depth else {
-                throw fault(event, "lists and maps are more than \(Limits.depth) deep")
+                throw fault(event, "lists and maps are nested more than \(Limits.depth) deep")
             }
             branches.append(
                 Branch(isMap: event.kind == CYAML_MAP, line: event.line, anchor: event.anchor))
@@ -102,7 +102,7 @@ private struct Growing {
             try add(value, 1, event.anchor)
         case CYAML_ALIAS:
             guard let known = event.anchor.flatMap({ anchors[$0] }) else {
-                throw fault(event, "'*\(event.anchor ?? "")' stands for nothing that came before")
+                throw fault(event, "'*\(event.anchor ?? "")' is an unknown alias")
             }
             try add(known.value, known.weight, nil)
         default: break
@@ -117,7 +117,7 @@ private struct Growing {
         let kind =
             event.kind == CYAML_SCALAR ? "str" : event.kind == CYAML_MAP ? "map" : "seq"
         guard let tag = event.tag, tag != "!", tag != "tag:yaml.org,2002:\(kind)" else { return }
-        throw fault(event, "the tag '\(tag)' is not understood: leave it out")
+        throw fault(event, "the tag '\(tag)' is not supported; remove it")
     }
 
     private mutating func add(
@@ -127,7 +127,7 @@ private struct Growing {
         guard nodes <= Limits.nodes else {
             throw YAML.Fault(
                 line: value.line,
-                message: "the file holds more than \(Limits.nodes) values, with what aliases repeat"
+                message: "the file has more than \(Limits.nodes) values after expanding aliases"
             )
         }
         if let anchor { anchors[anchor] = (value, weight) }
@@ -151,15 +151,18 @@ private struct Growing {
         _ value: YAML, _ lines: inout [String: Int]
     ) throws(YAML.Fault) -> (String, Int) {
         guard case .scalar(let text, let isPlain) = value.content else {
-            throw YAML.Fault(line: value.line, message: "a key is a text, not a list or a map")
+            throw YAML.Fault(
+                line: value.line, message: "a key must be a string, not a list or a map")
         }
         guard text != "<<" || !isPlain else {
             throw YAML.Fault(
-                line: value.line, message: "'<<' is not understood: write out what it brings in")
+                line: value.line,
+                message: "the merge key '<<' is not supported; write out the merged keys")
         }
         if let before = lines.updateValue(value.line, forKey: text) {
             throw YAML.Fault(
-                line: value.line, message: "'\(text)' stands here twice, first in line \(before)")
+                line: value.line,
+                message: "duplicate key '\(text)'; it is already set in line \(before)")
         }
         return (text, value.line)
     }

@@ -1,19 +1,17 @@
-/// YAML as people write it: documents to trees whose every value knows its line, and back.
+/// Parses YAML into trees whose values carry line numbers, and writes such trees.
 ///
-/// Picture somebody who reads a letter aloud, with a finger on the line. What a word means is for the
-/// listener; the reader only says what stands there, and says so when the letter contradicts itself.
-///
-/// Why libyaml: it is the reader that most others are measured against, small, old and looked after; Debian
-/// has it. It yields events, and the tree is ours, so that lines, bounds and doubled keys are, too.
+/// Entry points: `YAML.documents` and `YAML.file`. The parser is libyaml, which is small,
+/// mature, widely used as the reference, and packaged by Debian. It yields events; the tree is
+/// built here, so that line numbers, limits and duplicate keys are under our control.
 ///
 /// Invariants:
-/// - No text stops the program or makes it large: bytes, depth and what aliases repeat are bounded.
-/// - A key that stands twice in one map is refused; others take the last and say nothing.
-/// - What is written is read back as the same: a text that looks like a number is quoted.
+/// - No input can crash the program or exhaust memory: size, depth and alias expansion are bounded.
+/// - A duplicate key in a map is an error, whereas most parsers silently use the last one.
+/// - Output parses back to the same values: a string that looks like a number is quoted.
 ///
-/// Imports: `CYAML`. Never: files, what a key means.
+/// Imports: `CYAML`. Never: files, the meaning of a key.
 
-/// A value and where it stands.
+/// A value and its line number.
 package struct YAML: Equatable, Sendable {
     package indirect enum Content: Equatable, Sendable {
         /// Without quotes it may be a number, a truth or nothing; see `Plain`.

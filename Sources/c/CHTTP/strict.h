@@ -1,2 +1,2 @@
-// Lines end with CR and LF, and with nothing else. Later versions know no other way.
+// Requires CRLF line endings, as later versions of llhttp always do.
 #define LLHTTP_STRICT_MODE 1

@@ -1,1 +1,2 @@
+// LMDB, the storage engine of the store.
 #include <lmdb.h>

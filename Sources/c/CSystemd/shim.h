@@ -1,4 +1,4 @@
-// systemd's client library: messages to the manager of units, and the event source that carries them.
+// libsystemd, for D-Bus calls to the service manager.
 #ifndef CSYSTEMD_SHIM_H
 #define CSYSTEMD_SHIM_H
 

@@ -1,4 +1,4 @@
-// OpenSSL 3, with its macros under names that Swift can see.
+// OpenSSL 3, with function wrappers for the macros that Swift cannot import.
 #ifndef CTLS_SHIM_H
 #define CTLS_SHIM_H
 

@@ -1,3 +1,4 @@
+// libuv, and the batched datagram calls that Swift cannot import.
 #ifndef CUV_SHIM_H
 #define CUV_SHIM_H
 

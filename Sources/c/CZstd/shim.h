@@ -1,1 +1,2 @@
+// Zstandard, the compression of release bundles.
 #include <zstd.h>

@@ -54,7 +54,7 @@ package struct ConfigFile: Equatable, Sendable {
     package init(_ text: Bytes, file: String, keys: [Key]) throws(Faults) {
         self.file = file
         guard text.count <= Limits.configFile else {
-            throw Faults(faults: [fault(0, "longer than \(Limits.configFile) bytes")])
+            throw Faults(faults: [fault(0, "the file is larger than \(Limits.configFile) bytes")])
         }
         var faults: [Fault] = []
         var number = 0
@@ -81,8 +81,9 @@ package struct ConfigFile: Equatable, Sendable {
         } catch {
             let why =
                 switch error {
-                case .tooLarge: "longer than \(Limits.configFile) bytes"
-                case .system(let code): unsafe "cannot read it: \(String(cString: strerror(code)))"
+                case .tooLarge: "the file is larger than \(Limits.configFile) bytes"
+                case .system(let code):
+                    unsafe "cannot read the file: \(String(cString: strerror(code)))"
                 }
             throw Faults(faults: [Fault(file: path, line: 0, message: why)])
         }
@@ -97,22 +98,22 @@ package struct ConfigFile: Equatable, Sendable {
 
     private func read(_ bytes: ArraySlice<UInt8>, _ number: Int) throws(Fault) -> Entry? {
         guard bytes.count <= Limits.configLine else {
-            throw fault(number, "a line has at most \(Limits.configLine) bytes")
+            throw fault(number, "the line is longer than \(Limits.configLine) bytes")
         }
         guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw fault(number, "this is not UTF-8 text")
+            throw fault(number, "the line is not valid UTF-8")
         }
         guard !text.unicodeScalars.contains(where: ConfigFile.isControl) else {
-            throw fault(number, "a control character does not belong here")
+            throw fault(number, "the line contains a control character")
         }
         let line = ConfigFile.trim(Substring(text))
         guard !line.isEmpty, !line.hasPrefix("#") else { return nil }
         guard let equals = line.firstIndex(of: "=") else {
-            throw fault(number, "write 'key = value'")
+            throw fault(number, "expected 'key = value'")
         }
         let key = String(ConfigFile.trim(line[..<equals]))
         guard ConfigFile.isKey(key) else {
-            throw fault(number, "'\(key)' is not a key: small letters, digits and '-'")
+            throw fault(number, "invalid key '\(key)'; use lower-case letters, digits and '-'")
         }
         let value = try value(line[line.index(after: equals)...], number)
         guard !value.isEmpty else { throw fault(number, "'\(key)' has no value") }
@@ -139,12 +140,12 @@ package struct ConfigFile: Equatable, Sendable {
             case "\"":
                 rest = ConfigFile.trim(rest)
                 guard rest.isEmpty || rest.hasPrefix("#") else {
-                    throw fault(number, "'\(rest)' stands after the closing quote")
+                    throw fault(number, "unexpected '\(rest)' after the closing quote")
                 }
                 return value
             case "\\":
                 guard let next = rest.popFirst(), next == "\"" || next == "\\" else {
-                    throw fault(number, "after '\\' only '\"' or '\\' can stand")
+                    throw fault(number, "invalid escape; '\\' must be followed by '\"' or '\\'")
                 }
                 value.append(next)
             default: value.append(character)
@@ -177,10 +178,10 @@ package struct ConfigFile: Equatable, Sendable {
     private func check(_ entry: Entry, _ keys: [Key]) throws(Fault) {
         guard let key = keys.first(where: { $0.name == entry.key }) else {
             let hint = Suggestion.question(entry.key, among: keys.map(\.name))
-            throw fault(entry.line, "'\(entry.key)' is not known\(hint)")
+            throw fault(entry.line, "unknown key '\(entry.key)'\(hint)")
         }
         guard !key.repeats, let other = self[entry.key] else { return }
-        throw fault(entry.line, "'\(entry.key)' is set already, in line \(other.line)")
+        throw fault(entry.line, "'\(entry.key)' is already set in line \(other.line)")
     }
 
     // MARK: Values
@@ -207,7 +208,7 @@ package struct ConfigFile: Equatable, Sendable {
         of entry: Entry, wanted: String, _ convert: (String) -> Value?
     ) throws(Fault) -> Value {
         guard let value = convert(entry.value) else {
-            throw fault(entry.line, "'\(entry.key)' is '\(entry.value)', and must be \(wanted)")
+            throw fault(entry.line, "'\(entry.key)' must be \(wanted), not '\(entry.value)'")
         }
         return value
     }

@@ -1,6 +1,6 @@
 internal import Glibc
 
-/// What changes when somebody changes a file or puts another in its place.
+/// File metadata that changes when the file is modified or replaced.
 package struct FileMark: Equatable, Sendable {
     package var mode: UInt32
     private var device: UInt
@@ -9,7 +9,7 @@ package struct FileMark: Equatable, Sendable {
     private var seconds: Int
     private var nanoseconds: Int
 
-    /// Nil when it cannot be looked at.
+    /// Nil if `stat` fails.
     package init?(of path: String) {
         var facts = stat()
         guard unsafe stat(path, &facts) == 0 else { return nil }

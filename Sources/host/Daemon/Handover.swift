@@ -1,16 +1,16 @@
 internal import CLinux
 internal import Glibc
 
-/// Descriptors that go from one process to another over a unix socket, with some words.
+/// Passes file descriptors and a message to another process over a unix socket (SCM_RIGHTS).
 package enum Handover {
-    /// - Returns: whether all of it was taken.
+    /// - Returns: whether the whole message was sent.
     package static func send(_ words: [UInt8], _ descriptors: [Int32], over socket: Int32) -> Bool {
         let count = unsafe martlet_hand_over(
             socket, words, words.count, descriptors, Int32(descriptors.count))
         return count == words.count
     }
 
-    /// What has come; without words when the other side has ended. Nil when nothing has.
+    /// Receives a message, which is empty if the peer has closed. Nil if none is waiting.
     package static func receive(
         from socket: Int32, atMost limit: Int
     ) -> (words: [UInt8], descriptors: [Int32])? {
@@ -24,19 +24,20 @@ package enum Handover {
         )
     }
 
-    /// Of one that was received and is not wanted.
+    /// Closes a received descriptor that is not needed.
     package static func close(_ descriptor: Int32) { _ = Glibc.close(descriptor) }
 }
 
-/// The network of a container, or any other that has a name.
+/// A network namespace, such as a container's.
 package struct Network: ~Copyable {
     private let descriptor: Int32
-    /// Readable when the process has ended that was named; -1 when none was.
+    /// A pidfd that becomes readable when the process exits; -1 if the namespace was given by path.
     package let life: Int32
 
     package struct Fault: Error, Equatable, Sendable { package var words: String }
 
-    /// - Parameter name: the id of a process that lives there, or a path such as `/run/netns/web`.
+    /// - Parameter name: the id of a process in the namespace, or a path such as
+    ///   `/run/netns/web`.
     package init(_ name: String) throws(Fault) {
         let process = Int32(name)
         let path = process.map { "/proc/\($0)/ns/net" } ?? name
@@ -45,17 +46,18 @@ package struct Network: ~Copyable {
         self.life = life
         guard descriptor >= 0, process == nil || life >= 0 else {
             let reason = unsafe String(cString: strerror(errno))
-            throw Fault(words: "cannot look into the network '\(name)': \(reason)")
+            throw Fault(words: "cannot open the network namespace '\(name)': \(reason)")
         }
     }
 
-    /// This process lives there from now on. To be called before there are other threads.
+    /// Moves this process into the namespace. Call it before starting other threads.
     package func enter() throws(Fault) {
         let status = martlet_enter_network(descriptor)
         guard status != 0 else { return }
-        let advice = status == -EPERM ? "; it takes CAP_SYS_ADMIN" : ""
+        let advice = status == -EPERM ? "; CAP_SYS_ADMIN is required" : ""
         throw Fault(
-            words: "cannot enter the network: \(unsafe String(cString: strerror(-status)))\(advice)"
+            words:
+                "cannot enter the network namespace: \(unsafe String(cString: strerror(-status)))\(advice)"
         )
     }
 

@@ -1,6 +1,6 @@
 package import Base
 
-/// The sizes of this room.
+/// The limits of this target.
 package enum Limits {
     /// Bytes of a log message, and of one of its fields; the rest is cut off and marked.
     package static let logMessage = 8 * 1024

@@ -1,20 +1,20 @@
 package import Base
 package import TLS
 
-/// The files of one set: our certificate, its key, and the authorities that we trust.
+/// The paths of a certificate, its key and the trusted CAs.
 package struct PaperFiles: Equatable {
     package var certificate: String
     package var key: String
     package var authority: String
-    /// What the authorities have taken back.
+    /// The path of the revocation list.
     package var revoked: String?
 
-    /// One of those that belong together was not named.
+    /// Only some of the required paths were given.
     package struct Missing: Error, Equatable, CustomStringConvertible {
         package var description: String
     }
 
-    /// From what was said of a set; nil when nothing was.
+    /// From the values of the flags; nil if none was given.
     package init?(
         certificate: String?, key: String?, authority: String?, revoked: String?, prefix: String
     ) throws(Missing) {
@@ -27,7 +27,7 @@ package struct PaperFiles: Equatable {
             throw Missing(
                 description:
                     "--\(prefix)\(name) is missing: --\(prefix)cert-file, --\(prefix)key-file and "
-                    + "--\(prefix)ca-file belong together")
+                    + "--\(prefix)ca-file must be set together")
         }
         self.certificate = certificate!
         self.key = key!
@@ -36,17 +36,17 @@ package struct PaperFiles: Equatable {
 
     package var paths: [String] { [certificate, key, authority] + (revoked.map { [$0] } ?? []) }
 
-    /// For what the set is used, and so what must hold of it.
+    /// What the certificate is used for, which determines how it is validated.
     package enum Use: Equatable {
-        /// At the clients' door.
+        /// A server on a client port.
         case clients(wantsCertificate: Bool)
-        /// Among members, as the member of this name.
+        /// The member of this name, on its peer port.
         case members(name: String)
         /// Only for outgoing connections.
         case client
     }
 
-    /// What is wrong with a file of the set.
+    /// Why one of the files cannot be used.
     package struct Fault: Error, Equatable, CustomStringConvertible {
         package var what: String
         package var path: String
@@ -55,7 +55,7 @@ package struct PaperFiles: Equatable {
         package var description: String { "cannot use \(what) '\(path)': \(why)" }
     }
 
-    /// Reads all three, and checks what others would check when it is too late.
+    /// Loads the files, and runs the checks that would otherwise fail later at a peer.
     package func load(_ use: Use, at now: Instant) throws(Fault) -> Context {
         let authorities = try authorities()
         let papers = try papers()
@@ -72,11 +72,11 @@ package struct PaperFiles: Equatable {
     }
 
     private func authorities() throws(Fault) -> [Certificate] {
-        let text = try read("authority", authority)
+        let text = try read("CA certificate", authority)
         do throws(PaperFault) {
             return try Certificate.all(pem: text.span)
         } catch {
-            throw Fault(what: "authority", path: authority, why: error.description)
+            throw Fault(what: "CA certificate", path: authority, why: error.description)
         }
     }
 
@@ -99,7 +99,7 @@ package struct PaperFiles: Equatable {
         } catch {
             let why =
                 error == .otherKey
-                ? "it does not belong to the certificate in '\(certificate)'" : error.description
+                ? "it does not match the certificate in '\(certificate)'" : error.description
             throw Fault(what: "key", path: key, why: why)
         }
     }
@@ -121,13 +121,13 @@ package struct PaperFiles: Equatable {
         }
     }
 
-    /// Whoever reads the key can be us.
+    /// Rejects a key file that others can access, or that its group can write or execute.
     private func checkRights() throws(Fault) {
         guard let mark = FileMark(of: key), mark.mode & 0o037 != 0 else { return }
         let mode = String(mark.mode, radix: 8)
         throw Fault(
             what: "key", path: key,
-            why: "others may read or change it (mode \(mode)); try 'chmod 600 \(key)'")
+            why: "other users can read or change it (mode \(mode)); run 'chmod 600 \(key)'")
     }
 
     private func check(_ own: Certificate, at now: Instant) throws(Fault) {
@@ -135,12 +135,12 @@ package struct PaperFiles: Equatable {
         if own.notAfter <= seconds {
             throw Fault(
                 what: "certificate", path: certificate,
-                why: "it expired on \(Day.text(own.notAfter)); renew it ('martlet cert')")
+                why: "it expired on \(Day.text(own.notAfter)); renew it with 'martlet cert'")
         }
         if own.notBefore > seconds {
             throw Fault(
                 what: "certificate", path: certificate,
-                why: "it is not valid before \(Day.text(own.notBefore)); is the clock right?")
+                why: "it is not valid before \(Day.text(own.notBefore)); check the system clock")
         }
     }
 
@@ -152,23 +152,27 @@ package struct PaperFiles: Equatable {
             Fault(what: "certificate", path: certificate, why: why)
         }
         if use == .client {
-            guard own.callsServers else { throw refuse("it is not made for a client") }
+            guard own.callsServers else {
+                throw refuse("it is not valid for client authentication")
+            }
             return
         }
-        guard own.servesClients else { throw refuse("it is not made for a server") }
+        guard own.servesClients else { throw refuse("it is not valid for server authentication") }
         guard case .members(let name) = use else { return }
         guard let member = own.memberName else {
             throw refuse(
-                "it names no member; make one with 'martlet cert member \(name)', or give members "
-                    + "a set of their own with --peer-cert-file")
+                "it is not a member certificate; create one with 'martlet cert member \(name)', "
+                    + "or set a separate one with --peer-cert-file")
         }
         guard member == name else {
-            throw refuse("it is for member '\(member)', and this is '\(name)'")
+            throw refuse("it is for member '\(member)', but this member is '\(name)'")
         }
-        guard own.callsServers else { throw refuse("it is made for servers alone") }
+        guard own.callsServers else {
+            throw refuse("it is not valid for client authentication, which members need")
+        }
         let between = Array(papers.chain.dropFirst())
         if let objection = own.objection(trusting: authorities, between: between) {
-            throw refuse("other members would say of it: \(objection)")
+            throw refuse("other members would reject it: \(objection)")
         }
     }
 }

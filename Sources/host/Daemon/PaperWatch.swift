@@ -2,12 +2,12 @@ package import Base
 package import EventLoop
 package import TLS
 
-/// Certificates in use, whose files are looked after: new ones are taken up at once, and the old ones stay as
-/// long as the new are not in order.
+/// Reloads certificates when their files change or on SIGHUP, and warns before they expire. If the
+/// new files are invalid, the previous certificate stays in use.
 package final class PaperWatch {
-    /// How often the files are looked at.
+    /// How often the files are checked for changes.
     package static let lookEvery = Instant.Span.seconds(5)
-    /// From so many days before the end on, an operator is told once a day.
+    /// From this many days before expiry, a warning is logged daily.
     private static let warningDays: Int64 = 30
     private static let day: Int64 = 86_400
 
@@ -15,9 +15,9 @@ package final class PaperWatch {
         let files: PaperFiles
         let use: PaperFiles.Use
         let keyring: Keyring
-        /// The files as they were when they were last read, well or not.
+        /// The files' metadata at the last load, successful or not.
         var marks: [FileMark?]
-        /// When the operator was last told that the end is near.
+        /// When the last expiry warning was logged.
         var told: Int64?
     }
 
@@ -25,12 +25,12 @@ package final class PaperWatch {
     private var entries: [Entry] = []
     private var timer: Timer?
     private var signals: Signals?
-    /// New files are in use.
+    /// Called after a successful reload.
     package var onRenewed: () -> Void = {}
 
     package init(_ log: Log) { self.log = log }
 
-    /// Reads the files of a set; none may be out of order.
+    /// Loads the files and adds them to those that are watched.
     package func add(
         _ files: PaperFiles, _ use: PaperFiles.Use
     ) throws(PaperFiles.Fault) -> Keyring {
@@ -42,7 +42,7 @@ package final class PaperWatch {
         return keyring
     }
 
-    /// From now on new files are noticed, at once with SIGHUP.
+    /// Starts polling the files and handling SIGHUP.
     package func watch(on loop: Loop) throws(LoopFailure) {
         let signals = try Signals(on: loop, 1) { [weak self] in self?.reload() }
         signals.unreference()
@@ -55,7 +55,7 @@ package final class PaperWatch {
     }
 
     private func reload() {
-        if entries.isEmpty { log.notice("there are no certificates to read again") }
+        if entries.isEmpty { log.notice("no certificates to reload") }
         for index in entries.indices { renew(&entries[index]) }
     }
 
@@ -74,9 +74,9 @@ package final class PaperWatch {
             entry.told = nil
             let end = entry.keyring.context.papers.map { Day.text($0.certificate.notAfter) } ?? ""
             onRenewed()
-            log.notice("certificate '\(entry.files.certificate)' was read anew; valid to \(end)")
+            log.notice("reloaded certificate '\(entry.files.certificate)', valid until \(end)")
         } catch {
-            log.error("\(error.description). The old certificate stays in use.")
+            log.error("\(error.description); keeping the previous certificate")
         }
     }
 
@@ -91,6 +91,6 @@ package final class PaperWatch {
         let when = own.notAfter <= now ? "expired on" : "expires on"
         log.warning(
             "certificate '\(entry.files.certificate)' \(when) \(Day.text(own.notAfter)); renew it "
-                + "('martlet cert'), and the new file is used at once")
+                + "with 'martlet cert' (the file is reloaded automatically)")
     }
 }

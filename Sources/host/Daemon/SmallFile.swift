@@ -91,7 +91,7 @@ extension SmallFile.Fault: CustomStringConvertible {
         case .system(let code):
             let words = unsafe String(cString: strerror(code))
             return words.prefix(1).lowercased() + words.dropFirst()
-        case .tooLarge: return "it is too long"
+        case .tooLarge: return "the file is too large"
         }
     }
 }

@@ -1,16 +1,16 @@
 package import EventLoop
 internal import Glibc
 
-/// The order to stop: SIGTERM or SIGINT. The first is carried out in an orderly way; with the second
-/// patience is over.
+/// Handles SIGTERM and SIGINT. The first signal starts a graceful shutdown, and a second forces the
+/// exit.
 package final class StopOrder {
     private var signals: [Signals] = []
     package private(set) var wasGiven = false
     private let orderly: () -> Void
     private let forced: () -> Void
 
-    /// `orderly` is called once; `forced` with each further signal, and by default ends the process
-    /// on the spot.
+    /// `orderly` is called on the first signal. `forced` is called on each later one, and
+    /// by default exits immediately.
     package init(
         on loop: Loop, orderly: @escaping () -> Void,
         forced: @escaping () -> Void = { _exit(1) }

@@ -2,17 +2,17 @@ internal import Base
 internal import CLinux
 package import EventLoop
 
-/// Keeps a daemon small that has little to do.
+/// Reduces the resident memory of an idle daemon.
 ///
-/// A program reads far more of itself and of its libraries while it starts than ever after. The kernel
-/// would take those pages back only when memory is short; here they are given back once all is up.
+/// Start-up touches many pages of the program and its libraries that are never used again. The
+/// kernel would reclaim them only under memory pressure, so they are released after start-up.
 package final class Thrift {
-    /// Until then everything has connected that can.
+    /// Long enough for start-up to finish.
     private static let delay = Instant.Span.seconds(5)
 
     private let timer: Timer
 
-    /// - Parameter run: does what it is handed, on another thread if that takes long.
+    /// - Parameter run: executes the trim, on another thread if it may take long.
     package init(
         on loop: Loop, by run: @escaping (@escaping @Sendable () -> Void) -> Void = { $0() }
     ) {
@@ -20,14 +20,14 @@ package final class Thrift {
         timer.start(after: Thrift.delay)
     }
 
-    /// The opposite, for a daemon that takes and frees much all the time: until it rests, what is free stays
-    /// with it.
+    /// Makes the allocator keep freed memory until the next trim, for a daemon that allocates
+    /// heavily.
     package static func waive() { martlet_keep_memory() }
 
-    /// Said in each turn in which hundreds of megabytes are gone through at random: until it rests they get
-    /// huge pages, where the kernel has any.
+    /// Requests huge pages for the heap until the next trim. Call it in each turn that accesses
+    /// hundreds of megabytes at random.
     package static func splurge() { martlet_huge_heap() }
 
-    /// There was much to do: the same once that is over.
+    /// Restarts the delay, so that memory is trimmed when the current activity has ended.
     package func wait() { timer.start(after: Thrift.delay) }
 }

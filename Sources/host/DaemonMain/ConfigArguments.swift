@@ -58,7 +58,7 @@ struct ConfigArguments {
             return switches.contains(opposite) ? "--\(opposite)" : nil
         default:
             throw ValidationError(
-                "\(path):\(entry.line): '\(entry.key)' is '\(entry.value)', and must be yes or no")
+                "\(path):\(entry.line): '\(entry.key)' must be yes or no, not '\(entry.value)'")
         }
     }
 

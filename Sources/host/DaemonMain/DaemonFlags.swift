@@ -6,26 +6,26 @@ package import EventLoop
 package struct DaemonFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Config file: lines 'key = value' with the names of these flags, 'yes' or 'no' for a "
+            "Config file of 'key = value' lines. Keys are flag names; use 'yes' or 'no' for a "
                 + "switch. Flags override it. Default: /etc/martlet/NAME.conf for martlet-NAME, if "
                 + "it exists.", valueName: "file"))
     package var config: String?
 
     @Option(
         help: ArgumentHelp(
-            "Where to serve GET /metrics and /health, or 'none'. Default: the daemon's own port on "
+            "Address for GET /metrics and /health, or 'none'. Default: the daemon's own port on "
                 + "127.0.0.1, if it is free.", valueName: "host:port"))
     var metricsAddress: String?
 
     @Option(
         help: ArgumentHelp(
-            "What is logged: error, warning, notice, info or debug. Default: info.",
+            "Log level: error, warning, notice, info or debug. Default: info.",
             valueName: "level"))
     var logLevel: String?
 
     @Option(
         name: .customLong("generate-man-pages"),
-        help: ArgumentHelp("Write the man page into this folder.", visibility: .hidden))
+        help: ArgumentHelp("Write the man page to this directory.", visibility: .hidden))
     var manPages: String?
 
     package init() {}
@@ -38,7 +38,7 @@ extension LogLevel {
     package init(flag word: String) throws {
         guard let level = LogLevel(word: word) else {
             throw ValidationError(
-                "--log-level '\(word)': write error, warning, notice, info or debug")
+                "invalid --log-level '\(word)': use error, warning, notice, info or debug")
         }
         self = level
     }
@@ -83,7 +83,7 @@ package enum MetricsAddress: Equatable {
                 return try MetricsPage(on: loop, .host("127.0.0.1", port: port), serve: serve)
             } catch {
                 log.notice(
-                    "metrics are not served: \(error.description). Give --metrics-address, or 'none'"
+                    "not serving metrics: \(error.description). Set --metrics-address to a free address or 'none'"
                 )
                 return nil
             }

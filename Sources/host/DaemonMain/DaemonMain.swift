@@ -1,17 +1,19 @@
-/// The scaffold of every daemon: from the command line to a running event loop, and back to an exit
-/// code.
+/// The common main function of the daemons: from the command line to a running event loop, and back
+/// to an exit code.
 ///
-/// A daemon is a `DaemonCommand` that declares its flags and returns a `Service` from `start`. In
-/// return it has `--version`, `--config`, `--log-level`, `--metrics-address` with `/metrics` and
-/// `/health`, `--generate-man-pages`, signal handling, readiness and watchdog notifications, and,
-/// with `StoreFlags`, a store client with TLS (`DaemonContext.connect`).
+/// A daemon is a `DaemonCommand` that declares its flags and returns a `Service` from `start`.
+/// It gets `--version`, `--config`, `--log-level`, `--metrics-address` with `/metrics` and
+/// `/health`, `--generate-man-pages`, signal handling, readiness and watchdog notifications,
+/// and, with `StoreFlags`, a store client with TLS (`DaemonContext.connect`). martlet-store has
+/// its own lifecycle, and uses only parts of this target, such as `MetricsPage`.
 ///
 /// Invariants:
 /// - Exit codes: 0 stopped by a signal, 1 could not start or continue, 2 usage error.
 /// - A setting on the command line overrides the same setting in the config file.
-/// - A daemon that is unhealthy says why in `/health` and in `systemctl status`.
+/// - An unhealthy daemon gives the reason in `/health` and in `systemctl status`.
 ///
-/// Imports: `Daemon`, `Client`, `Roff`, the argument parser. Never: a subsystem.
+/// Imports: `Daemon`, `Client`, `Roff`, `Prometheus`, `HTTP`, `EventLoop`, `TLS`, `Wire`,
+/// `Base`, the argument parser. Never: a subsystem.
 package import ArgumentParser
 internal import Daemon
 internal import Glibc

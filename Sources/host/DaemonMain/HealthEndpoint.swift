@@ -13,7 +13,7 @@ struct HealthEndpoint {
         case "/health":
             guard let monitor else { return answer(health()) }
             monitor.check { answer(health()) }
-        default: answer(EndpointResponse(404, "the paths are /metrics and /health"))
+        default: answer(EndpointResponse(404, "not found; use /metrics or /health"))
         }
     }
 

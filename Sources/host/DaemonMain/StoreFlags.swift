@@ -63,7 +63,7 @@ package struct StoreSettings: Equatable {
         endpoints = try (store ?? "unix:/run/martlet/store.sock").split(separator: ",")
             .map { try Address(flag: String($0.drop { $0 == " " })) }
         guard (1...Limits.endpoints).contains(endpoints.count) else {
-            throw ValidationError("--store: give 1 to \(Limits.endpoints) endpoints")
+            throw ValidationError("--store needs 1 to \(Limits.endpoints) endpoints")
         }
         do throws(PaperFiles.Missing) {
             certificates = try PaperFiles(

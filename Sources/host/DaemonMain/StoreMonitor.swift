@@ -6,7 +6,7 @@ internal import Wire
 /// Checks that the store answers this daemon and has a leader.
 final class StoreMonitor {
     /// Nil while the store is usable.
-    private(set) var failure: String? = "the store has not answered yet"
+    private(set) var failure: String? = "the store has not responded yet"
     private let client: Client
     private let onChange: (_ failure: String?, _ wasReported: Bool) -> Void
     private var timer: Timer?

@@ -5,141 +5,141 @@ extension Client {
     /// Turns access control on or off.
     @discardableResult
     package func enableAccess(
-        _ isOn: Bool, _ patience: Patience = .init(), then: @escaping Then<AuthStatusResponse>
+        _ isOn: Bool, _ policy: Patience = .init(), then: @escaping Then<AuthStatusResponse>
     ) -> Errand {
         if isOn {
-            return call(.authEnable, .repeatable, AuthEnableRequest(), patience, then)
+            return call(.authEnable, .repeatable, AuthEnableRequest(), policy, then)
         }
-        return call(.authDisable, .repeatable, AuthDisableRequest(), patience, then)
+        return call(.authDisable, .repeatable, AuthDisableRequest(), policy, then)
     }
 
     @discardableResult
     package func accessStatus(
-        _ patience: Patience = .init(), then: @escaping Then<AuthStatusResponse>
+        _ policy: Patience = .init(), then: @escaping Then<AuthStatusResponse>
     ) -> Errand {
-        read(.authStatus, AuthStatusRequest(), patience, then)
+        read(.authStatus, AuthStatusRequest(), policy, then)
     }
 
     // MARK: Users
 
     @discardableResult
     package func addUser(
-        _ request: UserAddRequest, _ patience: Patience = .init(),
+        _ request: UserAddRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserResponse>
     ) -> Errand {
-        write(.userAdd, request, patience, then)
+        write(.userAdd, request, policy, then)
     }
 
     @discardableResult
     package func user(
-        _ request: UserGetRequest, _ patience: Patience = .init(),
+        _ request: UserGetRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserResponse>
     ) -> Errand {
-        read(.userGet, request, patience, then)
+        read(.userGet, request, policy, then)
     }
 
     @discardableResult
     package func users(
-        _ patience: Patience = .init(), then: @escaping Then<UserListResponse>
+        _ policy: Patience = .init(), then: @escaping Then<UserListResponse>
     ) -> Errand {
-        read(.userList, UserListRequest(), patience, then)
+        read(.userList, UserListRequest(), policy, then)
     }
 
     @discardableResult
     package func deleteUser(
-        _ request: UserDeleteRequest, _ patience: Patience = .init(),
+        _ request: UserDeleteRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserListResponse>
     ) -> Errand {
-        write(.userDelete, request, patience, then)
+        write(.userDelete, request, policy, then)
     }
 
     @discardableResult
     package func setPassword(
-        _ request: UserPasswordRequest, _ patience: Patience = .init(),
+        _ request: UserPasswordRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserResponse>
     ) -> Errand {
-        write(.userPassword, request, patience, then)
+        write(.userPassword, request, policy, then)
     }
 
     @discardableResult
     package func grantRole(
-        _ request: UserGrantRoleRequest, _ patience: Patience = .init(),
+        _ request: UserGrantRoleRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserResponse>
     ) -> Errand {
-        call(.userGrantRole, .repeatable, request, patience, then)
+        call(.userGrantRole, .repeatable, request, policy, then)
     }
 
     @discardableResult
     package func revokeRole(
-        _ request: UserRevokeRoleRequest, _ patience: Patience = .init(),
+        _ request: UserRevokeRoleRequest, _ policy: Patience = .init(),
         then: @escaping Then<UserResponse>
     ) -> Errand {
-        call(.userRevokeRole, .repeatable, request, patience, then)
+        call(.userRevokeRole, .repeatable, request, policy, then)
     }
 
     // MARK: Roles
 
     @discardableResult
     package func addRole(
-        _ request: RoleAddRequest, _ patience: Patience = .init(),
+        _ request: RoleAddRequest, _ policy: Patience = .init(),
         then: @escaping Then<RoleResponse>
     ) -> Errand {
-        write(.roleAdd, request, patience, then)
+        write(.roleAdd, request, policy, then)
     }
 
     @discardableResult
     package func role(
-        _ request: RoleGetRequest, _ patience: Patience = .init(),
+        _ request: RoleGetRequest, _ policy: Patience = .init(),
         then: @escaping Then<RoleResponse>
     ) -> Errand {
-        read(.roleGet, request, patience, then)
+        read(.roleGet, request, policy, then)
     }
 
     @discardableResult
     package func roles(
-        _ patience: Patience = .init(), then: @escaping Then<RoleListResponse>
+        _ policy: Patience = .init(), then: @escaping Then<RoleListResponse>
     ) -> Errand {
-        read(.roleList, RoleListRequest(), patience, then)
+        read(.roleList, RoleListRequest(), policy, then)
     }
 
     @discardableResult
     package func deleteRole(
-        _ request: RoleDeleteRequest, _ patience: Patience = .init(),
+        _ request: RoleDeleteRequest, _ policy: Patience = .init(),
         then: @escaping Then<RoleListResponse>
     ) -> Errand {
-        write(.roleDelete, request, patience, then)
+        write(.roleDelete, request, policy, then)
     }
 
     @discardableResult
     package func grantPermission(
-        _ request: RoleGrantRequest, _ patience: Patience = .init(),
+        _ request: RoleGrantRequest, _ policy: Patience = .init(),
         then: @escaping Then<RoleResponse>
     ) -> Errand {
-        call(.roleGrant, .repeatable, request, patience, then)
+        call(.roleGrant, .repeatable, request, policy, then)
     }
 
     @discardableResult
     package func revokePermission(
-        _ request: RoleRevokeRequest, _ patience: Patience = .init(),
+        _ request: RoleRevokeRequest, _ policy: Patience = .init(),
         then: @escaping Then<RoleResponse>
     ) -> Errand {
-        write(.roleRevoke, request, patience, then)
+        write(.roleRevoke, request, policy, then)
     }
 
     // MARK: Quotas
 
     @discardableResult
     package func setQuota(
-        _ request: QuotaSetRequest, _ patience: Patience = .init(),
+        _ request: QuotaSetRequest, _ policy: Patience = .init(),
         then: @escaping Then<QuotaListResponse>
     ) -> Errand {
-        call(.quotaSet, .repeatable, request, patience, then)
+        call(.quotaSet, .repeatable, request, policy, then)
     }
 
     @discardableResult
     package func quotas(
-        _ patience: Patience = .init(), then: @escaping Then<QuotaListResponse>
+        _ policy: Patience = .init(), then: @escaping Then<QuotaListResponse>
     ) -> Errand {
-        read(.quotaList, QuotaListRequest(), patience, then)
+        read(.quotaList, QuotaListRequest(), policy, then)
     }
 }

@@ -2,21 +2,20 @@ internal import Base
 internal import EventLoop
 internal import Wire
 
-/// Where the members are, for as long as they are followed: a client that was told of three keeps the store
-/// when all three were replaced.
+/// Keeps a client's endpoints in sync with the membership, so that it still reaches the store after
+/// all configured members have been replaced.
 ///
-/// Picture the secretary's telephone book. She corrects it whenever a branch moves, and says so when not one
-/// of the numbers that she was given at the beginning is a branch's any more: with those alone, she would
-/// find nobody tomorrow.
+/// It warns when none of the configured endpoints is a member any more, because the program would
+/// not find the store after a restart.
 package final class AddressBook {
     private let client: Client
     private let given: [Address]
     private let onOutdated: (String) -> Void
-    private var errand: Errand?
+    private var operation: Errand?
     private var pause: Timer?
-    /// Where the members are, as it was said last; empty while there is no need to.
+    /// The addresses in the last warning; empty while the configuration is current.
     private var told: Set<String> = []
-    /// Members may lag: what an older entry of the log says is passed over.
+    /// The highest applied index seen. Older lists, from lagging members, are ignored.
     private var newest: UInt64 = 0
 
     fileprivate init(_ client: Client, _ onOutdated: @escaping (String) -> Void) {
@@ -27,11 +26,11 @@ package final class AddressBook {
     }
 
     fileprivate func follow() {
-        errand = client.watchMembers(
+        operation = client.watchMembers(
             Patience(timeout: nil, rounds: nil),
             onAnswer: { [weak self] in self?.hear($0) },
             then: { [weak self] failure in
-                // Who may not know the members does not learn of them.
+                // A client without permission to list members stops trying.
                 guard failure != .cancelled, failure.code != .notPermitted else { return }
                 self?.pause?.start(after: Limits.reread)
             })
@@ -51,15 +50,15 @@ package final class AddressBook {
 
     private func words(_ places: [Address]) -> String {
         let (old, new) = (AddressBook.list(given), AddressBook.list(places))
-        return "no member of the store is reached at '\(old)' any more. This program goes on with "
-            + "'\(new)': write that in its place, or it finds nobody when it starts again"
+        return "the configured endpoints '\(old)' are no longer store members; using "
+            + "'\(new)'. Update the configuration, or the store will be unreachable after a restart"
     }
 
     private static func list(_ addresses: [Address]) -> String {
         addresses.map(\.description).joined(separator: ",")
     }
 
-    /// A socket's path and a host's name say nothing of who is there.
+    /// A unix socket or a host name cannot be compared, and is assumed to be a member.
     private func isMember(_ address: Address, _ places: [Address]) -> Bool {
         guard case .host(let host, _) = address, !host.utf8.contains(where: AddressBook.isLetter)
         else { return true }
@@ -70,8 +69,8 @@ package final class AddressBook {
         (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
     }
 
-    /// Nobody is called further away than this client was sent: what goes over the network may have to be
-    /// secret there. And what a member of another machine calls its loopback is not ours.
+    /// Uses remote addresses only if one was configured, because they may need TLS. Likewise for
+    /// loopback addresses, which may be those of another machine.
     static func usable(_ places: [Address], _ given: [Address]) -> [Address] {
         let calls = { (isLoopback: Bool) in
             given.contains { if case .host = $0 { $0.isLoopback == isLoopback } else { false } }
@@ -81,14 +80,14 @@ package final class AddressBook {
     }
 
     package func close() {
-        errand?.cancel()
+        operation?.cancel()
         pause?.close()
     }
 }
 
 extension Client {
-    /// Follows the members to wherever they move, until it is closed. `onOutdated` gets a line for people
-    /// when none of the addresses that the client was made with is a member's any more.
+    /// Keeps the endpoints in sync with the membership until closed. `onOutdated` gets a
+    /// warning when none of the configured addresses is a member's any more.
     package func keepAddressBook(onOutdated: @escaping (String) -> Void) -> AddressBook {
         let book = AddressBook(self, onOutdated)
         book.follow()

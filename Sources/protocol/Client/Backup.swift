@@ -6,8 +6,8 @@ package import Wire
 package final class Backup {
     private let client: Client
     private let request: BackupRequest
-    private let patience: Patience
-    private var errand: Errand?
+    private let policy: Patience
+    private var operation: Errand?
     private var silence: Timer?
     private var parts: UInt64 = 0
     private var bytes: UInt64 = 0
@@ -15,41 +15,41 @@ package final class Backup {
     private let then: Client.Then<BackupResponse>
 
     fileprivate init(
-        _ client: Client, _ request: BackupRequest, _ patience: Patience,
+        _ client: Client, _ request: BackupRequest, _ policy: Patience,
         _ onPart: @escaping (BackupResponse) -> Void,
         _ then: @escaping Client.Then<BackupResponse>
     ) {
         self.client = client
         self.request = request
-        self.patience = patience
+        self.policy = policy
         self.onPart = onPart
         self.then = then
     }
 
     fileprivate func start() {
-        var patience = patience
-        patience.timeout = nil
-        let errand = Errand(
-            client, .backup, .read, patience, isStream: true,
+        var policy = policy
+        policy.timeout = nil
+        let operation = Errand(
+            client, .backup, .read, policy, isStream: true,
             encode: { self.request.encode(into: &$0) },
             onPart: { body, address in self.take(body, address) },
             then: { outcome, address in self.ended(outcome, address) })
-        self.errand = errand
-        client.start(errand)
+        self.operation = operation
+        client.start(operation)
         listen()
     }
 
-    /// Gives up when nothing has come for the time of its patience.
+    /// Fails the backup if nothing arrives within the timeout.
     private func listen() {
-        guard let timeout = patience.timeout else { return }
+        guard let timeout = policy.timeout else { return }
         let timer = silence ?? Timer(on: client.loop) { _ in self.fellSilent(timeout) }
         silence = timer
         timer.start(after: timeout)
     }
 
     private func fellSilent(_ timeout: Instant.Span) {
-        guard let errand, !errand.isOver else { return }
-        let because = errand.because
+        guard let operation, !operation.isOver else { return }
+        let because = operation.because
         cancel()
         then(.failure(.timedOut(timeout, because: because, mayHaveHappened: false)))
     }
@@ -57,8 +57,8 @@ package final class Backup {
     package func cancel() {
         silence?.close()
         silence = nil
-        errand?.cancel()
-        errand = nil
+        operation?.cancel()
+        operation = nil
     }
 
     private func take(_ body: Bytes, _ address: Address) {
@@ -67,7 +67,7 @@ package final class Backup {
             if part.head != nil { (parts, bytes) = (0, 0) }
             parts += part.records.isEmpty ? 0 : 1
             bytes += UInt64(part.records.count)
-            errand?.unreachedCount = 0
+            operation?.unreachedCount = 0
             listen()
             onPart(part)
         } catch {
@@ -79,7 +79,7 @@ package final class Backup {
     private func ended(_ outcome: Result<[UInt8], ClientFailure>, _ address: Address?) {
         silence?.close()
         silence = nil
-        errand = nil
+        operation = nil
         let answer: Result<BackupResponse, ClientFailure> = Client.read(outcome, address)
         guard case .success(let last) = answer, last.parts != parts || last.bytes != bytes else {
             return then(answer)
@@ -87,20 +87,20 @@ package final class Backup {
         then(
             .failure(
                 .badAnswer(
-                    address!, "\(parts) parts came, but the member sent \(last.parts)")))
+                    address!, "received \(parts) of \(last.parts) backup parts")))
     }
 }
 
 extension Client {
     /// `onPart` gets the parts in order; one with a head says that all before it are void, and one that
     /// has only `waiting`, what the member does before it can begin. `then`
-    /// gets the end, when every part has come. `patience.timeout` is how long nothing may come.
+    /// gets the end, when every part has come. `policy.timeout` is how long nothing may come.
     @discardableResult
     package func backup(
-        _ request: BackupRequest, _ patience: Patience = .init(),
+        _ request: BackupRequest, _ policy: Patience = .init(),
         onPart: @escaping (BackupResponse) -> Void, then: @escaping Then<BackupResponse>
     ) -> Backup {
-        let backup = Backup(self, request, patience, onPart, then)
+        let backup = Backup(self, request, policy, onPart, then)
         backup.start()
         return backup
     }

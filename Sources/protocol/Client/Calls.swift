@@ -8,77 +8,77 @@ extension Client {
 
     @discardableResult
     package func put(
-        _ request: PutRequest, _ patience: Patience = .init(), then: @escaping Then<PutResponse>
+        _ request: PutRequest, _ policy: Patience = .init(), then: @escaping Then<PutResponse>
     ) -> Errand {
-        write(.put, request, patience, then)
+        write(.put, request, policy, then)
     }
 
     /// One answer of one frame; `scan` is for what may be longer.
     @discardableResult
     package func range(
-        _ request: RangeRequest, _ patience: Patience = .init(),
+        _ request: RangeRequest, _ policy: Patience = .init(),
         then: @escaping Then<RangeResponse>
     ) -> Errand {
-        read(.range, request, patience, then)
+        read(.range, request, policy, then)
     }
 
     @discardableResult
     package func delete(
-        _ request: DeleteRangeRequest, _ patience: Patience = .init(),
+        _ request: DeleteRangeRequest, _ policy: Patience = .init(),
         then: @escaping Then<DeleteRangeResponse>
     ) -> Errand {
-        write(.deleteRange, request, patience, then)
+        write(.deleteRange, request, policy, then)
     }
 
     @discardableResult
     package func transact(
-        _ request: TxnRequest, _ patience: Patience = .init(), then: @escaping Then<TxnResponse>
+        _ request: TxnRequest, _ policy: Patience = .init(), then: @escaping Then<TxnResponse>
     ) -> Errand {
         request.isReadOnly
-            ? read(.txn, request, patience, then) : write(.txn, request, patience, then)
+            ? read(.txn, request, policy, then) : write(.txn, request, policy, then)
     }
 
     @discardableResult
     package func compact(
-        _ request: CompactRequest, _ patience: Patience = .init(),
+        _ request: CompactRequest, _ policy: Patience = .init(),
         then: @escaping Then<CompactResponse>
     ) -> Errand {
-        write(.compact, request, patience, then)
+        write(.compact, request, policy, then)
     }
 
     // MARK: Leases
 
     @discardableResult
     package func grant(
-        _ request: LeaseGrantRequest, _ patience: Patience = .init(),
+        _ request: LeaseGrantRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseGrantResponse>
     ) -> Errand {
-        write(.leaseGrant, request, patience, then)
+        write(.leaseGrant, request, policy, then)
     }
 
     @discardableResult
     package func revoke(
-        _ request: LeaseRevokeRequest, _ patience: Patience = .init(),
+        _ request: LeaseRevokeRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseRevokeResponse>
     ) -> Errand {
-        write(.leaseRevoke, request, patience, then)
+        write(.leaseRevoke, request, policy, then)
     }
 
     /// Twice is as good as once.
     @discardableResult
     package func keepAlive(
-        _ request: LeaseKeepAliveRequest, _ patience: Patience = .init(),
+        _ request: LeaseKeepAliveRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseKeepAliveResponse>
     ) -> Errand {
-        call(.leaseKeepAlive, .repeatable, request, patience, then)
+        call(.leaseKeepAlive, .repeatable, request, policy, then)
     }
 
     @discardableResult
     package func timeToLive(
-        _ request: LeaseTimeToLiveRequest, _ patience: Patience = .init(),
+        _ request: LeaseTimeToLiveRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseTimeToLiveResponse>
     ) -> Errand {
-        read(.leaseTimeToLive, request, patience, then)
+        read(.leaseTimeToLive, request, policy, then)
     }
 
     // MARK: The cluster
@@ -86,80 +86,80 @@ extension Client {
     /// Of the member at `address`, or of any.
     @discardableResult
     package func status(
-        of address: Address? = nil, _ patience: Patience = .init(),
+        of address: Address? = nil, _ policy: Patience = .init(),
         then: @escaping Then<StatusResponse>
     ) -> Errand {
-        call(.status, .read, StatusRequest(), patience, only: address, then)
+        call(.status, .read, StatusRequest(), policy, only: address, then)
     }
 
     @discardableResult
     package func members(
-        _ patience: Patience = .init(), then: @escaping Then<MemberListResponse>
+        _ policy: Patience = .init(), then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        read(.memberList, MemberListRequest(), patience, then)
+        read(.memberList, MemberListRequest(), policy, then)
     }
 
     @discardableResult
     package func addMember(
-        _ request: MemberAddRequest, _ patience: Patience = .init(),
+        _ request: MemberAddRequest, _ policy: Patience = .init(),
         then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        write(.memberAdd, request, patience, then)
+        write(.memberAdd, request, policy, then)
     }
 
     @discardableResult
     package func removeMember(
-        _ request: MemberRemoveRequest, _ patience: Patience = .init(),
+        _ request: MemberRemoveRequest, _ policy: Patience = .init(),
         then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        write(.memberRemove, request, patience, then)
+        write(.memberRemove, request, policy, then)
     }
 
     @discardableResult
     package func promoteMember(
-        _ request: MemberPromoteRequest, _ patience: Patience = .init(),
+        _ request: MemberPromoteRequest, _ policy: Patience = .init(),
         then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        write(.memberPromote, request, patience, then)
+        write(.memberPromote, request, policy, then)
     }
 
     @discardableResult
     package func moveLeader(
-        _ request: MoveLeaderRequest, _ patience: Patience = .init(),
+        _ request: MoveLeaderRequest, _ policy: Patience = .init(),
         then: @escaping Then<MoveLeaderResponse>
     ) -> Errand {
-        write(.moveLeader, request, patience, then)
+        write(.moveLeader, request, policy, then)
     }
 
     // MARK: All alike
 
     func read<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ patience: Patience, _ then: @escaping Then<Answer>
+        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
     ) -> Errand {
-        call(method, .read, request, patience, then)
+        call(method, .read, request, policy, then)
     }
 
     func write<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ patience: Patience, _ then: @escaping Then<Answer>
+        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
     ) -> Errand {
-        if let once, !patience.mayRepeat, WriteSession.carries(method) {
-            return once.write(method, request.encoded, patience, then)
+        if let once, !policy.mayRepeat, WriteSession.carries(method) {
+            return once.write(method, request.encoded, policy, then)
         }
-        return call(method, patience.mayRepeat ? .repeatable : .write, request, patience, then)
+        return call(method, policy.mayRepeat ? .repeatable : .write, request, policy, then)
     }
 
     @discardableResult
     func call<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ kind: CallKind, _ request: Request, _ patience: Patience,
+        _ method: Method, _ kind: CallKind, _ request: Request, _ policy: Patience,
         only: Address? = nil, isStream: Bool = false, _ then: @escaping Then<Answer>
     ) -> Errand {
         let body = request.encoded
-        let errand = Errand(
-            self, method, kind, patience, only: only, isStream: isStream, encode: { $0 += body },
+        let operation = Errand(
+            self, method, kind, policy, only: only, isStream: isStream, encode: { $0 += body },
             then: { outcome, address in then(Client.read(outcome, address)) })
-        errand.size = body.count
-        start(errand)
-        return errand
+        operation.size = body.count
+        start(operation)
+        return operation
     }
 
     static func read<Answer: WireMessage>(

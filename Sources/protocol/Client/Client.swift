@@ -1,26 +1,26 @@
 internal import Base
-/// Typed calls to a store that has several members, any of which may be away.
+/// The store client: typed calls with failover between members.
 ///
-/// Picture the secretary who places calls for others. She knows the numbers of all the branches,
-/// keeps the line open to the nearest that works, dials the next when it goes dead, and never
-/// orders the same thing twice unless the branch said for certain that the order was not taken.
+/// It stays with the nearest working endpoint, and moves to the next when that one fails.
 ///
-/// - `Endpoints` says where to go, `Reaction` says what a failure means: both are values.
-/// - `Errand` is one call with all its tries; `Client` runs them over one `Channel` per address.
-/// - `WriteSession` carries writes so that they are carried out once and may be asked for again.
-/// - `AddressBook` follows the members when they move.
-/// - `OwnRecords` keeps what only this program writes in the store, over any number of outages.
-/// - `Watch` and `Scan` are errands that ask for less each time, so that resuming is only asking.
+/// - `Endpoints` chooses the endpoint, and `Reaction` decides whether to retry. Both are pure
+///   values.
+/// - `Errand` is one call with all its attempts. `Client` runs them over one `Channel` per
+///   address.
+/// - `WriteSession` makes writes exactly-once, so that they can be retried.
+/// - `AddressBook` updates the endpoints when the membership changes.
+/// - `OwnRecords` keeps this program's own keys in the store across outages.
+/// - `Watch` and `Scan` resume after a failure by requesting only what is still missing.
 ///
 /// Invariants:
-/// - A write is sent again only after word that it was certainly not executed, or when its caller
-///   vouches that twice is as good as once (`Patience.mayRepeat`).
-/// - Every errand ends once, in a later turn than it began, unless it is cancelled.
-/// - A watch hands on each revision once, whole, in order, over any number of connections.
-/// - All that is asked in one turn leaves in one write per connection.
+/// - A write is retried only if it was certainly not executed, runs in a `WriteSession`, or is
+///   declared idempotent (`Patience.mayRepeat`).
+/// - Every call completes once, in a later turn than it started, unless it is cancelled.
+/// - A watch delivers every event once and in order, across reconnections.
+/// - All requests of one turn are sent in one write per connection.
 ///
-/// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: daemon internals, files, words for
-/// terminals.
+/// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: daemon internals, files, terminal
+/// output.
 package import EventLoop
 internal import RPC
 package import TLS
@@ -74,7 +74,7 @@ package final class Client {
         isClosed = true
         timer?.close()
         timer = nil
-        for errand in parked { errand.cancel() }
+        for operation in parked { operation.cancel() }
         parked = []
         let old = channels
         channels = [:]
@@ -85,120 +85,123 @@ package final class Client {
 
     // MARK: Tries
 
-    func start(_ errand: Errand) {
-        if enter(errand) { attempt(errand) }
+    func start(_ operation: Errand) {
+        if enter(operation) { attempt(operation) }
     }
 
     /// False when it cannot be taken; then it ends in the next turn.
-    func enter(_ errand: Errand) -> Bool {
+    func enter(_ operation: Errand) -> Bool {
         open += 1
-        guard let failure = obstacle(to: errand) else { return true }
-        loop.nextTurn { errand.end(.failure(failure), nil) }
+        guard let failure = obstacle(to: operation) else { return true }
+        loop.nextTurn { operation.end(.failure(failure), nil) }
         return false
     }
 
-    private func obstacle(to errand: Errand) -> ClientFailure? {
+    private func obstacle(to operation: Errand) -> ClientFailure? {
         if isClosed { return .cancelled }
         if open > maximumCalls { return .tooManyCalls }
-        return errand.size > Wire.Limits.maximumFrame ? .tooLong(errand.size) : nil
+        return operation.size > Wire.Limits.maximumFrame ? .tooLong(operation.size) : nil
     }
 
-    func attempt(_ errand: Errand) {
-        guard !errand.isOver else { return }
+    func attempt(_ operation: Errand) {
+        guard !operation.isOver else { return }
         let now = loop.now
-        guard now < errand.deadline else { return expire(errand) }
-        if errand.notBefore > now { return park(errand, until: errand.notBefore) }
-        if let address = errand.only ?? errand.target { return send(errand, to: address) }
+        guard now < operation.deadline else { return expire(operation) }
+        if operation.notBefore > now { return park(operation, until: operation.notBefore) }
+        if let address = operation.only ?? operation.target { return send(operation, to: address) }
         let choice = endpoints.choice(at: now)
-        guard choice.at <= now else { return park(errand, until: choice.at) }
-        send(errand, to: choice.address)
+        guard choice.at <= now else { return park(operation, until: choice.at) }
+        send(operation, to: choice.address)
     }
 
-    private func send(_ errand: Errand, to address: Address) {
+    private func send(_ operation: Errand, to address: Address) {
         let channel = channel(to: address)
-        errand.channel = channel
-        errand.call = channel.call(
-            errand.method, timeout: errand.limit(at: loop.now), encode: errand.encode,
-            onPart: { body in errand.part(body, address) },
+        operation.channel = channel
+        operation.call = channel.call(
+            operation.method, timeout: operation.limit(at: loop.now), encode: operation.encode,
+            onPart: { body in operation.part(body, address) },
             then: { failure, body in
-                errand.call = nil
-                guard let failure else { return self.answered(errand, address, body.array) }
-                self.failed(errand, address, Trouble(failure))
+                operation.call = nil
+                guard let failure else { return self.answered(operation, address, body.array) }
+                self.failed(operation, address, Trouble(failure))
             })
     }
 
-    private func answered(_ errand: Errand, _ address: Address, _ body: [UInt8]) {
+    private func answered(_ operation: Errand, _ address: Address, _ body: [UInt8]) {
         endpoints.served(address)
-        errand.end(.success(body), address)
+        operation.end(.success(body), address)
     }
 
-    func failed(_ errand: Errand, _ address: Address, _ trouble: Trouble) {
-        leave(errand)
-        errand.because = trouble.message
-        if trouble.isLostSession, let onSessionLost = errand.onSessionLost, onSessionLost(address) {
+    func failed(_ operation: Errand, _ address: Address, _ trouble: Trouble) {
+        leave(operation)
+        operation.because = trouble.message
+        if trouble.isLostSession, let onSessionLost = operation.onSessionLost,
+            onSessionLost(address)
+        {
             return endpoints.served(address)
         }
-        switch Reaction(to: trouble, of: errand.kind) {
+        switch Reaction(to: trouble, of: operation.kind) {
         case .giveUp(let mayHaveHappened):
             if trouble.isWordOfStore { endpoints.served(address) }
-            giveUp(errand, address, trouble, mayHaveHappened)
+            giveUp(operation, address, trouble, mayHaveHappened)
         case .tryElsewhere(let pause):
-            tryElsewhere(errand, address, trouble, pause)
+            tryElsewhere(operation, address, trouble, pause)
         case .follow(let text):
-            guard errand.only == nil, errand.hops < Limits.hops, let leader = try? Address(text),
+            guard operation.only == nil, operation.hops < Limits.hops,
+                let leader = try? Address(text),
                 leader != address
-            else { return tryElsewhere(errand, address, trouble, nil) }
-            errand.hops += 1
-            errand.target = leader
-            errand.onTrouble?(trouble)
-            attempt(errand)
+            else { return tryElsewhere(operation, address, trouble, nil) }
+            operation.hops += 1
+            operation.target = leader
+            operation.onTrouble?(trouble)
+            attempt(operation)
         }
     }
 
     private func giveUp(
-        _ errand: Errand, _ address: Address, _ trouble: Trouble, _ mayHaveHappened: Bool
+        _ operation: Errand, _ address: Address, _ trouble: Trouble, _ mayHaveHappened: Bool
     ) {
         switch trouble {
-        case .refused(let error): errand.end(.failure(.refused(error, by: address)), address)
-        case .badAnswer(let why): errand.end(.failure(.badAnswer(address, why)), address)
+        case .refused(let error): operation.end(.failure(.refused(error, by: address)), address)
+        case .badAnswer(let why): operation.end(.failure(.badAnswer(address, why)), address)
         case .expired:
-            errand.isInDoubt = errand.isInDoubt || mayHaveHappened
-            expire(errand)
+            operation.isInDoubt = operation.isInDoubt || mayHaveHappened
+            expire(operation)
         case .lost(let why), .notSent(let why), .notLookedAt(let why):
-            errand.end(.failure(.lost(address, why)), address)
+            operation.end(.failure(.lost(address, why)), address)
         }
     }
 
     private func tryElsewhere(
-        _ errand: Errand, _ address: Address, _ trouble: Trouble, _ pause: Instant.Span?
+        _ operation: Errand, _ address: Address, _ trouble: Trouble, _ pause: Instant.Span?
     ) {
         let now = loop.now
         endpoints.failed(address, trouble.message, pause: pause, at: now)
-        errand.isInDoubt = errand.isInDoubt || trouble.leavesDoubt
-        errand.hops = 0
-        if errand.only != nil || errand.target != nil {
-            errand.notBefore = now + (pause ?? Endpoints.pause(after: errand.pauses, &chance))
-            errand.pauses += 1
-            errand.target = nil
+        operation.isInDoubt = operation.isInDoubt || trouble.leavesDoubt
+        operation.hops = 0
+        if operation.only != nil || operation.target != nil {
+            operation.notBefore = now + (pause ?? Endpoints.pause(after: operation.pauses, &chance))
+            operation.pauses += 1
+            operation.target = nil
         }
-        if case .notSent(let why) = trouble, isUnreachable(errand, address, why) { return }
-        errand.onTrouble?(trouble)
-        attempt(errand)
+        if case .notSent(let why) = trouble, isUnreachable(operation, address, why) { return }
+        operation.onTrouble?(trouble)
+        attempt(operation)
     }
 
-    /// Whether every endpoint was tried as often as the errand's patience allows.
-    private func isUnreachable(_ errand: Errand, _ address: Address, _ why: String) -> Bool {
-        errand.unreached.removeAll { $0.address == address }
-        errand.unreached.append(.init(address, why))
-        errand.unreachedCount += 1
-        let count = errand.only == nil ? endpoints.addresses.count : 1
-        guard let rounds = errand.rounds, errand.unreachedCount >= rounds * count else {
+    /// Whether every endpoint was tried as often as the retry policy allows.
+    private func isUnreachable(_ operation: Errand, _ address: Address, _ why: String) -> Bool {
+        operation.unreached.removeAll { $0.address == address }
+        operation.unreached.append(.init(address, why))
+        operation.unreachedCount += 1
+        let count = operation.only == nil ? endpoints.addresses.count : 1
+        guard let rounds = operation.rounds, operation.unreachedCount >= rounds * count else {
             return false
         }
         let failure =
-            errand.isInDoubt
-            ? ClientFailure.lost(address, why) : .unreachable(inOrder(errand.unreached))
-        errand.end(.failure(failure), nil)
+            operation.isInDoubt
+            ? ClientFailure.lost(address, why) : .unreachable(inOrder(operation.unreached))
+        operation.end(.failure(failure), nil)
         return true
     }
 
@@ -210,22 +213,22 @@ package final class Client {
         return known + unreached.filter { !addresses.contains($0.address) }
     }
 
-    private func expire(_ errand: Errand) {
-        let span = errand.patience.timeout ?? loop.now.since(errand.started)
-        errand.end(
+    private func expire(_ operation: Errand) {
+        let span = operation.policy.timeout ?? loop.now.since(operation.started)
+        operation.end(
             .failure(
                 .timedOut(
-                    span, because: errand.because,
-                    mayHaveHappened: errand.isInDoubt && errand.kind != .read)),
+                    span, because: operation.because,
+                    mayHaveHappened: operation.isInDoubt && operation.kind != .read)),
             nil)
     }
 
     // MARK: Waiting for the next try
 
-    private func park(_ errand: Errand, until instant: Instant) {
-        errand.notBefore = min(instant, errand.deadline)
-        parked.append(errand)
-        arm(at: errand.notBefore)
+    private func park(_ operation: Errand, until instant: Instant) {
+        operation.notBefore = min(instant, operation.deadline)
+        parked.append(operation)
+        arm(at: operation.notBefore)
     }
 
     /// One timer for all, set for the first of them.
@@ -243,15 +246,15 @@ package final class Client {
         parked.removeAll { $0.notBefore <= now || $0.isOver }
         armed = .never
         if let first = parked.map(\.notBefore).min() { arm(at: first) }
-        for errand in due { attempt(errand) }
+        for operation in due { attempt(operation) }
     }
 
-    /// An errand ended or was cancelled.
-    func left(_ errand: Errand) {
+    /// Called when a call has completed or was cancelled.
+    func left(_ operation: Errand) {
         open -= 1
-        errand.whenOver?()
-        errand.whenOver = nil
-        leave(errand)
+        operation.whenOver?()
+        operation.whenOver = nil
+        leave(operation)
     }
 
     // MARK: Connections
@@ -277,9 +280,9 @@ package final class Client {
         closeWhenEmpty(channel)
     }
 
-    private func leave(_ errand: Errand) {
-        guard let channel = errand.channel else { return }
-        errand.channel = nil
+    private func leave(_ operation: Errand) {
+        guard let channel = operation.channel else { return }
+        operation.channel = nil
         if channels[channel.address] !== channel { closeWhenEmpty(channel) }
     }
 
@@ -307,7 +310,7 @@ extension Trouble {
         }
     }
 
-    /// For people.
+    /// Human-readable.
     package var message: String {
         switch self {
         case .refused(let error): error.message
@@ -317,16 +320,16 @@ extension Trouble {
         }
     }
 
-    /// The store answered, so that the member is in good order.
+    /// The store responded, so the member is working.
     var isWordOfStore: Bool {
         if case .refused = self { true } else { false }
     }
 
-    /// The session that carried the write is no more.
+    /// The write's session has expired.
     var isLostSession: Bool {
         if case .refused(let error) = self { error.code == .sessionNotFound } else { false }
     }
 
-    /// A write that met this may have been executed.
+    /// A write that failed this way may have been executed.
     var leavesDoubt: Bool { Reaction(to: self, of: .write) == .giveUp(mayHaveHappened: true) }
 }

@@ -63,26 +63,26 @@ extension ClientFailure {
         switch self {
         case .refused(let error, let address):
             "\(error.message.isEmpty ? "error \(error.code.rawValue)" : error.message)"
-                + " (said \(address))"
+                + " (from \(address))"
         case .unreachable(let tried):
-            "no host answers: "
+            "no endpoint is reachable: "
                 + tried.map { "\($0.address) (\($0.reason))" }.joined(separator: ", ")
         case .timedOut(let span, let because, let mayHaveHappened):
-            "no answer within \(ClientFailure.seconds(span))"
+            "no response within \(ClientFailure.seconds(span))"
                 + (because.map { ": \($0)" } ?? "") + doubt(mayHaveHappened)
         case .lost(let address, let why):
-            "the connection to \(address) broke: \(why)" + doubt(true)
+            "the connection to \(address) was lost: \(why)" + doubt(true)
         case .badAnswer(let address, let why):
-            "\(address) gave an answer that cannot be read: \(why)"
-        case .tooManyCalls: "too many calls wait already; the limit is \(Limits.calls)"
+            "\(address) sent an invalid response: \(why)"
+        case .tooManyCalls: "too many pending requests; the limit is \(Limits.calls)"
         case .tooLong(let count):
             "the request has \(count) bytes; the limit is \(Wire.Limits.maximumFrame)"
-        case .cancelled: "it was cancelled"
+        case .cancelled: "the request was cancelled"
         }
     }
 
     private func doubt(_ mayHaveHappened: Bool) -> String {
-        mayHaveHappened ? "; it may have happened all the same, so look before you repeat it" : ""
+        mayHaveHappened ? "; the request may have been applied, so check before retrying" : ""
     }
 
     private static func seconds(_ span: Instant.Span) -> String {

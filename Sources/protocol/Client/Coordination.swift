@@ -7,93 +7,93 @@ extension Client {
     /// Twice is as good as once.
     @discardableResult
     package func keepAlive(
-        _ request: LeaseKeepAliveManyRequest, _ patience: Patience = .init(),
+        _ request: LeaseKeepAliveManyRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseKeepAliveManyResponse>
     ) -> Errand {
-        call(.leaseKeepAliveMany, .repeatable, request, patience, then)
+        call(.leaseKeepAliveMany, .repeatable, request, policy, then)
     }
 
     /// One page of the leases.
     @discardableResult
     package func leases(
-        _ request: LeaseListRequest, _ patience: Patience = .init(),
+        _ request: LeaseListRequest, _ policy: Patience = .init(),
         then: @escaping Then<LeaseListResponse>
     ) -> Errand {
-        call(.leaseList, .read, request, patience, then)
+        call(.leaseList, .read, request, policy, then)
     }
 
-    /// Waits for a lock for as long as the patience has it; without a timeout, for ever. The lease has
-    /// to be kept alive meanwhile. Asking again with the same lease keeps the place in line, so a lost
-    /// connection costs nothing; cancelling gives it up.
+    /// Waits for a lock until the policy's timeout, if it has one. Keep the lease alive meanwhile.
+    /// A retry with the same lease keeps its position in the queue, so a lost connection is
+    /// harmless; cancelling gives the position up.
     @discardableResult
     package func lock(
-        _ request: LockRequest, _ patience: Patience = .init(), then: @escaping Then<LockResponse>
+        _ request: LockRequest, _ policy: Patience = .init(), then: @escaping Then<LockResponse>
     ) -> Errand {
-        wait(.lock, request, patience, then)
+        wait(.lock, request, policy, then)
     }
 
     @discardableResult
     package func unlock(
-        _ request: UnlockRequest, _ patience: Patience = .init(),
+        _ request: UnlockRequest, _ policy: Patience = .init(),
         then: @escaping Then<UnlockResponse>
     ) -> Errand {
-        write(.unlock, request, patience, then)
+        write(.unlock, request, policy, then)
     }
 
     /// Waits until the election is won, as `lock` does.
     @discardableResult
     package func campaign(
-        _ request: CampaignRequest, _ patience: Patience = .init(),
+        _ request: CampaignRequest, _ policy: Patience = .init(),
         then: @escaping Then<CampaignResponse>
     ) -> Errand {
-        wait(.campaign, request, patience, then)
+        wait(.campaign, request, policy, then)
     }
 
     @discardableResult
     package func proclaim(
-        _ request: ProclaimRequest, _ patience: Patience = .init(),
+        _ request: ProclaimRequest, _ policy: Patience = .init(),
         then: @escaping Then<ProclaimResponse>
     ) -> Errand {
-        write(.proclaim, request, patience, then)
+        write(.proclaim, request, policy, then)
     }
 
     @discardableResult
     package func resign(
-        _ request: ResignRequest, _ patience: Patience = .init(),
+        _ request: ResignRequest, _ policy: Patience = .init(),
         then: @escaping Then<ResignResponse>
     ) -> Errand {
-        write(.resign, request, patience, then)
+        write(.resign, request, policy, then)
     }
 
     @discardableResult
     package func electionLeader(
-        _ request: ElectionLeaderRequest, _ patience: Patience = .init(),
+        _ request: ElectionLeaderRequest, _ policy: Patience = .init(),
         then: @escaping Then<ElectionLeaderResponse>
     ) -> Errand {
-        call(.electionLeader, .read, request, patience, then)
+        call(.electionLeader, .read, request, policy, then)
     }
 
     /// One try lasts as long as all of it: giving up a try would give up the place in line.
     private func wait<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ patience: Patience, _ then: @escaping Then<Answer>
+        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
     ) -> Errand {
-        var patience = patience
-        if let timeout = patience.timeout { patience.attempt = timeout }
+        var policy = policy
+        if let timeout = policy.timeout { policy.attempt = timeout }
         return call(
-            method, .repeatable, request, patience, isStream: patience.timeout == nil, then)
+            method, .repeatable, request, policy, isStream: policy.timeout == nil, then)
     }
 
     /// Follows an election over any number of connections, until it is cancelled. `onAnswer` hears of
     /// the present leader at first, then of every change; `then` why it could not begin.
     @discardableResult
     package func observe(
-        _ request: ElectionObserveRequest, _ patience: Patience = .init(),
+        _ request: ElectionObserveRequest, _ policy: Patience = .init(),
         onAnswer: @escaping (ElectionLeaderResponse) -> Void,
         then: @escaping (ClientFailure) -> Void
     ) -> Errand {
         var told: KeyValue??
         return follow(
-            .electionObserve, request, patience,
+            .electionObserve, request, policy,
             onAnswer: { (answer: ElectionLeaderResponse) in
                 guard told != .some(answer.leader) else { return }
                 told = .some(answer.leader)
@@ -106,20 +106,20 @@ extension Client {
     /// it could not begin.
     @discardableResult
     package func watchMembers(
-        _ patience: Patience = .init(), onAnswer: @escaping (MemberListResponse) -> Void,
+        _ policy: Patience = .init(), onAnswer: @escaping (MemberListResponse) -> Void,
         then: @escaping (ClientFailure) -> Void
     ) -> Errand {
-        follow(.memberWatch, MemberWatchRequest(), patience, onAnswer: onAnswer, then: then)
+        follow(.memberWatch, MemberWatchRequest(), policy, onAnswer: onAnswer, then: then)
     }
 
     /// A stream that tells how things are, so that it can begin anew at any member.
     private func follow<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ patience: Patience,
+        _ method: Method, _ request: Request, _ policy: Patience,
         onAnswer: @escaping (Answer) -> Void, then: @escaping (ClientFailure) -> Void
     ) -> Errand {
         weak var known: Errand?
-        let errand = Errand(
-            self, method, .read, patience, isStream: true,
+        let operation = Errand(
+            self, method, .read, policy, isStream: true,
             encode: { request.encode(into: &$0) },
             onPart: { body, address in
                 do throws(MessageFault) {
@@ -137,9 +137,9 @@ extension Client {
                 case .failure(let failure): then(failure)
                 }
             })
-        known = errand
-        start(errand)
-        return errand
+        known = operation
+        start(operation)
+        return operation
     }
 }
 
@@ -152,7 +152,7 @@ package final class LeaseKeeper {
     private let lease: Int64
     private let ttl: Int64
     private var timer: Timer?
-    private var errand: Errand?
+    private var operation: Errand?
     /// It is certain to live until then.
     private var safeUntil: Instant
     private var onLost: ((String) -> Void)?
@@ -175,8 +175,8 @@ package final class LeaseKeeper {
         onLost = nil
         timer?.close()
         timer = nil
-        errand?.cancel()
-        errand = nil
+        operation?.cancel()
+        operation = nil
     }
 
     /// Thrice in its life, so that one lost beat does not end it.
@@ -186,12 +186,12 @@ package final class LeaseKeeper {
 
     private func beat() {
         let sent = client.loop.now
-        guard sent < safeUntil else { return lost("no answer came in time to keep it alive") }
-        var patience = Patience(timeout: safeUntil.since(sent), rounds: nil)
-        patience.attempt = min(patience.attempt, .milliseconds(UInt64(ttl) * 1_000 / 3))
+        guard sent < safeUntil else { return lost("the keep-alive timed out") }
+        var policy = Patience(timeout: safeUntil.since(sent), rounds: nil)
+        policy.attempt = min(policy.attempt, .milliseconds(UInt64(ttl) * 1_000 / 3))
         // A twentieth of its life is no loss, and lets many share a sync.
         let request = LeaseKeepAliveRequest(id: lease, patienceMs: UInt32(min(ttl, 20)) * 50)
-        errand = client.keepAlive(request, patience) { [weak self] in self?.answered($0, sent) }
+        operation = client.keepAlive(request, policy) { [weak self] in self?.answered($0, sent) }
     }
 
     private func answered(

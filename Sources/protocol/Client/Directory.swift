@@ -7,24 +7,24 @@ extension Client {
     /// A look or a change. A listing that may be longer than one frame is for `list`.
     @discardableResult
     package func tree(
-        _ request: TreeRequest, _ patience: Patience = .init(), then: @escaping Then<TreeResponse>
+        _ request: TreeRequest, _ policy: Patience = .init(), then: @escaping Then<TreeResponse>
     ) -> Errand {
         request.action == .get
-            ? read(.tree, request, patience, then) : write(.tree, request, patience, then)
+            ? read(.tree, request, policy, then) : write(.tree, request, policy, then)
     }
 
     /// A listing of any length, at one index. A break begins it anew.
     @discardableResult
     package func list(
-        _ request: TreeRequest, _ patience: Patience = .init(), then: @escaping Then<TreeResponse>
+        _ request: TreeRequest, _ policy: Patience = .init(), then: @escaping Then<TreeResponse>
     ) -> Errand {
         var request = request
         request.chunked = true
         let body = request.encoded
         var nodes: [TreeNode] = []
         var fault: MessageFault?
-        let errand = Errand(
-            self, .tree, .read, patience, isStream: true,
+        let operation = Errand(
+            self, .tree, .read, policy, isStream: true,
             encode: { out in
                 nodes = []
                 out += body
@@ -46,15 +46,15 @@ extension Client {
                         return whole
                     })
             })
-        start(errand)
-        return errand
+        start(operation)
+        return operation
     }
 
     @discardableResult
     package func treeStatistics(
-        _ patience: Patience = .init(), then: @escaping Then<TreeStatisticsResponse>
+        _ policy: Patience = .init(), then: @escaping Then<TreeStatisticsResponse>
     ) -> Errand {
-        read(.treeStatistics, TreeStatisticsRequest(), patience, then)
+        read(.treeStatistics, TreeStatisticsRequest(), policy, then)
     }
 
     /// `onCreated` gets the first answer of each line, with the index from which on it tells;
@@ -62,12 +62,12 @@ extension Client {
     /// that was waited for `once`), or why it could not go on.
     @discardableResult
     package func watchTree(
-        _ request: TreeWatchRequest, _ patience: Patience = .init(),
+        _ request: TreeWatchRequest, _ policy: Patience = .init(),
         onNotice: @escaping (Watch.Notice) -> Void = { _ in },
         onCreated: @escaping (TreeResponse) -> Void = { _ in },
         onAnswer: @escaping (TreeResponse) -> Void, then: @escaping Then<TreeResponse>
     ) -> TreeWatch {
-        let watch = TreeWatch(self, request, patience, onNotice, onCreated, onAnswer, then)
+        let watch = TreeWatch(self, request, policy, onNotice, onCreated, onAnswer, then)
         watch.start()
         return watch
     }
@@ -77,8 +77,8 @@ extension Client {
 package final class TreeWatch {
     private let client: Client
     private let request: TreeWatchRequest
-    private let patience: Patience
-    private var errand: Errand?
+    private let policy: Patience
+    private var operation: Errand?
     private var opening: Timer?
     private var hasBegun = false
     private var isInterrupted = false
@@ -90,14 +90,14 @@ package final class TreeWatch {
     package private(set) var next: UInt64
 
     fileprivate init(
-        _ client: Client, _ request: TreeWatchRequest, _ patience: Patience,
+        _ client: Client, _ request: TreeWatchRequest, _ policy: Patience,
         _ onNotice: @escaping (Watch.Notice) -> Void,
         _ onCreated: @escaping (TreeResponse) -> Void,
         _ onAnswer: @escaping (TreeResponse) -> Void, _ then: @escaping Client.Then<TreeResponse>
     ) {
         self.client = client
         self.request = request
-        self.patience = patience
+        self.policy = policy
         self.onNotice = onNotice
         self.onCreated = onCreated
         self.onAnswer = onAnswer
@@ -106,8 +106,8 @@ package final class TreeWatch {
     }
 
     fileprivate func start(after pause: Instant.Span = .milliseconds(0)) {
-        let errand = Errand(
-            client, .treeWatch, .read, patience, isStream: true,
+        let operation = Errand(
+            client, .treeWatch, .read, policy, isStream: true,
             encode: { out in
                 var request = self.request
                 request.waitIndex = self.next
@@ -115,21 +115,21 @@ package final class TreeWatch {
             },
             onPart: { body, address in self.take(body, address) },
             then: { outcome, address in self.ended(outcome, address) })
-        errand.onTrouble = { self.interrupted($0.message) }
-        errand.notBefore = client.loop.now + pause
-        self.errand = errand
-        if hasBegun { errand.persist() } else { watchOpening(errand) }
-        client.start(errand)
+        operation.onTrouble = { self.interrupted($0.message) }
+        operation.notBefore = client.loop.now + pause
+        self.operation = operation
+        if hasBegun { operation.persist() } else { watchOpening(operation) }
+        client.start(operation)
     }
 
     /// Until it has begun, a watch is a call like others: it must begin in time.
-    private func watchOpening(_ errand: Errand) {
-        guard let timeout = patience.timeout else { return }
+    private func watchOpening(_ operation: Errand) {
+        guard let timeout = policy.timeout else { return }
         let timer = Timer(on: client.loop) { _ in
-            guard !errand.isOver, !self.hasBegun else { return }
+            guard !operation.isOver, !self.hasBegun else { return }
             self.cancel()
             self.then(
-                .failure(.timedOut(timeout, because: errand.because, mayHaveHappened: false)))
+                .failure(.timedOut(timeout, because: operation.because, mayHaveHappened: false)))
         }
         timer.start(after: timeout)
         opening = timer
@@ -137,8 +137,8 @@ package final class TreeWatch {
 
     package func cancel() {
         opening?.close()
-        errand?.cancel()
-        errand = nil
+        operation?.cancel()
+        operation = nil
     }
 
     private func take(_ body: Bytes, _ address: Address) {
@@ -159,14 +159,14 @@ package final class TreeWatch {
         hasBegun = true
         isInterrupted = false
         opening?.close()
-        errand?.persist()
+        operation?.persist()
         onCreated(answer)
         onNotice(.began(from: Int64(clamping: next)))
     }
 
     private func ended(_ outcome: Result<[UInt8], ClientFailure>, _ address: Address?) {
         opening?.close()
-        errand = nil
+        operation = nil
         if case .failure(let failure) = outcome, hasBegun, failure.code == .cancelled {
             interrupted(failure.message)
             return start(after: Limits.rewatch)

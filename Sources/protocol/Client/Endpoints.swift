@@ -1,12 +1,10 @@
 package import Base
 package import EventLoop
 
-/// Which of several members to talk to.
+/// Chooses the member to use.
 ///
-/// Picture a regular at a row of counters. She goes to the same one as long as it serves her; when
-/// it shuts she tries the next. When all are shut she goes back to each after a while, longer each
-/// time. The counter in her own house, a unix socket or loopback, she tries before those across the
-/// street.
+/// It keeps using one endpoint until that fails, and then tries the next. Failed endpoints are
+/// retried with exponential backoff. Unix sockets and loopback addresses are preferred.
 package struct Endpoints: Equatable, Sendable {
     private struct Entry: Equatable, Sendable {
         var address: Address

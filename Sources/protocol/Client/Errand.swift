@@ -3,34 +3,32 @@ internal import EventLoop
 internal import RPC
 internal import Wire
 
-/// One call with all its tries, until it ends.
+/// One call with all its attempts.
 ///
-/// Picture a messenger with one letter. Turned away at a door with the certain word that nobody
-/// read the letter, she goes to the next; when a reader may have acted on it, she comes home and
-/// says so.
+/// `Reaction` decides after each failed attempt whether another is safe.
 package final class Errand {
     let method: Method
     let kind: CallKind
-    let patience: Patience
-    /// Writes what is to be asked now; a stream asks for less each time.
+    let policy: Patience
+    /// Encodes the request of the next attempt. A stream requests only what is still missing.
     let encode: (inout [UInt8]) -> Void
     let started: Instant
-    /// Only this member will do.
+    /// If set, the only member to use.
     let only: Address?
-    /// Streams have no limit for a single try but one for silence, if they say so.
+    /// A stream has no timeout per attempt; its owner may apply an idle timeout.
     let isStream: Bool
-    /// Bytes of the request, when they are known beforehand.
+    /// The size of the request, if known in advance.
     var size = 0
     var deadline: Instant
     var rounds: Int?
-    /// The member that was said to lead.
+    /// The leader that a member redirected to.
     var target: Address?
     var hops = 0
     var pauses = 0
-    /// Why tries failed before anything was sent, newest last.
+    /// The attempts that failed before sending anything, newest last.
     var unreached: [ClientFailure.Unreached] = []
     var unreachedCount = 0
-    /// Some try may have been executed.
+    /// An attempt may have been executed.
     var isInDoubt = false
     var because: String?
     var channel: Channel?
@@ -39,15 +37,15 @@ package final class Errand {
     private weak var client: Client?
     private var onPart: ((Bytes, Address) -> Void)?
     private var then: ((Result<[UInt8], ClientFailure>, Address?) -> Void)?
-    /// Hears of each try that failed and will be followed by another.
+    /// Called for each failed attempt that will be retried.
     var onTrouble: ((Trouble) -> Void)?
-    /// Hears that the session which carries it has ended; true when it goes on in another.
+    /// Called when the write's session has expired. Returns true if it has handled that.
     var onSessionLost: ((Address) -> Bool)?
-    /// Hears that it ended or was cancelled.
+    /// Called on completion or cancellation.
     var whenOver: (() -> Void)?
 
     init(
-        _ client: Client, _ method: Method, _ kind: CallKind, _ patience: Patience,
+        _ client: Client, _ method: Method, _ kind: CallKind, _ policy: Patience,
         only: Address? = nil, isStream: Bool = false, encode: @escaping (inout [UInt8]) -> Void,
         onPart: ((Bytes, Address) -> Void)? = nil,
         then: @escaping (Result<[UInt8], ClientFailure>, Address?) -> Void
@@ -55,21 +53,21 @@ package final class Errand {
         self.client = client
         self.method = method
         self.kind = kind
-        self.patience = patience
+        self.policy = policy
         self.only = only
         self.isStream = isStream
         self.encode = encode
         self.onPart = onPart
         self.then = then
         started = client.loop.now
-        rounds = patience.rounds
-        deadline = patience.timeout.map { client.loop.now + $0 } ?? .never
+        rounds = policy.rounds
+        deadline = policy.timeout.map { client.loop.now + $0 } ?? .never
     }
 
-    /// It ended, or was cancelled.
+    /// It has completed or was cancelled.
     package var isOver: Bool { then == nil }
 
-    /// Nobody wants it any more: nothing is heard of it from now on. A write may still happen.
+    /// Cancels the call; no callback follows. A write may still be executed.
     package func cancel() {
         guard !isOver else { return }
         forget()
@@ -78,7 +76,7 @@ package final class Errand {
         client?.left(self)
     }
 
-    /// Ends the try that is under way; where it went.
+    /// Cancels the current attempt, and returns its address.
     func abandonTry() -> Address? {
         guard let call, let channel else { return nil }
         self.call = nil
@@ -93,7 +91,7 @@ package final class Errand {
         onSessionLost = nil
     }
 
-    /// From now on it goes on for as long as it takes.
+    /// Removes the deadline and the limit on rounds.
     func persist() {
         deadline = .never
         rounds = nil
@@ -108,11 +106,11 @@ package final class Errand {
         then(outcome, address)
     }
 
-    /// How long the next try may take.
+    /// The timeout of the next attempt.
     func limit(at now: Instant) -> Instant.Span? {
         if isStream { return nil }
-        guard deadline != .never else { return kind == .write ? nil : patience.attempt }
+        guard deadline != .never else { return kind == .write ? nil : policy.attempt }
         let rest = deadline.since(now)
-        return kind == .write ? rest : min(rest, patience.attempt)
+        return kind == .write ? rest : min(rest, policy.attempt)
     }
 }

@@ -1,7 +1,5 @@
-/// What the store is to hold for us, and what of that it was not told yet.
-///
-/// Picture a clerk with a list of corrections for an office that is often closed. Only the last word on
-/// each matter is kept; when the office opens he hands in a pile, and strikes out what it has taken.
+/// The desired values of a set of keys, and which of them still have to be written. Only the latest
+/// value of each key is kept.
 package struct Ledger: Equatable, Sendable {
     package typealias Line = (key: [UInt8], value: [UInt8]?)
 
@@ -12,33 +10,34 @@ package struct Ledger: Equatable, Sendable {
 
     package var isSettled: Bool { open.isEmpty }
 
-    /// Nil: it is not to be there.
+    /// Sets the desired value; nil deletes the key.
     package mutating func want(_ key: [UInt8], _ value: [UInt8]?) {
         guard wanted[key] != value || value == nil else { return }
         wanted[key] = value
         open.insert(key)
     }
 
-    /// The store has a record that only we may write: if nobody here wants it, it is of a former life.
+    /// Records that the store has one of our keys. If it is not desired, it is left from an earlier
+    /// run and will be deleted.
     package mutating func found(_ key: [UInt8]) {
         if wanted[key] == nil { open.insert(key) }
     }
 
-    /// The store does not have it any more.
+    /// Records that the key is missing from the store.
     package mutating func missed(_ key: [UInt8]) {
         if wanted[key] != nil { open.insert(key) }
     }
 
-    /// The lease has ended, and all that hung on it.
+    /// Records that the lease has expired with all its keys.
     package mutating func loseAll() { open.formUnion(wanted.keys) }
 
-    /// The next lines to hand in, in order.
+    /// The next batch to write, in key order.
     package func next() -> [Line] {
         open.sorted { $0.lexicographicallyPrecedes($1) }.prefix(Limits.records)
             .map { ($0, wanted[$0]) }
     }
 
-    /// They were taken; what was changed since stays open.
+    /// Marks a batch as written. Keys that changed since then stay pending.
     package mutating func taken(_ lines: [Line]) {
         for line in lines where wanted[line.key] == line.value { open.remove(line.key) }
     }

@@ -1,6 +1,6 @@
 package import Base
 
-/// What this room refuses to go beyond, and how long it is patient.
+/// The limits of this target.
 package enum Limits {
     /// Endpoints of one client. More are refused when the client is made.
     package static let endpoints = 64

@@ -3,7 +3,8 @@ package import EventLoop
 internal import RPC
 package import Wire
 
-/// A line to one machine's own port; see proto/machine.proto. Who asks is never told there: a ticket speaks.
+/// A connection to one machine's own port; see proto/machine.proto. Calls are authorized by tickets
+/// instead of user credentials.
 package final class MachineLine {
     package let address: Address
     private let channel: Channel
@@ -39,8 +40,8 @@ package final class MachineLine {
             })
     }
 
-    /// Has done what a ticket is for. `onOutput` first hears of nothing, which says that it has begun; it
-    /// tells how much it has done with by `MachineCall.consumed`.
+    /// Executes a ticket. The first call of `onOutput` has no data, and means that the
+    /// command has started.
     package func call(
         _ request: MachineCallRequest, onOutput: @escaping (MachineOutput) -> Void,
         then: @escaping Then<MachineCallResponse>
@@ -61,7 +62,7 @@ package final class MachineLine {
     ) -> Result<Answer, ClientFailure> {
         if let failure { return .failure(ClientFailure(failure, address, span)) }
         guard let answer = try? Answer(decoding: body) else {
-            return .failure(.badAnswer(address, "it is no \(Answer.self)"))
+            return .failure(.badAnswer(address, "expected a \(Answer.self)"))
         }
         return .success(answer)
     }
@@ -115,7 +116,7 @@ package final class MachineCall {
 }
 
 extension Client {
-    /// To a machine that listens there, by our own certificates.
+    /// Connects to the machine at `address` with this client's certificates.
     package func machine(at address: Address) -> MachineLine {
         MachineLine(
             Channel(

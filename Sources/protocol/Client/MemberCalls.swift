@@ -4,25 +4,25 @@ package import Wire
 extension Client {
     @discardableResult
     package func updateMember(
-        _ request: MemberUpdateRequest, _ patience: Patience = .init(),
+        _ request: MemberUpdateRequest, _ policy: Patience = .init(),
         then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        write(.memberUpdate, request, patience, then)
+        write(.memberUpdate, request, policy, then)
     }
 
     @discardableResult
     package func replaceMember(
-        _ request: MemberReplaceRequest, _ patience: Patience = .init(),
+        _ request: MemberReplaceRequest, _ policy: Patience = .init(),
         then: @escaping Then<MemberListResponse>
     ) -> Errand {
-        write(.memberReplace, request, patience, then)
+        write(.memberReplace, request, policy, then)
     }
 
     @discardableResult
     package func clusterVersion(
-        _ request: ClusterVersionRequest = .init(), _ patience: Patience = .init(),
+        _ request: ClusterVersionRequest = .init(), _ policy: Patience = .init(),
         then: @escaping Then<ClusterVersionResponse>
     ) -> Errand {
-        read(.clusterVersion, request, patience, then)
+        read(.clusterVersion, request, policy, then)
     }
 }

@@ -6,30 +6,30 @@ package import Wire
 extension Client {
     @discardableResult
     package func metrics(
-        of address: Address? = nil, _ patience: Patience = .init(),
+        of address: Address? = nil, _ policy: Patience = .init(),
         then: @escaping Then<MetricsResponse>
     ) -> Errand {
-        call(.metrics, .read, MetricsRequest(), patience, only: address, then)
+        call(.metrics, .read, MetricsRequest(), policy, only: address, then)
     }
 
     @discardableResult
     package func slowOperations(
-        of address: Address? = nil, _ patience: Patience = .init(),
+        of address: Address? = nil, _ policy: Patience = .init(),
         then: @escaping Then<SlowOperationsResponse>
     ) -> Errand {
-        call(.slowOperations, .read, SlowOperationsRequest(), patience, only: address, then)
+        call(.slowOperations, .read, SlowOperationsRequest(), policy, only: address, then)
     }
 
     /// `onPart` gets the parts in order; `then` what the whole must come to. A connection that is lost on
     /// the way ends it: another member has another recording.
     @discardableResult
     package func recording(
-        of address: Address? = nil, _ patience: Patience = .init(),
+        of address: Address? = nil, _ policy: Patience = .init(),
         onPart: @escaping (RecordingResponse) -> Void, then: @escaping Then<RecordingResponse>
     ) -> Errand {
         let body = RecordingRequest().encoded
-        let errand = Errand(
-            self, .recording, .write, patience, only: address, isStream: true,
+        let operation = Errand(
+            self, .recording, .write, policy, only: address, isStream: true,
             encode: { $0 += body },
             onPart: { body, _ in
                 do throws(MessageFault) {
@@ -38,8 +38,8 @@ extension Client {
                     // The checksum at the end will not fit.
                 }
             }, then: { outcome, address in then(Client.read(outcome, address)) })
-        errand.size = body.count
-        start(errand)
-        return errand
+        operation.size = body.count
+        start(operation)
+        return operation
     }
 }

@@ -2,27 +2,27 @@ internal import Base
 internal import EventLoop
 internal import Wire
 
-/// Records that only this program writes, all of them on one lease, so that they go when it does. What the
-/// store could not be told is told when it is back.
+/// Keeps keys that only this program writes in the store, all on one lease, so that they expire
+/// when it stops. Writes that fail are retried when the store is available again.
 package final class OwnRecords {
     private let client: Client
     private let leaseID: () -> Int64
-    /// Why the store could not be told; nil when it is told again.
+    /// Called with the reason when writing starts to fail, and with nil when it recovers.
     private let onTrouble: (String?) -> Void
     private var ledger = Ledger()
     private var lease: Int64?
     private var keeper: LeaseKeeper?
     private var isBusy = false
-    /// Until it is known what a former life has said, saying less would be a gap; and while another machine
-    /// has the name of this one, each would take back what the other says.
+    /// Writing is suspended until the records of an earlier run are known, to avoid a gap, and
+    /// while another machine has this one's name, because the two would undo each other's writes.
     private var isSilent = true
     private var pause: Timer?
     private var isTroubled = false
     /// Since when a worker has been waiting for a permission.
     private var deniedSince: Instant?
 
-    /// Nothing is told before `begin`. `leaseID` names each lease that is asked for; 0 leaves it to the
-    /// store.
+    /// Nothing is written before `begin`. `leaseID` gives the id of each new lease; 0
+    /// lets the store choose.
     package init(
         _ client: Client, leaseID: @escaping () -> Int64 = { 0 },
         onTrouble: @escaping (String?) -> Void
@@ -33,40 +33,40 @@ package final class OwnRecords {
         pause = Timer(on: client.loop) { [weak self] _ in self?.push() }
     }
 
-    /// The store has heard all that there was to say.
+    /// No writes are pending, or writing is suspended.
     package var isSettled: Bool { isSilent || ledger.isSettled }
 
-    /// From now on the store is told.
+    /// Starts or resumes writing.
     package func begin() {
         isSilent = false
         pushSoon()
     }
 
-    /// From now on it is not, until `begin`; what it knows goes with its lease.
+    /// Suspends writing until `begin`, and lets the lease expire.
     package func fallSilent() {
         isSilent = true
         lose()
     }
 
-    /// Nil: it is not to be there.
+    /// Sets the desired value; nil deletes the key.
     package func want(_ key: [UInt8], _ value: [UInt8]?) {
         ledger.want(key, value)
         pushSoon()
     }
 
-    /// The store has a record that only this machine may write.
+    /// Records that the store has one of this machine's keys.
     package func found(_ key: [UInt8]) {
         ledger.found(key)
         pushSoon()
     }
 
-    /// The store does not have it any more, whoever took it away.
+    /// Records that the key is missing from the store.
     package func missed(_ key: [UInt8]) {
         ledger.missed(key)
         pushSoon()
     }
 
-    /// What is changed in one turn goes out together.
+    /// Batches the changes of one turn.
     private func pushSoon() {
         guard !isSilent, !isBusy, pause?.isActive == false else { return }
         pause?.start(after: .milliseconds(0))
@@ -97,7 +97,7 @@ package final class OwnRecords {
                     .put(PutRequest(key: line.key, value: $0, lease: lease))
                 } ?? .deleteRange(DeleteRangeRequest(key: line.key)))
         }
-        // Only this machine writes these keys: twice is as good as once.
+        // Only this machine writes these keys, so the transaction is idempotent.
         client.transact(TxnRequest(success: operations), Patience(mayRepeat: true)) {
             then($0.map { _ in })
         }
@@ -169,7 +169,7 @@ package final class OwnRecords {
         }
     }
 
-    /// What was told stays until the lease ends, so that a program that begins anew leaves no gap.
+    /// The records stay until the lease expires, so that a restart leaves no gap.
     package func close() {
         keeper?.close()
         pause?.close()

@@ -1,15 +1,15 @@
 package import Base
 
-/// How long, and how stubbornly, a call is pursued.
+/// The timeouts and retry limits of a call.
 package struct Patience: Equatable, Sendable {
-    /// In all; nil for ever.
+    /// The overall timeout; nil for none.
     package var timeout: Instant.Span?
-    /// For one try of a call that may be repeated; then another member is asked.
+    /// The timeout of one attempt of a repeatable call, after which another member is tried.
     package var attempt: Instant.Span
-    /// How often every endpoint is tried before all are called unreachable; nil until time is up.
+    /// How often each endpoint is tried before the call fails as unreachable; nil to retry until
+    /// the timeout.
     package var rounds: Int?
-    /// The caller vouches that executing it twice is as good as once, so that it may be sent again
-    /// even when nobody knows whether it was executed.
+    /// The call is idempotent, so it may be retried even if its outcome is unknown.
     package var mayRepeat: Bool
 
     package init(

@@ -11,35 +11,35 @@ package enum CallKind: Equatable, Sendable, CaseIterable {
     case repeatable
 }
 
-/// Why a try of a call came to nothing.
+/// Why an attempt failed.
 package enum Trouble: Equatable, Sendable {
-    /// The store answered with an error.
+    /// The store returned an error.
     case refused(WireError)
-    /// It never left: no connection could be made, or it broke before anything was sent.
+    /// The request was not sent: connecting failed, or the connection broke first.
     case notSent(String)
-    /// The member left (GOAWAY) and said that it had not looked at this call.
+    /// The member sent GOAWAY, and did not process this call.
     case notLookedAt(String)
     /// The connection broke after the call was sent.
     case lost(String)
-    /// The call was sent, and no answer came in time.
+    /// The request was sent and timed out.
     case expired(String)
-    /// An answer came that is not the message it should be.
+    /// The response is not the expected message.
     case badAnswer(String)
 }
 
-/// What to do about it.
+/// Whether and where to retry after a failed attempt.
 package enum Reaction: Equatable, Sendable {
-    /// Hand the failure to the caller. `mayHaveHappened` says whether a write might be in force.
+    /// Report the failure. `mayHaveHappened` is true if a write may have been executed.
     case giveUp(mayHaveHappened: Bool)
-    /// Ask another endpoint, or the same one again if it is the only one, after a pause of its own
-    /// or of the given length.
+    /// Try another endpoint, or the same one if it is the only one, after its backoff or the given
+    /// pause.
     case tryElsewhere(pause: Instant.Span?)
-    /// Ask the member that is said to lead.
+    /// Try the leader at this address.
     case follow(String)
 }
 
 extension Reaction {
-    /// The whole rule. A write is sent again only after word that it was certainly not executed.
+    /// A write is retried only if it was certainly not executed.
     package init(to trouble: Trouble, of kind: CallKind) {
         switch trouble {
         case .notSent, .notLookedAt: self = .tryElsewhere(pause: nil)
@@ -72,7 +72,7 @@ extension Reaction {
             .unauthenticated, .sessionNotFound, .sequencePassed, .notHeld, .userNotFound,
             .userExists, .roleNotFound, .roleExists, .quotaExceeded, .treeFailed, .versionTooLow:
             .giveUp(mayHaveHappened: false)
-        // Too large is the answer, not the request, which is measured before it leaves.
+        // FRAME_TOO_LARGE refers to the response; the request's size is checked before sending.
         case .cancelled, .frameTooLarge, .unrecognized:
             .giveUp(mayHaveHappened: kind != .read)
         }

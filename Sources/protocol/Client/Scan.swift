@@ -5,9 +5,9 @@ package import Wire
 /// A range of any length, read in parts, all at one revision, over any number of connections.
 package final class Scan {
     private let client: Client
-    private let patience: Patience
+    private let policy: Patience
     private var cursor: RangeCursor
-    private var errand: Errand?
+    private var operation: Errand?
     private var silence: Timer?
     private let onPart: (RangeResponse) -> Void
     private let then: Client.Then<RangeResponse>
@@ -15,40 +15,40 @@ package final class Scan {
     /// `onPart` gets the pairs as they come, in order; `then` an answer without pairs, with the
     /// count and the revision, or the failure.
     fileprivate init(
-        _ client: Client, _ request: RangeRequest, _ patience: Patience,
+        _ client: Client, _ request: RangeRequest, _ policy: Patience,
         _ onPart: @escaping (RangeResponse) -> Void, _ then: @escaping Client.Then<RangeResponse>
     ) {
         self.client = client
-        self.patience = patience
+        self.policy = policy
         self.onPart = onPart
         self.then = then
         cursor = RangeCursor(request)
     }
 
     fileprivate func start() {
-        let errand = Errand(
-            client, .range, .read, patience, isStream: true,
+        let operation = Errand(
+            client, .range, .read, policy, isStream: true,
             encode: { self.cursor.next().encode(into: &$0) },
             onPart: { body, address in self.take(body, address) },
             then: { outcome, address in self.ended(outcome, address) })
-        self.errand = errand
-        if let timeout = patience.timeout {
+        self.operation = operation
+        if let timeout = policy.timeout {
             let timer = Timer(on: client.loop) { _ in self.fellSilent() }
             timer.start(after: limit(timeout))
             silence = timer
         }
-        client.start(errand)
+        client.start(operation)
     }
 
     /// How long no part may come before another member is asked: time must be left for that.
     private func limit(_ timeout: Instant.Span) -> Instant.Span {
-        max(min(timeout, patience.attempt), Instant.Span(nanoseconds: timeout.nanoseconds / 2))
+        max(min(timeout, policy.attempt), Instant.Span(nanoseconds: timeout.nanoseconds / 2))
     }
 
     package func cancel() {
         silence?.close()
-        errand?.cancel()
-        errand = nil
+        operation?.cancel()
+        operation = nil
     }
 
     private func take(_ body: Bytes, _ address: Address) {
@@ -64,22 +64,22 @@ package final class Scan {
     }
 
     private func progressed() {
-        guard let timeout = patience.timeout else { return }
-        errand?.deadline = client.loop.now + timeout
-        errand?.unreachedCount = 0
+        guard let timeout = policy.timeout else { return }
+        operation?.deadline = client.loop.now + timeout
+        operation?.unreachedCount = 0
         silence?.start(after: limit(timeout))
     }
 
     private func fellSilent() {
-        guard let errand, !errand.isOver, let timeout = patience.timeout else { return }
+        guard let operation, !operation.isOver, let timeout = policy.timeout else { return }
         silence?.start(after: limit(timeout))
-        guard let address = errand.abandonTry() else { return }
-        client.failed(errand, address, .expired("\(address) sent nothing for a while"))
+        guard let address = operation.abandonTry() else { return }
+        client.failed(operation, address, .expired("timed out waiting for data from \(address)"))
     }
 
     private func ended(_ outcome: Result<[UInt8], ClientFailure>, _ address: Address?) {
         silence?.close()
-        errand = nil
+        operation = nil
         let answer: Result<RangeResponse, ClientFailure> = Client.read(outcome, address)
         guard case .success(let last) = answer else { return then(answer) }
         if !last.kvs.isEmpty { onPart(last) }
@@ -90,10 +90,10 @@ package final class Scan {
 extension Client {
     @discardableResult
     package func scan(
-        _ request: RangeRequest, _ patience: Patience = .init(),
+        _ request: RangeRequest, _ policy: Patience = .init(),
         onPart: @escaping (RangeResponse) -> Void, then: @escaping Then<RangeResponse>
     ) -> Scan {
-        let scan = Scan(self, request, patience, onPart, then)
+        let scan = Scan(self, request, policy, onPart, then)
         scan.start()
         return scan
     }

@@ -2,16 +2,15 @@ internal import Base
 internal import EventLoop
 internal import Wire
 
-/// A session of the store's, through which writes are carried out once.
+/// A store session that makes writes exactly-once.
 ///
-/// Picture numbered order slips: the kitchen pins the answer to each number to the wall, so that a
-/// waiter who did not hear it may call out the same slip again. When all answers up to a number have
-/// come, those are taken down.
+/// Each write has a sequence number, and the store saves its response until the client acknowledges
+/// it, so a retry returns the same response.
 ///
-/// It is opened with the first write, and again when it has ended because nobody used it. A write whose
-/// session ended while nobody knows whether it was made is given up: its caller is told so.
+/// The session is opened by the first write, and reopened if it has expired. If it expires while
+/// the outcome of a write is unknown, that write fails with an error that says so.
 final class WriteSession {
-    /// One write: its number once it has one.
+    /// One write, with its sequence number once it is assigned.
     private final class Slip {
         let method: Method
         let body: [UInt8]
@@ -36,7 +35,7 @@ final class WriteSession {
     private unowned let client: Client
     private let ttl: Int64
     private var state = State.none
-    private var waiting: [(errand: Errand, slip: Slip)] = []
+    private var waiting: [(operation: Errand, slip: Slip)] = []
     private var next: Int64 = 1
     /// Numbers whose answers have not come, ascending.
     private var outstanding: [Int64] = []
@@ -60,45 +59,45 @@ final class WriteSession {
     }
 
     func write<Answer: WireMessage>(
-        _ method: Method, _ body: [UInt8], _ patience: Patience,
+        _ method: Method, _ body: [UInt8], _ policy: Patience,
         _ then: @escaping Client.Then<Answer>
     ) -> Errand {
         let slip = Slip(method, body)
-        let errand = Errand(
-            client, .once, .repeatable, patience, encode: { self.encode(slip, into: &$0) },
+        let operation = Errand(
+            client, .once, .repeatable, policy, encode: { self.encode(slip, into: &$0) },
             then: { outcome, address in then(WriteSession.read(outcome, address)) })
-        errand.size = body.count + WriteSession.envelope
-        errand.whenOver = { [weak self] in self?.release(slip) }
-        errand.onSessionLost = { [weak self, unowned errand] in
-            self?.lost(errand, slip, by: $0) ?? false
+        operation.size = body.count + WriteSession.envelope
+        operation.whenOver = { [weak self] in self?.release(slip) }
+        operation.onSessionLost = { [weak self, unowned operation] in
+            self?.lost(operation, slip, by: $0) ?? false
         }
-        guard client.enter(errand) else { return errand }
-        submit(errand, slip)
-        return errand
+        guard client.enter(operation) else { return operation }
+        submit(operation, slip)
+        return operation
     }
 
     /// Ends the session, if one is open.
-    func close(_ patience: Patience, _ then: @escaping () -> Void) {
+    func close(_ policy: Patience, _ then: @escaping () -> Void) {
         guard case .open(let id) = state else { return client.loop.nextTurn(then) }
         state = .none
         let request = SessionCloseRequest(id: id)
-        client.call(.sessionClose, .repeatable, request, patience) {
+        client.call(.sessionClose, .repeatable, request, policy) {
             (_: Result<SessionCloseResponse, ClientFailure>) in then()
         }
     }
 
-    private func submit(_ errand: Errand, _ slip: Slip) {
-        if case .open(let id) = state { return send(errand, slip, in: id) }
-        waiting.append((errand, slip))
-        if state == .none { open(errand.patience) }
+    private func submit(_ operation: Errand, _ slip: Slip) {
+        if case .open(let id) = state { return send(operation, slip, in: id) }
+        waiting.append((operation, slip))
+        if state == .none { open(operation.policy) }
     }
 
-    private func send(_ errand: Errand, _ slip: Slip, in session: Int64) {
+    private func send(_ operation: Errand, _ slip: Slip, in session: Int64) {
         slip.session = session
         slip.sequence = next
         next += 1
         outstanding.append(slip.sequence)
-        client.attempt(errand)
+        client.attempt(operation)
     }
 
     private func encode(_ slip: Slip, into bytes: inout [UInt8]) {
@@ -117,10 +116,10 @@ final class WriteSession {
     // MARK: Opening
 
     /// The client chooses the name, so that asking twice opens one.
-    private func open(_ patience: Patience) {
+    private func open(_ policy: Patience) {
         state = .opening
         let request = SessionOpenRequest(ttl: ttl, id: Int64(Loop.seed() >> 1) | 1)
-        client.call(.sessionOpen, .repeatable, request, patience) {
+        client.call(.sessionOpen, .repeatable, request, policy) {
             [weak self] (outcome: Result<SessionOpenResponse, ClientFailure>) in
             self?.opened(outcome)
         }
@@ -134,22 +133,24 @@ final class WriteSession {
             state = .open(answer.id)
             next = 1
             outstanding = []
-            for one in due where !one.errand.isOver { send(one.errand, one.slip, in: answer.id) }
+            for one in due where !one.operation.isOver {
+                send(one.operation, one.slip, in: answer.id)
+            }
         case .failure(let failure):
             state = .none
-            for one in due { one.errand.end(.failure(failure.ofNothingSent), nil) }
+            for one in due { one.operation.end(.failure(failure.ofNothingSent), nil) }
         }
     }
 
     /// The session has ended. True when that was taken care of.
-    private func lost(_ errand: Errand, _ slip: Slip, by address: Address) -> Bool {
+    private func lost(_ operation: Errand, _ slip: Slip, by address: Address) -> Bool {
         if state == .open(slip.session) { state = .none }
-        guard !errand.isInDoubt else {
-            let why = "the session ended while the write was under way"
-            errand.end(.failure(.lost(address, why)), address)
+        guard !operation.isInDoubt else {
+            let why = "the session expired while the write was in flight"
+            operation.end(.failure(.lost(address, why)), address)
             return true
         }
-        submit(errand, slip)
+        submit(operation, slip)
         return true
     }
 
@@ -185,10 +186,10 @@ extension Client {
 
     /// Ends the session that `writeOnce` brought about, and goes back to writing without one. What
     /// comes of it does not matter: it ends by itself.
-    package func endWriteOnce(_ patience: Patience = .init(), then: @escaping () -> Void) {
+    package func endWriteOnce(_ policy: Patience = .init(), then: @escaping () -> Void) {
         guard let once else { return loop.nextTurn(then) }
         self.once = nil
-        once.close(patience) { [once] in
+        once.close(policy) { [once] in
             _ = once
             then()
         }

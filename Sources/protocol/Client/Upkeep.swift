@@ -6,35 +6,35 @@ package import Wire
 extension Client {
     @discardableResult
     package func alarms(
-        _ patience: Patience = .init(), then: @escaping Then<AlarmsResponse>
+        _ policy: Patience = .init(), then: @escaping Then<AlarmsResponse>
     ) -> Errand {
-        call(.alarms, .read, AlarmsRequest(), patience, then)
+        call(.alarms, .read, AlarmsRequest(), policy, then)
     }
 
     /// Twice is as good as once.
     @discardableResult
     package func clearAlarm(
-        _ kind: AlarmKind, _ member: UInt64, _ patience: Patience = .init(),
+        _ kind: AlarmKind, _ member: UInt64, _ policy: Patience = .init(),
         then: @escaping Then<AlarmsResponse>
     ) -> Errand {
         let request = AlarmsRequest(action: .clear, kind: kind, member: member)
-        return call(.alarms, .repeatable, request, patience, then)
+        return call(.alarms, .repeatable, request, policy, then)
     }
 
     /// Of the member at `address`, or of any.
     @discardableResult
     package func digest(
-        _ request: DigestRequest, of address: Address?, _ patience: Patience = .init(),
+        _ request: DigestRequest, of address: Address?, _ policy: Patience = .init(),
         then: @escaping Then<DigestResponse>
     ) -> Errand {
-        call(.digest, .read, request, patience, only: address, then)
+        call(.digest, .read, request, policy, only: address, then)
     }
 
     @discardableResult
     package func scrub(
-        _ request: ScrubRequest, of address: Address?, _ patience: Patience = .init(),
+        _ request: ScrubRequest, of address: Address?, _ policy: Patience = .init(),
         then: @escaping Then<ScrubResponse>
     ) -> Errand {
-        call(.scrub, .repeatable, request, patience, only: address, then)
+        call(.scrub, .repeatable, request, policy, only: address, then)
     }
 }

@@ -16,9 +16,9 @@ package final class Watch {
 
     private let client: Client
     private let request: WatchRequest
-    private let patience: Patience
+    private let policy: Patience
     private var cursor: WatchCursor
-    private var errand: Errand?
+    private var operation: Errand?
     private var hasBegun = false
     private var isInterrupted = false
     private var opening: Timer?
@@ -28,14 +28,14 @@ package final class Watch {
     private let then: (ClientFailure) -> Void
 
     fileprivate init(
-        _ client: Client, _ request: WatchRequest, _ patience: Patience,
+        _ client: Client, _ request: WatchRequest, _ policy: Patience,
         _ onNotice: @escaping (Notice) -> Void,
         _ onCreated: @escaping (WatchResponse) -> Void,
         _ onAnswer: @escaping (WatchResponse) -> Void, _ then: @escaping (ClientFailure) -> Void
     ) {
         self.client = client
         self.request = request
-        self.patience = patience
+        self.policy = policy
         self.onNotice = onNotice
         self.onCreated = onCreated
         self.onAnswer = onAnswer
@@ -47,8 +47,8 @@ package final class Watch {
     package var next: Int64 { cursor.next }
 
     fileprivate func start(after pause: Instant.Span = .milliseconds(0)) {
-        let errand = Errand(
-            client, .watch, .read, patience, isStream: true,
+        let operation = Errand(
+            client, .watch, .read, policy, isStream: true,
             encode: { out in
                 var request = self.request
                 request.startRevision = self.cursor.next
@@ -56,20 +56,20 @@ package final class Watch {
             },
             onPart: { body, address in self.take(body, address) },
             then: { outcome, address in self.ended(outcome, address) })
-        errand.onTrouble = { self.interrupted($0.message) }
-        errand.notBefore = client.loop.now + pause
-        self.errand = errand
-        if hasBegun { errand.persist() } else { watchOpening(errand) }
-        client.start(errand)
+        operation.onTrouble = { self.interrupted($0.message) }
+        operation.notBefore = client.loop.now + pause
+        self.operation = operation
+        if hasBegun { operation.persist() } else { watchOpening(operation) }
+        client.start(operation)
     }
 
     /// Until it has begun, a watch is a call like others: it must begin in time.
-    private func watchOpening(_ errand: Errand) {
-        guard let timeout = patience.timeout else { return }
+    private func watchOpening(_ operation: Errand) {
+        guard let timeout = policy.timeout else { return }
         let timer = Timer(on: client.loop) { _ in
-            guard !errand.isOver, !self.hasBegun else { return }
+            guard !operation.isOver, !self.hasBegun else { return }
             self.cancel()
-            self.then(.timedOut(timeout, because: errand.because, mayHaveHappened: false))
+            self.then(.timedOut(timeout, because: operation.because, mayHaveHappened: false))
         }
         timer.start(after: timeout)
         opening = timer
@@ -77,8 +77,8 @@ package final class Watch {
 
     package func cancel() {
         opening?.close()
-        errand?.cancel()
-        errand = nil
+        operation?.cancel()
+        operation = nil
     }
 
     private func take(_ body: Bytes, _ address: Address) {
@@ -97,14 +97,14 @@ package final class Watch {
         hasBegun = true
         isInterrupted = false
         opening?.close()
-        errand?.persist()
+        operation?.persist()
         onCreated(answer)
         onNotice(.began(from: cursor.next))
     }
 
     private func ended(_ outcome: Result<[UInt8], ClientFailure>, _ address: Address?) {
         opening?.close()
-        errand = nil
+        operation = nil
         switch outcome {
         case .failure(let failure) where isBehind(failure): goOn(failure.message)
         case .failure(let failure): then(failure)
@@ -135,13 +135,13 @@ extension Client {
     /// revisions in order, and progress marks if they were asked for; `then` why it ended, if that was not by `cancel`.
     @discardableResult
     package func watch(
-        _ request: WatchRequest, _ patience: Patience = .init(),
+        _ request: WatchRequest, _ policy: Patience = .init(),
         onNotice: @escaping (Watch.Notice) -> Void = { _ in },
         onCreated: @escaping (WatchResponse) -> Void = { _ in },
         onAnswer: @escaping (WatchResponse) -> Void,
         then: @escaping (ClientFailure) -> Void
     ) -> Watch {
-        let watch = Watch(self, request, patience, onNotice, onCreated, onAnswer, then)
+        let watch = Watch(self, request, policy, onNotice, onCreated, onAnswer, then)
         watch.start()
         return watch
     }

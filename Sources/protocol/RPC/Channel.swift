@@ -101,7 +101,7 @@ package final class Channel {
         dialer.stop()
         timer.close()
         connection = nil
-        fail(all: "the channel to \(address) was closed")
+        fail(all: "the connection to \(address) was closed")
     }
 
     // MARK: Sending
@@ -127,8 +127,8 @@ package final class Channel {
             call,
             CallFailure(
                 .notSent, .overloaded,
-                "cannot send to \(address): the connection is being renewed "
-                    + "or the request is too long", mayHaveRun: false))
+                "cannot send to \(address): the connection is being replaced "
+                    + "or the request is too large", mayHaveRun: false))
     }
 
     /// A connection that takes no more calls is replaced when its calls have ended.
@@ -139,7 +139,7 @@ package final class Channel {
     private func enqueue(_ call: Call, _ encode: (inout [UInt8]) -> Void) {
         if !isClosed, !isUp { dialer.start() }
         guard !isClosed, isUp || waits || dialer.isTrying || isIntroducing else {
-            let words = isClosed ? "the channel to \(address) was closed" : lastFailure
+            let words = isClosed ? "the connection to \(address) was closed" : lastFailure
             return failLater(call, disconnected(words, mayHaveRun: false))
         }
         guard queue.count < Limits.queuedCalls else {
@@ -147,7 +147,8 @@ package final class Channel {
                 call,
                 CallFailure(
                     .notSent, .overloaded,
-                    "\(queue.count) calls wait for a connection to \(address)", mayHaveRun: false))
+                    "too many requests (\(queue.count)) are waiting for a connection to \(address)",
+                    mayHaveRun: false))
         }
         encode(&call.request)
         queue.append(call)
@@ -203,7 +204,7 @@ package final class Channel {
         switch failure.code {
         case .unauthenticated, .notPermitted, .invalidArgument: told.mayHaveRun = false
         default:
-            let words = "cannot sign in at \(address): \(failure.message)"
+            let words = "cannot authenticate to \(address): \(failure.message)"
             told = CallFailure(.notSent, failure.code, words, mayHaveRun: false)
         }
         let lost = queue
@@ -241,7 +242,7 @@ package final class Channel {
         } catch {
             call.fail(
                 CallFailure(
-                    .answered, .internal, "\(address) answered with an error that does not parse",
+                    .answered, .internal, "\(address) sent a malformed error response",
                     mayHaveRun: true))
         }
     }
@@ -254,7 +255,7 @@ package final class Channel {
     /// Calls that were not looked at fail, and may be made elsewhere; the others still end.
     private func goaway(_ connection: Connection, _ goaway: Goaway) {
         self.connection = nil
-        let words = "\(address) takes no more calls: \(goaway.message)"
+        let words = "\(address) is not accepting requests: \(goaway.message)"
         lastFailure = words
         for number in pending.numbers where number > goaway.lastStream {
             pending.remove(number)?.fail(
@@ -338,7 +339,7 @@ package final class Channel {
         if wasSent { dialer.connection?.cancel(call.number) }
         call.fail(
             CallFailure(
-                .deadline, .deadlineExceeded, "\(address) did not answer in time",
+                .deadline, .deadlineExceeded, "the request to \(address) timed out",
                 mayHaveRun: wasSent))
     }
 }

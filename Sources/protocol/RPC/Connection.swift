@@ -151,10 +151,10 @@ package final class Connection {
     }
 
     private static let wantsTLS =
-        "this address wants TLS; name the authority (--ca or MARTLET_CA; members: --peer-ca-file) "
-        + "and, where it is asked for, a certificate of your own"
+        "this address requires TLS; set the CA (--ca or MARTLET_CA; members: --peer-ca-file) "
+        + "and, if required, a client certificate"
     private static let wantsNoTLS =
-        "this is TLS, and this address speaks without; leave out certificates, or start the member "
+        "this address does not use TLS; connect without certificates, or start the member "
         + "with them"
 
     private func read(_ bytes: Bytes) -> Int {
@@ -218,11 +218,11 @@ package final class Connection {
     private func refuse(_ header: FrameHeader, _ code: ErrorCode) {
         let message =
             switch code {
-            case .unknownMethod: "method \(header.method.rawValue) is not known here"
+            case .unknownMethod: "unknown method \(header.method.rawValue)"
             case .deadlineExceeded: "a deadline of 0 has already passed"
             default:
-                "\(session.openCalls) calls with \(session.openBytes) bytes are open on this "
-                    + "connection; end some first"
+                "\(session.openCalls) requests of \(session.openBytes) bytes are in flight on this "
+                    + "connection; wait for some to finish"
             }
         let patience = code == .overloaded ? Limits.retryAfter : 0
         write(.error, stream: header.stream, method: header.method) {
@@ -353,8 +353,8 @@ package final class Connection {
 
     private func tooLong(_ length: Int, _ number: UInt32, _ method: Method) {
         let message =
-            "the answer has \(length) bytes, and the caller takes \(session.longestBody); "
-            + "ask for less at a time"
+            "the response has \(length) bytes, over the client's limit of \(session.longestBody); "
+            + "request less at a time"
         write(.error, stream: number, method: method) {
             WireError(code: .frameTooLarge, message: message).encode(into: &$0)
         }
@@ -493,18 +493,18 @@ package final class Connection {
 extension Connection.CloseReason: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .closed: "it was closed"
-        case .finished: "the other side closed it"
+        case .closed: "closed locally"
+        case .finished: "closed by the peer"
         case .failed(let failure): failure.description
         case .fault(let failure): failure.message
-        case .parted(let failure): "the other side says: \(failure.message)"
-        case .noHello: "no HELLO came in time"
-        case .silent: "no answer to a ping came in time"
-        case .slow: "the other side does not read what it asked for"
+        case .parted(let failure): "the peer reports: \(failure.message)"
+        case .noHello: "timed out waiting for HELLO"
+        case .silent: "ping timed out"
+        case .slow: "the peer is not reading its responses"
         case .insecure(let failure): failure.description
-        case .noHandshake: "the TLS handshake was not done in time; does the other side speak TLS?"
+        case .noHandshake: "the TLS handshake timed out; check that the peer uses TLS"
         case .cutShort:
-            "the other side closed it during the TLS handshake; its log says why, if it is ours"
+            "closed by the peer during the TLS handshake; see the peer's log"
         }
     }
 }

@@ -1,6 +1,7 @@
 package import Wire
 
-/// The first call of a connection, which says who is calling: all others wait for its answer.
+/// The first call on a connection, which authenticates the client. Other calls wait for its
+/// response.
 package struct Introduction: Equatable, Sendable {
     package var method: Method
     package var body: [UInt8]

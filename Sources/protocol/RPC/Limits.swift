@@ -1,6 +1,6 @@
 package import Base
 
-/// The sizes of this room, as they are unless settings say otherwise.
+/// The default limits and timeouts; `Settings` can override some.
 package enum Limits {
     /// Calls that are open at once on one connection. A further one is refused, OVERLOADED.
     package static let calls = 16_384

@@ -2,7 +2,7 @@ package import Base
 package import EventLoop
 package import TLS
 
-/// How a connection is made secret: with whose papers, and whom we want at the other end.
+/// The TLS settings of a connection: our certificates and the expected peer.
 package struct Security {
     package var keyring: Keyring
     package var expectation: Expectation
@@ -12,7 +12,7 @@ package struct Security {
         self.expectation = expectation
     }
 
-    /// For one who dials `address`; nil on unix sockets, where the kernel says who is there.
+    /// For a client of `address`. Nil for a unix socket, where the kernel identifies the peer.
     package init?(_ keyring: Keyring?, dialling address: Address) {
         guard let keyring, case .host(let host, _) = address else { return nil }
         self.init(keyring, expecting: .host(host))
@@ -28,12 +28,12 @@ package enum Peer: Equatable, Sendable {
     case certificate(name: String)
 }
 
-/// The TLS of one connection, between its stream and its reader.
+/// Encrypts and decrypts the data of one stream.
 package final class Line {
     private let stream: EventLoop.Stream
     private let keyring: Keyring
     private var session: TLS::Session
-    /// Plain bytes that were not used yet: the front part of a frame, as a rule.
+    /// Plaintext that has not been consumed, usually a partial frame.
     private var inbox: [UInt8] = []
     private var isParting = false
 
@@ -48,7 +48,7 @@ package final class Line {
         case .callee:
             session = TLS::Session(answering: security.expectation, security.keyring.context)
         }
-        // Not weakly, which makes each use of it dear: a stream lets go when it closes.
+        // A strong reference is faster than a weak one, and the stream releases it on close.
         stream.seal = seal
         stream.sendSealed { $0 += first }
     }
@@ -57,17 +57,17 @@ package final class Line {
     var certificate: Certificate? { session.peer }
     var hasInput: Bool { !inbox.isEmpty }
 
-    /// Takes what came from the network; what it means waits for `show`.
+    /// Decrypts bytes from the network, and buffers the plaintext for `show`.
     package func receive(_ bytes: Bytes) {
         if inbox.capacity == 0 { inbox = keyring.takeBuffer() }
         let wasOpen = state == .open
         var reply: [UInt8] = []
         session.receive(bytes, plain: &inbox, out: &reply)
-        // Though there is no reply: what waited for the handshake may leave now.
+        // Flush even without a reply, because output may have been waiting for the handshake.
         if !reply.isEmpty || !wasOpen { stream.sendSealed { $0 += reply } }
     }
 
-    /// Shows all plain bytes that are there to `reader`, which says how many of them it used.
+    /// Passes the buffered plaintext to `reader`, which returns how many bytes it consumed.
     package func show(_ reader: (Bytes) -> Int) {
         var bytes: [UInt8] = []
         swap(&bytes, &inbox)
@@ -82,7 +82,8 @@ package final class Line {
         }
     }
 
-    /// A farewell leaves after all that was sent. What waits for a handshake never leaves.
+    /// Sends close_notify after the pending output. Output that still waits for the handshake is
+    /// dropped.
     func part() { isParting = true }
 
     private func seal(_ plain: inout [UInt8], _ out: inout [UInt8]) {
@@ -96,7 +97,7 @@ package final class Line {
     }
 }
 
-/// Lets a few through per turn; the others wait in order.
+/// Limits the TLS handshake steps per turn, and queues the rest in order.
 final class Turnstile {
     private let loop: Loop
     private var passed = 0
@@ -105,8 +106,8 @@ final class Turnstile {
 
     init(on loop: Loop) { self.loop = loop }
 
-    /// True for those who may go on now. For the others `then` is called in a later turn, when they
-    /// may ask again.
+    /// True if the caller may proceed now. Otherwise `then` is called in a later turn, to
+    /// try again.
     func pass(else then: @escaping () -> Void) -> Bool {
         if !isArmed {
             isArmed = true
@@ -133,12 +134,12 @@ final class Turnstile {
     }
 }
 
-/// Those who came and have not yet shown who they are, in the order of their coming.
+/// The connections whose TLS handshake is incomplete, oldest first.
 struct Vestibule {
     private var queue: [Connection] = []
     private(set) var count = 0
 
-    /// Takes one in; who must go for it, if there are more than `limit`.
+    /// Adds a connection. Returns the oldest one, to be closed, if there are more than `limit`.
     mutating func enter(_ connection: Connection, limit: Int) -> Connection? {
         if queue.count > 2 * (count + 8) { queue.removeAll { !$0.isStranger } }
         queue.append(connection)
@@ -146,7 +147,7 @@ struct Vestibule {
         return count > limit ? queue.first { $0.isStranger } : nil
     }
 
-    /// One has shown who it is, or is gone.
+    /// Records that a handshake has completed or its connection has closed.
     mutating func leave() {
         count -= 1
         if count == 0 { queue.removeAll() }

@@ -1,25 +1,24 @@
-/// Conversations between programs: many calls at once on one connection, each with its own number.
+/// Multiplexed RPC: many concurrent calls on one connection, as specified in proto/wire.proto.
 ///
-/// Picture two post offices with one pneumatic tube between them. Every capsule carries the number
-/// of its correspondence, so letters of many correspondents share the tube. Long parcels (STREAM)
-/// need stamps (credit), which the receiver hands out as it clears its shelves; short answers go
-/// free and so are never stuck behind parcels. An office that hears nothing knocks on the tube, and
-/// gives it up when no knock comes back. An office that closes says so and up to which letter it has
-/// read, so that the others can be sent elsewhere.
+/// STREAM frames are flow-controlled by credit, while responses need none and are never blocked
+/// behind a stream. An idle connection is pinged, and closed if the ping times out. GOAWAY names
+/// the last call that was processed, so that later ones can be retried elsewhere.
 ///
-/// `Session` is the rule book: a value that is given frames and says what they mean. `Connection`
-/// is the clerk: it owns a stream, asks the rule book, and does as it says. `Server` has many
-/// clerks; a `Dialer` keeps one supplied with a tube; a `Channel` is the counter where calls are
-/// handed in. On TCP the tube may be secret: then `Line` puts TLS between stream and clerk, and a
-/// `Server` lets only so many strangers show their papers at once.
+/// - `Session` is the protocol state machine, without I/O. `Connection` runs it on a stream.
+/// - `Server` accepts connections, and limits concurrent TLS handshakes.
+/// - `Dialer` keeps one outgoing connection open, and `Channel` makes calls on it.
+/// - `Line` adds TLS between the stream and the connection.
 ///
 /// Invariants:
-/// - Nothing is sent before our HELLO; nothing but a HELLO is accepted first.
-/// - Where there is TLS, not a byte of ours leaves before both have shown who they are.
-/// - A call ends once: by RESPONSE, by ERROR, or with its connection.
-/// - Nobody spends credit that was not given, and credit returns only for what was consumed.
-/// - What waits for a slow reader is bounded: above `pauseOutput` we stop reading from it, above
-///   `maximumOutput` we part. 10,000 idle connections cost a sweep of a list a few times a second.
-/// - A failed call says whether it may have run at the other side.
+/// - HELLO is the first frame sent, and must precede any call received.
+/// - With TLS, no frame is sent before the handshake completes, except a plaintext error to a
+///   client that does not use TLS.
+/// - A call ends once: with RESPONSE, with ERROR, or with its connection.
+/// - A sender never exceeds its credit, and credit is returned only for consumed data.
+/// - Output to a slow reader is bounded: above `pauseOutput` a server stops reading from it,
+///   and above `maximumOutput` the connection is closed.
+/// - Idle connections need no timers of their own: one periodic sweep checks all of a server's.
+/// - A failed call reports whether the peer may have executed it.
 ///
-/// Imports: `EventLoop`, `TLS`, `Wire`, `Base`. Never: the meaning of a message, the disk, `CUV`.
+/// Imports: `EventLoop`, `TLS`, `Wire`, `Base`. Never: the meaning of a message, the disk,
+/// `CUV`.

@@ -3,7 +3,7 @@ package import EventLoop
 package import TLS
 internal import Wire
 
-/// Takes connections at its doors, and looks after them.
+/// Accepts connections on its listeners, and checks them for timeouts.
 package final class Server {
     private let loop: Loop
     package let settings: Settings
@@ -11,7 +11,7 @@ package final class Server {
     package var onConnection: ((Connection) -> Void)?
     /// A connection is gone. Nothing more is heard of its calls.
     package var onClose: ((Connection, Connection.CloseReason) -> Void)?
-    /// A door could not let somebody in.
+    /// Called when a listener fails to accept a connection.
     package var onFailure: ((LoopFailure) -> Void)?
     /// With it, connections by TCP are secret. Those that are there stay as they are.
     package var security: Security?
@@ -39,7 +39,7 @@ package final class Server {
     /// Connections that have not yet shown who they are.
     package var handshakes: Int { vestibule.count }
 
-    /// Opens a door.
+    /// Listens on `address`.
     @discardableResult
     package func listen(
         on address: Address, access: Listener.Access = .init()
@@ -48,7 +48,7 @@ package final class Server {
         return add(listener)
     }
 
-    /// Opens a door that somebody else has built: socket activation.
+    /// Listens on a socket that is already bound: socket activation.
     @discardableResult
     package func adopt(
         descriptor: Int32, _ kind: EventLoop.Stream.Kind
@@ -68,7 +68,7 @@ package final class Server {
             stream, .callee, settings, stream.kind == .tcp ? security : nil, turnstile: turnstile)
         guard connections.count < settings.connections else {
             return connection.drain(
-                .overloaded, "\(settings.connections) connections are open, and no more are taken")
+                .overloaded, "too many connections; the limit is \(settings.connections)")
         }
         connection.slot = connections.count
         connections.append(connection)
@@ -111,8 +111,9 @@ package final class Server {
         }
     }
 
-    /// Closes the doors, says goodbye to everybody, and calls `then` when all calls have ended or
-    /// `span` is over; what is open then ends with SHUTTING_DOWN.
+    /// Closes the listeners, sends GOAWAY on every connection, and calls `then` when all
+    /// calls have ended or `span` has passed. Calls still open then fail with
+    /// SHUTTING_DOWN.
     package func drain(within span: Instant.Span, then: @escaping () -> Void) {
         guard !isDraining else { return }
         isDraining = true
@@ -130,7 +131,7 @@ package final class Server {
             for number in connection.session.openNumbers {
                 connection.fail(
                     number, connection.session.method(of: number) ?? .none,
-                    WireError(code: .shuttingDown, message: "shutting down; ask another member"))
+                    WireError(code: .shuttingDown, message: "shutting down; try another member"))
             }
             connection.close()
         }
@@ -143,7 +144,7 @@ package final class Server {
         then()
     }
 
-    /// Closes the doors and every connection at once.
+    /// Closes the listeners and all connections immediately.
     package func close() {
         isDraining = true
         for listener in listeners { listener.close() }

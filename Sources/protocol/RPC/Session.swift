@@ -1,67 +1,67 @@
 package import Base
 package import Wire
 
-/// What a connection's frames mean: its state without its socket.
+/// The protocol state of one connection, without I/O.
 ///
-/// Given a frame, it says what is to be done about it, and keeps account of open calls, of credit,
-/// of who said goodbye, and of when the other side was last heard.
+/// It turns each received frame into an action, and tracks open calls, credit, GOAWAY and the time
+/// of the last input.
 package struct Session: Equatable {
     package enum Side: Equatable, Sendable {
-        /// We connected, and make the calls.
+        /// The client: it connected, and makes the calls.
         case caller
-        /// We were connected to, and answer them.
+        /// The server: it accepted the connection, and responds.
         case callee
     }
 
     package enum Phase: Equatable, Sendable {
-        /// Our Hello is sent. → `open` with theirs, → `ended` on anything else.
+        /// Our Hello is sent. → `open` with the peer's, → `ended` on anything else.
         case opening
-        /// → `ended` on a fault, on theirs or ours.
+        /// → `ended` on a protocol error of either side.
         case open
         case ended
     }
 
-    /// What to do about a frame. What belongs to the rarer ones is in the session's properties.
+    /// The action for a received frame. The details of the rarer ones are in properties.
     package enum Verdict: Equatable, Sendable {
         /// Nothing.
         case ignored
-        /// `peer` has said Hello.
+        /// The peer's Hello has arrived and is in `peer`.
         case ready
-        /// A new call: hand it on.
+        /// A new call, to be dispatched.
         case request
-        /// A new call that is not taken: ERROR on its stream.
+        /// A rejected call: send ERROR on its stream.
         case refused(ErrorCode)
-        /// The end of a call of ours: RESPONSE or ERROR. Its account is closed already.
+        /// A RESPONSE or ERROR for one of our calls, which is now closed.
         case answer
         /// A STREAM frame of a call of ours.
         case part
-        /// An open call is no longer wanted.
+        /// The client cancelled an open call.
         case cancelled
-        /// More may be sent, on this call or (0) all.
+        /// Credit arrived for this call or, on stream 0, for the connection.
         case credit
-        /// Send the body back.
+        /// A ping: send the body back.
         case echo
-        /// `goaway` says how far they read.
+        /// The peer sent GOAWAY; see `goaway`.
         case goaway
-        /// They part from us, for the reason in `failure`.
+        /// The peer ended the connection with the error in `failure`.
         case parted
-        /// We part from them: ERROR (or GOAWAY) with `failure`, then the end.
+        /// Send ERROR (or GOAWAY) with `failure`, and close.
         case fault
     }
 
-    /// Why the conversation ended.
+    /// Why the connection ended.
     package struct Failure: Equatable, Sendable {
         package var code: ErrorCode
         package var message: String
     }
 
-    /// Widest first: so two fit a line of the cache, with their numbers.
+    /// Fields are ordered by size, so that two entries with their keys fit in a cache line.
     struct Call: Equatable, Sendable {
-        /// Callee: STREAM bytes we may still send. Caller: bytes they may still send.
+        /// The STREAM bytes that the server may still send.
         var credit: Int
-        /// Caller: bytes consumed and not yet given back.
+        /// On the client: bytes consumed and not yet returned as credit.
         var consumed = 0
-        /// Callee: bytes of the request.
+        /// On the server: the size of the request.
         var size: UInt32 = 0
         var method: Method
     }
@@ -73,12 +73,12 @@ package struct Session: Equatable {
     package private(set) var peer = Hello()
     package private(set) var failure: Failure?
     package private(set) var goaway: Goaway?
-    /// We said goodbye: calls above `lastCall` are not looked at.
+    /// We sent GOAWAY; calls above `lastCall` are ignored.
     package private(set) var isLeaving = false
     /// The highest number of a call so far.
     package private(set) var lastCall: UInt32 = 0
     private var calls = Table<Call>()
-    /// Callee: bytes of all requests that are open.
+    /// On the server: the size of all open requests.
     package private(set) var openBytes = 0
     private var credit = 0
     /// Bytes of the last CREDIT.
@@ -101,13 +101,13 @@ package struct Session: Equatable {
     package func isOpen(_ stream: UInt32) -> Bool { calls.contains(stream) }
     package func method(of stream: UInt32) -> Method? { calls[stream]?.method }
 
-    /// Several calls are about to begin or to end.
+    /// Prefetches the call table before a batch of changes.
     package func prefetch() { calls.prefetch() }
 
-    /// The longest body that the other side takes.
+    /// The largest body that the peer accepts.
     package var longestBody: Int { Int(peer.maximumFrame) }
 
-    // MARK: Frames that came
+    // MARK: Receiving
 
     package mutating func receive(_ header: FrameHeader, _ body: Bytes) -> Verdict {
         guard phase == .open else { return receiveFirst(header, body) }
@@ -122,12 +122,12 @@ package struct Session: Equatable {
         case (.goaway, _): return goaway(body)
         case (.hello, _): return fault(.badFrame, "a second HELLO on one connection")
         case (.request, .caller), (.cancel, .caller):
-            return fault(.badFrame, "\(header.type) came from the side that was connected to")
+            return fault(.badFrame, "\(header.type) is not allowed from the server")
         case (.response, .callee):
-            return fault(.badFrame, "\(header.type) came from the side that connected")
+            return fault(.badFrame, "\(header.type) is not allowed from the client")
         case (.stream, .callee):
             return fault(
-                .creditOverrun, "STREAM came from the side that connected; it was given no credit")
+                .creditOverrun, "STREAM is not allowed from the client, which has no credit")
         }
     }
 
@@ -141,7 +141,7 @@ package struct Session: Equatable {
         do throws(MessageFault) {
             peer = try Hello(decoding: body)
         } catch {
-            return fault(.badMessage, "HELLO does not parse")
+            return fault(.badMessage, "malformed HELLO")
         }
         return greet()
     }
@@ -153,7 +153,8 @@ package struct Session: Equatable {
         guard unknown == 0 else {
             let bits = String(unknown, radix: 16)
             return fault(
-                .unknownFeature, "required features 0x\(bits) are not known here; upgrade us")
+                .unknownFeature,
+                "required features 0x\(bits) are not supported; upgrade this program")
         }
         guard peer.maximumFrame >= UInt32(Limits.smallestFrame) else {
             return fault(
@@ -169,7 +170,7 @@ package struct Session: Equatable {
         guard agree(mine.memberID, peer.targetID), agree(mine.targetID, peer.memberID) else {
             return fault(
                 .memberMismatch,
-                "member \(hex(peer.targetID | mine.targetID)) was called, but this is "
+                "expected member \(hex(peer.targetID | mine.targetID)), but this is "
                     + hex(peer.targetID == 0 ? peer.memberID : mine.memberID))
         }
         peer.maximumFrame = min(peer.maximumFrame, UInt32(Wire.Limits.maximumFrame))
@@ -187,7 +188,8 @@ package struct Session: Equatable {
     private mutating func request(_ header: FrameHeader, _ size: Int) -> Verdict {
         guard header.stream > lastCall else {
             return fault(
-                .badFrame, "call \(header.stream) came after call \(lastCall); numbers only rise")
+                .badFrame,
+                "call \(header.stream) follows call \(lastCall); call numbers must increase")
         }
         guard !isLeaving else { return .ignored }
         lastCall = header.stream
@@ -216,7 +218,7 @@ package struct Session: Equatable {
 
     private mutating func answer(_ header: FrameHeader) -> Verdict {
         guard side == .caller else {
-            return fault(.badFrame, "\(header.type) came from the side that connected")
+            return fault(.badFrame, "\(header.type) is not allowed from the client")
         }
         guard let call = calls.remove(header.stream) else { return unknown(header) }
         guard call.method == header.method else { return mismatch(header, call.method) }
@@ -242,7 +244,7 @@ package struct Session: Equatable {
 
     private mutating func cancel(_ header: FrameHeader) -> Verdict {
         guard header.stream <= lastCall || isLeaving else { return unknown(header) }
-        // The answer may have crossed it on the way.
+        // The response may already be in flight.
         guard let call = calls[header.stream] else { return .ignored }
         guard call.method == header.method else { return mismatch(header, call.method) }
         return .cancelled
@@ -253,10 +255,10 @@ package struct Session: Equatable {
         do throws(MessageFault) {
             given = Int(try Credit(decoding: body).bytes)
         } catch {
-            return fault(.badMessage, "CREDIT does not parse")
+            return fault(.badMessage, "malformed CREDIT")
         }
         self.given = given
-        // Only the side that answers sends what credit pays for.
+        // Only the server sends STREAM frames.
         guard side == .callee else { return .ignored }
         if header.stream == 0 {
             credit = min(Limits.credit, credit + given)
@@ -273,7 +275,7 @@ package struct Session: Equatable {
         do throws(MessageFault) {
             goaway = try Goaway(decoding: body)
         } catch {
-            return fault(.badMessage, "GOAWAY does not parse")
+            return fault(.badMessage, "malformed GOAWAY")
         }
         return .goaway
     }
@@ -284,7 +286,7 @@ package struct Session: Equatable {
             let error = try WireError(decoding: body)
             failure = Failure(code: error.code, message: error.message)
         } catch {
-            failure = Failure(code: .badMessage, message: "their ERROR does not parse")
+            failure = Failure(code: .badMessage, message: "malformed ERROR")
         }
         return .parted
     }
@@ -299,16 +301,16 @@ package struct Session: Equatable {
             "\(header.type) of \(header.method) for call \(header.stream), which is \(method)")
     }
 
-    /// Ends the conversation from our side.
+    /// Ends the connection with an error of our own.
     package mutating func fault(_ code: ErrorCode, _ message: String) -> Verdict {
         phase = .ended
         failure = Failure(code: code, message: message)
         return .fault
     }
 
-    // MARK: Frames that we send
+    // MARK: Sending
 
-    /// The number of a new call; nil when the connection takes no more.
+    /// Allocates a call number; nil if the connection accepts no more calls.
     package mutating func open(_ method: Method, oneWay: Bool) -> UInt32? {
         guard phase == .open, goaway == nil, !isLeaving, lastCall < Limits.lastCall else {
             return nil
@@ -321,7 +323,7 @@ package struct Session: Equatable {
         return lastCall
     }
 
-    /// Ends a call that we answer; false when it is not open.
+    /// Closes a call; false if it is not open.
     package mutating func close(_ stream: UInt32) -> Bool {
         guard let call = calls.remove(stream) else { return false }
         openBytes -= Int(call.size)
@@ -334,7 +336,7 @@ package struct Session: Equatable {
         return max(0, min(call.credit, credit))
     }
 
-    /// Pays for a STREAM frame; false, and nothing is paid, when the credit is not there.
+    /// Deducts credit for a STREAM frame. Returns false and deducts nothing if there is too little.
     package mutating func spend(_ count: Int, on stream: UInt32) -> Bool {
         guard count <= credit else { return false }
         let isPaid = calls.update(stream) { call in
@@ -347,8 +349,8 @@ package struct Session: Equatable {
         return true
     }
 
-    /// The owner is done with so many STREAM bytes. What is to be given back now, on the call's
-    /// account and on the connection's; 0 is nothing. Half an account is worth a frame.
+    /// Records consumed STREAM bytes, and returns the credit to send now for the call and for the
+    /// connection. Credit is returned once half a window is consumed.
     package mutating func consume(
         _ count: Int, on stream: UInt32
     ) -> (call: Int, connection: Int) {
@@ -367,7 +369,7 @@ package struct Session: Equatable {
         return (ofCall ?? 0, consumed)
     }
 
-    /// No new call is taken from now on; the body of the GOAWAY.
+    /// Stops accepting calls, and returns the GOAWAY to send.
     package mutating func leave(_ code: ErrorCode, _ message: String) -> Goaway {
         isLeaving = true
         return Goaway(code: code, message: message, lastStream: lastCall)
@@ -377,13 +379,13 @@ package struct Session: Equatable {
 
     package enum Due: Equatable, Sendable { case nothing, ping, handshakeTimeout, silence }
 
-    /// Something came, whatever it was.
+    /// Records that input has arrived.
     package mutating func hear(at now: Instant) {
         heard = now
         asked = nil
     }
 
-    /// What the time asks for.
+    /// Returns the ping or timeout that is due.
     package mutating func look(at now: Instant) -> Due {
         switch phase {
         case .ended: return .nothing

@@ -1,9 +1,9 @@
 public import Base
 
-/// Values by call number. Linear probing in a flat array: a call is added and removed for every
-/// request, and the standard dictionary would take most of a request's time for it.
+/// A hash table keyed by call number, with linear probing. Every request inserts and removes an
+/// entry, and `Dictionary` would dominate its cost.
 ///
-/// Public although nobody outside sees it: only then is it made for one kind of value in other rooms, too.
+/// It is public only so that other modules can specialise it.
 public struct Table<Value> {
     @usableFromInline
     struct Slot {
@@ -20,7 +20,7 @@ public struct Table<Value> {
 
     @usableFromInline var slots: [Slot] = []
     @usableFromInline var held = 0
-    /// How many are not at their home: mostly none, and then no gap is to be closed.
+    /// The number of entries outside their home slot. If it is 0, removal needs no shifting.
     @usableFromInline var strays = 0
 
     @inlinable
@@ -29,8 +29,8 @@ public struct Table<Value> {
     package var count: Int { held }
     package var isEmpty: Bool { held == 0 }
 
-    /// Multiplication scatters numbers that a caller may have chosen to collide. Four that follow each other
-    /// stay together, since they are used together.
+    /// Multiplicative hashing spreads numbers that a client chose to collide. Groups of four
+    /// consecutive numbers stay adjacent, because they are used together.
     @inlinable
     static func home(_ key: UInt32, among count: Int) -> Int {
         let four =
@@ -56,8 +56,8 @@ public struct Table<Value> {
         return slots[slot].key == 0 ? nil : slot
     }
 
-    /// Before several are added or removed: since its last turn a connection has left the processor's cache, and
-    /// each would wait for the memory. Of a large table too little is used at a time.
+    /// Prefetches a small table before a batch of changes, because it has probably left the CPU
+    /// cache since the connection's last turn. Too little of a large table is used for this to pay.
     @inlinable
     public func prefetch() {
         let small = 64
@@ -103,7 +103,7 @@ public struct Table<Value> {
         for slot in old where slot.key != 0 { insert(slot.key, slot.value!) }
     }
 
-    /// Takes `key` out and closes the gap, so that no later search stops short.
+    /// Removes `key`, and shifts later entries back so that lookups still find them.
     @inlinable
     public mutating func remove(_ key: UInt32) -> Value? {
         guard var gap = find(key) else { return nil }

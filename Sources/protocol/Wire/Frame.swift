@@ -80,7 +80,7 @@ package enum FrameReader {
 }
 
 extension FrameHeader {
-    /// Refuses what contradicts itself: proto/wire.proto, "WHAT BELONGS WHERE".
+    /// Rejects an inconsistent header: proto/wire.proto, "FRAME RULES".
     func check() throws(FrameFault) {
         guard flags.isSubset(of: type.flags) else {
             throw .unknownFlags(flags.subtracting(type.flags).rawValue, type)

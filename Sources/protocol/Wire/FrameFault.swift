@@ -29,20 +29,20 @@ package enum FrameFault: Swift.Error, Equatable {
     package var message: String {
         switch self {
         case .badMagic:
-            "not a Martlet frame: it does not start with 'M'; is this the right port?"
+            "not a Martlet frame: it does not start with 'M'; check the port"
         case .badVersion(let version):
-            "framing version \(version) is not known here, only \(FrameHeader.version); "
+            "framing version \(version) is not supported, only \(FrameHeader.version); "
                 + "use a matching version of the program"
         case .badChecksum:
-            "a frame was damaged on its way: its checksum does not match; connect again"
+            "frame checksum mismatch: the data was corrupted in transit; reconnect"
         case .tooLarge(let length, let limit):
             "a frame of \(length) bytes is over the limit of \(limit); send it in parts"
         case .unknownType(let type):
-            "frame type \(type) is not known here; use a matching version of the program"
+            "unknown frame type \(type); use a matching version of the program"
         case .unknownFlags(let bits, let type):
-            "a frame of type \(type) has flags 0x\(String(bits, radix: 16)) that do not belong there"
+            "a frame of type \(type) has invalid flags 0x\(String(bits, radix: 16))"
         case .badFrame(let type, let contradiction):
-            "a frame of type \(type) contradicts itself: \(contradiction.words(for: type))"
+            "invalid frame of type \(type): \(contradiction.words(for: type))"
         }
     }
 }
@@ -50,9 +50,9 @@ package enum FrameFault: Swift.Error, Equatable {
 extension FrameFault.Contradiction {
     fileprivate func words(for type: FrameType) -> String {
         switch self {
-        case .streamZero: "it belongs to a call, but names none"
-        case .streamNotZero: "it belongs to the connection, but names a call"
-        case .methodNotZero: "it belongs to the connection, but names a method"
+        case .streamZero: "the stream number must not be 0"
+        case .streamNotZero: "the stream number must be 0"
+        case .methodNotZero: "the method must be 0 on stream 0"
         case .deadlineNotZero: "only a request has a deadline"
         case .bodyTooLong: "its body may have at most \(type.longestBody) bytes"
         }

@@ -240,22 +240,22 @@ package struct KeyFacts: Equatable, Sendable {
     }
 
     @inline(__always)
-    func write(_ key: Bytes, _ value: Bytes, with pen: inout Pen) {
-        unsafe pen.bytes(1, key)
-        unsafe pen.number(2, create)
-        unsafe pen.number(3, mod)
-        unsafe pen.number(4, version)
-        unsafe pen.bytes(5, value)
-        unsafe pen.number(6, lease)
+    func write(_ key: Bytes, _ value: Bytes, with encoder: inout Pen) {
+        unsafe encoder.bytes(1, key)
+        unsafe encoder.number(2, create)
+        unsafe encoder.number(3, mod)
+        unsafe encoder.number(4, version)
+        unsafe encoder.bytes(5, value)
+        unsafe encoder.number(6, lease)
     }
 }
 
-/// Encoders for the answers that go out by the hundred thousand, a part at a time and without
-/// building structs. Parts must be added in the order of their field numbers; then the bytes are
-/// those of the struct's `encode(into:)`.
+/// Encoders for the most frequent responses, which write field by field without building
+/// structs. Fields must be appended in order of number; the bytes then equal those of the
+/// struct's `encode(into:)`.
 package enum Hot {
-    /// Where the key is that a request begins with, as those about one key do; nothing when it begins with
-    /// something else or with a long one.
+    /// The range of the key at the start of a single-key request. Empty if the request starts with
+    /// another field or a long key.
     @inline(__always)
     package static func key(of request: Bytes) -> Range<Int> {
         guard request.count > 2, request[0] == 0x0A, request[1] < 0x80 else { return 0..<0 }
@@ -272,8 +272,8 @@ package enum Hot {
     package static func appendHeader(
         field: Int = 1, _ header: ResponseHeader, to bytes: inout [UInt8]
     ) {
-        unsafe Pen.append(Size.header(field, header), to: &bytes) { pen in
-            unsafe pen.header(field, header)
+        unsafe Pen.append(Size.header(field, header), to: &bytes) { encoder in
+            unsafe encoder.header(field, header)
         }
     }
 
@@ -282,10 +282,10 @@ package enum Hot {
         _ header: Bytes, lease: Int64, ttl: Int64, to bytes: inout [UInt8]
     ) {
         let size = header.count + Size.number(2, lease) + Size.number(3, ttl)
-        unsafe Pen.append(size, to: &bytes) { pen in
-            unsafe pen.copy(header)
-            unsafe pen.number(2, lease)
-            unsafe pen.number(3, ttl)
+        unsafe Pen.append(size, to: &bytes) { encoder in
+            unsafe encoder.copy(header)
+            unsafe encoder.number(2, lease)
+            unsafe encoder.number(3, ttl)
         }
     }
 
@@ -302,13 +302,13 @@ package enum Hot {
     ) {
         let facts = KeyFacts(create: create, mod: mod, version: version, lease: lease)
         let size = facts.size(key: key.count, value: value.count)
-        unsafe Pen.append(Size.counted(field, size), to: &bytes) { pen in
-            unsafe pen.counted(field, size)
-            unsafe facts.write(key, value, with: &pen)
+        unsafe Pen.append(Size.counted(field, size), to: &bytes) { encoder in
+            unsafe encoder.counted(field, size)
+            unsafe facts.write(key, value, with: &encoder)
         }
     }
 
-    /// How many bytes `appendKeyValue` would add: to know whether a pair still fits.
+    /// The number of bytes that `appendKeyValue` would append.
     package static func sizeOfKeyValue(field: Int, key: Int, value: Int, _ facts: KeyFacts) -> Int {
         Size.counted(field, facts.size(key: key, value: value))
     }
@@ -324,11 +324,11 @@ package enum Hot {
     ) {
         let pair = facts.size(key: key.count, value: value.count)
         let size = Size.number(1, type.number) + Size.counted(2, pair)
-        unsafe Pen.append(Size.counted(field, size), to: &bytes) { pen in
-            unsafe pen.counted(field, size)
-            unsafe pen.number(1, type.number)
-            unsafe pen.counted(2, pair)
-            unsafe facts.write(key, value, with: &pen)
+        unsafe Pen.append(Size.counted(field, size), to: &bytes) { encoder in
+            unsafe encoder.counted(field, size)
+            unsafe encoder.number(1, type.number)
+            unsafe encoder.counted(2, pair)
+            unsafe facts.write(key, value, with: &encoder)
         }
     }
 
@@ -347,13 +347,13 @@ package enum Hot {
         let previous = previousFacts.size(key: key.count, value: previousValue.count)
         let size =
             Size.number(1, type.number) + Size.counted(2, pair) + Size.counted(3, previous)
-        unsafe Pen.append(Size.counted(field, size), to: &bytes) { pen in
-            unsafe pen.counted(field, size)
-            unsafe pen.number(1, type.number)
-            unsafe pen.counted(2, pair)
-            unsafe facts.write(key, value, with: &pen)
-            unsafe pen.counted(3, previous)
-            unsafe previousFacts.write(key, previousValue, with: &pen)
+        unsafe Pen.append(Size.counted(field, size), to: &bytes) { encoder in
+            unsafe encoder.counted(field, size)
+            unsafe encoder.number(1, type.number)
+            unsafe encoder.counted(2, pair)
+            unsafe facts.write(key, value, with: &encoder)
+            unsafe encoder.counted(3, previous)
+            unsafe previousFacts.write(key, previousValue, with: &encoder)
         }
     }
 
@@ -361,8 +361,8 @@ package enum Hot {
     package static func appendVarintField(
         field: Int, _ value: UInt64, to bytes: inout [UInt8]
     ) {
-        unsafe Pen.append(Size.number(field, value), to: &bytes) { pen in
-            unsafe pen.number(field, value)
+        unsafe Pen.append(Size.number(field, value), to: &bytes) { encoder in
+            unsafe encoder.number(field, value)
         }
     }
 
@@ -373,8 +373,8 @@ package enum Hot {
 
     /// A bytes field. Empty adds nothing.
     package static func appendBytesField(field: Int, _ value: Bytes, to bytes: inout [UInt8]) {
-        unsafe Pen.append(Size.bytes(field, value.count), to: &bytes) { pen in
-            unsafe pen.bytes(field, value)
+        unsafe Pen.append(Size.bytes(field, value.count), to: &bytes) { encoder in
+            unsafe encoder.bytes(field, value)
         }
     }
 }

@@ -34,14 +34,14 @@ extension PeerMessage {
         let size =
             Size.eight(1, from) + Size.eight(2, to) + Size.number(3, term)
             + Size.counted(field, inner) + Size.number(40, UInt64(version)) + Size.eight(41, birth)
-        unsafe Pen.append(size, to: &bytes) { pen in
-            unsafe pen.eight(1, from)
-            unsafe pen.eight(2, to)
-            unsafe pen.number(3, term)
-            unsafe pen.counted(field, inner)
-            unsafe body?.write(with: &pen)
-            unsafe pen.number(40, UInt64(version))
-            unsafe pen.eight(41, birth)
+        unsafe Pen.append(size, to: &bytes) { encoder in
+            unsafe encoder.eight(1, from)
+            unsafe encoder.eight(2, to)
+            unsafe encoder.number(3, term)
+            unsafe encoder.counted(field, inner)
+            unsafe body?.write(with: &encoder)
+            unsafe encoder.number(40, UInt64(version))
+            unsafe encoder.eight(41, birth)
         }
         return true
     }
@@ -134,13 +134,13 @@ extension PeerMessage.Choice {
         }
     }
 
-    fileprivate func write(with pen: inout Pen) {
+    fileprivate func write(with encoder: inout Pen) {
         switch self {
-        case .appendRequest(let request): unsafe request.write(with: &pen)
-        case .forwardRequest(let request): unsafe pen.bytes(1, request.payload.span)
+        case .appendRequest(let request): unsafe request.write(with: &encoder)
+        case .forwardRequest(let request): unsafe encoder.bytes(1, request.payload.span)
         default:
             guard let (_, numbers) = numbers else { return }
-            for place in numbers.indices { unsafe pen.number(place + 1, numbers[place]) }
+            for place in numbers.indices { unsafe encoder.number(place + 1, numbers[place]) }
         }
     }
 }
@@ -177,16 +177,16 @@ extension AppendRequest {
         return size
     }
 
-    fileprivate func write(with pen: inout Pen) {
-        unsafe pen.number(1, previousIndex)
-        unsafe pen.number(2, previousTerm)
-        unsafe pen.number(3, commit)
+    fileprivate func write(with encoder: inout Pen) {
+        unsafe encoder.number(1, previousIndex)
+        unsafe encoder.number(2, previousTerm)
+        unsafe encoder.number(3, commit)
         for entry in entries {
-            unsafe pen.counted(4, entry.size)
-            unsafe entry.write(with: &pen)
+            unsafe encoder.counted(4, entry.size)
+            unsafe entry.write(with: &encoder)
         }
-        unsafe pen.number(5, news ? 1 : 0 as UInt64)
-        unsafe pen.number(6, unhurried ? 1 : 0 as UInt64)
+        unsafe encoder.number(5, news ? 1 : 0 as UInt64)
+        unsafe encoder.number(6, unhurried ? 1 : 0 as UInt64)
     }
 }
 
@@ -210,10 +210,10 @@ extension EntryMessage {
             + Size.bytes(4, payload.count)
     }
 
-    fileprivate func write(with pen: inout Pen) {
-        unsafe pen.number(1, term)
-        unsafe pen.number(2, index)
-        unsafe pen.number(3, Int64(kind.rawValue))
-        unsafe pen.bytes(4, payload.span)
+    fileprivate func write(with encoder: inout Pen) {
+        unsafe encoder.number(1, term)
+        unsafe encoder.number(2, index)
+        unsafe encoder.number(3, Int64(kind.rawValue))
+        unsafe encoder.bytes(4, payload.span)
     }
 }

@@ -134,10 +134,10 @@ extension TxnResponse {
             guard let (field, inner) = response.measured else { return false }
             size += Size.counted(3, Size.counted(field, inner))
         }
-        unsafe Pen.append(size, to: &bytes) { pen in
-            unsafe pen.header(1, header)
-            unsafe pen.number(2, succeeded ? UInt64(1) : 0)
-            for response in responses { unsafe response.write(with: &pen) }
+        unsafe Pen.append(size, to: &bytes) { encoder in
+            unsafe encoder.header(1, header)
+            unsafe encoder.number(2, succeeded ? UInt64(1) : 0)
+            for response in responses { unsafe response.write(with: &encoder) }
         }
         return true
     }
@@ -160,23 +160,23 @@ extension OperationResponse {
         }
     }
 
-    fileprivate func write(with pen: inout Pen) {
+    fileprivate func write(with encoder: inout Pen) {
         guard let (field, size) = measured else { return }
-        unsafe pen.counted(3, Size.counted(field, size))
-        unsafe pen.counted(field, size)
+        unsafe encoder.counted(3, Size.counted(field, size))
+        unsafe encoder.counted(field, size)
         switch response {
         case .range(let range):
-            unsafe pen.header(1, range.header)
+            unsafe encoder.header(1, range.header)
             for pair in range.kvs {
-                unsafe pen.counted(2, pair.size)
-                unsafe pair.facts.write(pair.key.span, pair.value.span, with: &pen)
+                unsafe encoder.counted(2, pair.size)
+                unsafe pair.facts.write(pair.key.span, pair.value.span, with: &encoder)
             }
-            unsafe pen.number(3, range.more ? UInt64(1) : 0)
-            unsafe pen.number(4, range.count)
-        case .put(let put): unsafe pen.header(1, put.header)
+            unsafe encoder.number(3, range.more ? UInt64(1) : 0)
+            unsafe encoder.number(4, range.count)
+        case .put(let put): unsafe encoder.header(1, put.header)
         case .deleteRange(let deletion):
-            unsafe pen.header(1, deletion.header)
-            unsafe pen.number(2, deletion.deleted)
+            unsafe encoder.header(1, deletion.header)
+            unsafe encoder.number(2, deletion.deleted)
         default: break
         }
     }

@@ -1,11 +1,11 @@
 internal import Base
 internal import CProtobuf
 
-/// The walk over a body before protobuf-c may build it.
+/// Validates a body before protobuf-c decodes it.
 ///
-/// protobuf-c recurses as deep as the sender likes, takes any bytes for text, cuts texts at a zero
-/// byte and merges what is set twice. Here the same descriptor is followed without building
-/// anything, so that what protobuf-c gets to see is harmless and means the same to every reader.
+/// protobuf-c recurses without limit, accepts any bytes as a string, truncates strings at a zero
+/// byte and merges fields that are set twice. This walks the same descriptor without allocating,
+/// and rejects such input.
 struct Inspection {
     let message: StaticString
 
@@ -32,7 +32,7 @@ struct Inspection {
         do { return try reader.next(in: body) } catch { throw MessageFault(error, in: name) }
     }
 
-    /// Where the descriptor keeps the field; nil for a number it does not know.
+    /// The field's index in the descriptor; nil for an unknown number.
     private func index(
         of number: UInt32, in descriptor: UnsafePointer<ProtobufCMessageDescriptor>
     ) -> Int? {
@@ -46,7 +46,7 @@ struct Inspection {
         return nil
     }
 
-    /// A oneof counts as one field. Scalars may repeat; the last one holds.
+    /// Rejects a message field or oneof that is set twice. Scalars may repeat; the last value wins.
     private func once(
         _ known: ProtobufCFieldDescriptor, _ index: Int, _ seen: inout UInt64
     ) throws(MessageFault) {
@@ -86,7 +86,7 @@ struct Inspection {
         }
     }
 
-    /// Repeated numbers may come in one counted field, one after the other.
+    /// Validates a packed repeated field.
     private func checkPacked(
         _ field: Field, _ shape: FieldShape, _ body: Bytes
     ) throws(MessageFault) {

@@ -1,4 +1,4 @@
-/// What this room refuses to go beyond.
+/// The limits of this target.
 package enum Limits {
     /// The longest body of a frame, in bytes. Longer is refused with `FrameFault.tooLarge`.
     package static let maximumFrame = 2 * 1024 * 1024

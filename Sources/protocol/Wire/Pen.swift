@@ -1,19 +1,21 @@
 internal import Base
 
-/// Writes protobuf into room that was measured before. Zeros are left out, as proto3 wants it.
+/// Encodes protobuf into a buffer whose size was computed beforehand. Zero values are omitted, as
+/// in proto3.
 @unsafe struct Pen {
     private var at: UnsafeMutablePointer<UInt8>
     private let end: UnsafeMutablePointer<UInt8>
 
-    /// Adds what `write` writes, which must be `size` bytes.
+    /// Appends the output of `write`, which must be exactly `size` bytes.
     @inline(__always)
     static func append(_ size: Int, to bytes: inout [UInt8], _ write: (inout Pen) -> Void) {
         bytes.append(addingCapacity: size) { span in
             unsafe span.withUnsafeMutableBufferPointer { buffer, count in
                 guard let start = buffer.baseAddress else { return }
-                var pen = unsafe Pen(at: start, end: start + size)
-                unsafe write(&pen)
-                unsafe precondition(pen.at == pen.end, "a message has the size it was measured at")
+                var encoder = unsafe Pen(at: start, end: start + size)
+                unsafe write(&encoder)
+                unsafe precondition(
+                    encoder.at == encoder.end, "a message has the size it was measured at")
                 count = size
             }
         }
@@ -41,7 +43,7 @@ internal import Base
         unsafe varint(UInt64(field) << 3 | UInt64(shape.rawValue))
     }
 
-    /// The head of a counted field, whose `size` bytes are written next.
+    /// The tag and length of a length-delimited field, whose `size` bytes follow.
     @inline(__always)
     mutating func counted(_ field: Int, _ size: Int) {
         unsafe tag(field, .counted)
@@ -76,7 +78,7 @@ internal import Base
         unsafe copy(bytes)
     }
 
-    /// What is encoded already, and not empty.
+    /// Copies bytes that are already encoded. They must not be empty.
     @inline(__always)
     mutating func copy(_ bytes: Bytes) {
         unsafe precondition(end - at >= bytes.count, "written past what was measured")
@@ -87,7 +89,7 @@ internal import Base
     }
 }
 
-/// How long things are when a `Pen` writes them.
+/// The encoded sizes of what `Pen` writes.
 enum Size {
     @inline(__always)
     static func varint(_ value: UInt64) -> Int {
@@ -112,7 +114,7 @@ enum Size {
         value == 0 ? 0 : tag(field) + 8
     }
 
-    /// A counted field with its head, written even when it is empty.
+    /// A length-delimited field with its tag and length, even if it is empty.
     @inline(__always)
     static func counted(_ field: Int, _ size: Int) -> Int {
         tag(field) + varint(UInt64(size)) + size

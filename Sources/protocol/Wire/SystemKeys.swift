@@ -1,4 +1,4 @@
-/// The keys that are Martlet's own; see proto/catalog.proto. Users' keys begin where these end.
+/// Martlet's own keys; see proto/catalog.proto. They sort before all user keys.
 package enum SystemKeys {
     package static let first: UInt8 = 0
     /// The first key that a user may have.
@@ -15,10 +15,11 @@ package enum SystemKeys {
     package static let claims = key("claims/")
     package static let secrets = key("secrets/")
     package static let scheduler = key("scheduler")
-    /// Tickets for what is done on machines; see proto/machine.proto.
+    /// Tickets for logs and commands on machines; see proto/machine.proto.
     package static let calls = key("calls/")
 
-    /// What a machine says of a unit. The unit comes first, so that those of a namespace are one range.
+    /// The key of a machine's report on a unit. The unit comes first, so that a namespace is one
+    /// range.
     package static func report(of unit: String, by machine: String) -> [UInt8] {
         reports + Array("\(unit)/\(machine)".utf8)
     }
@@ -27,7 +28,7 @@ package enum SystemKeys {
 
     package static func owns(_ key: [UInt8]) -> Bool { key.first == first }
 
-    /// What ends a range of all keys with this prefix.
+    /// The range end for all keys with this prefix.
     package static func end(of prefix: [UInt8]) -> [UInt8] {
         var end = prefix
         while let last = end.popLast() {

@@ -1,15 +1,15 @@
-/// The words that programs say to one another, and the envelopes they travel in.
+/// The wire format: frames with checksums (`FrameReader`, `FrameHeader`) and the protobuf
+/// messages in them.
 ///
-/// Picture a post office counter. The letters (`Messages/`) are written elsewhere; here they are put
-/// into envelopes (`Frame`), each with a stamp that shows at once whether it was tampered with, and
-/// taken out again. Whoever hands over something that is no letter is told what is wrong with it
-/// (`FrameFault`, `MessageFault`), and nothing of it is kept. The few letters that come by the
-/// hundred thousand are read through the envelope's window (`Hot`).
+/// `proto/` specifies the protocol, and `proto/generate` generates `Messages/` from it.
+/// Messages are encoded and decoded by protobuf-c, except for the most frequent ones, which
+/// have hand-written fast paths (`Hot`, `PutView`, `RangeView`). Invalid input is reported as a
+/// `FrameFault` or `MessageFault`, and nothing of it is kept.
 ///
-/// - A body means the same to every reader: what protobuf-c would take in its own way is refused
-///   before it gets there (`Inspection`).
-/// - Whatever arrives costs a bounded amount of time, stack and memory (`Limits`).
+/// Invariants:
+/// - Encodings that protobuf parsers treat differently are rejected before protobuf-c sees them
+///   (`Inspection`).
+/// - Any input takes bounded time, stack and memory (`Limits`).
 /// - Encoding is canonical: equal messages have equal bytes.
-/// - `proto/` says all of this to writers in other languages; `proto/generate` makes `Messages/`.
 ///
 /// Imports: `CProtobuf`, `Base`. Never: sockets, files, clocks.

@@ -1,12 +1,13 @@
-/// How machines found a cluster, join it and stay in it: the decisions of martlet-provision's daemon.
+/// How machines bootstrap and join a cluster: the decisions of martlet-provision's daemon.
 ///
-/// - `Joiner` decides what a machine does next: found, join, wait or renew its certificate.
+/// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
 /// - `JoinToken`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the formats.
 ///
 /// Invariants:
-/// - Only the first listed member founds, and only if a majority of the list answers and none has joined.
+/// - Only the first listed member bootstraps, and only if a majority of the list responds and none
+///   has joined.
 /// - The store has no client port before access control is on.
 /// - Every attempt starts from the files on disk, and every step can be repeated.
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.

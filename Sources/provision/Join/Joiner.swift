@@ -175,13 +175,13 @@ package struct Joiner: Equatable, Sendable {
         }
         if let member {
             lastAsked = member
-            return announce("joining by way of \(member)") + run(joining(member))
+            return announce("joining through \(member)") + run(joining(member))
         }
         let unjoined = targets.count { answers[$0] == .notJoined }
         guard isFounder, 2 * (unjoined + 1) > settings.members.count else {
             return fail(obstacle(answers))
         }
-        return announce("founding the cluster") + run(founding)
+        return announce("bootstrapping the cluster") + run(founding)
     }
 
     private var isFounder: Bool {
@@ -206,7 +206,8 @@ package struct Joiner: Equatable, Sendable {
         }
         let goal =
             isFounder
-            ? "a majority of the listed members, to found the cluster" : "a member that has joined"
+            ? "a majority of the listed members, to bootstrap the cluster"
+            : "a member that has joined"
         return .transient("waiting for \(goal): \(details.joined(separator: "; "))")
     }
 

@@ -77,7 +77,7 @@ final class JoinClient {
 
     private func anonymous() throws(JoinFailure) -> Context {
         guard let ca, let tls = try? Context(papers: nil, authorities: [ca]) else {
-            throw .transient("no member has shown the CA yet")
+            throw .transient("no member has sent the CA certificate yet")
         }
         return tls
     }
@@ -103,7 +103,7 @@ final class JoinClient {
             loop.nextTurn { channel.close() }
             if let failure { return done(.failure(JoinFailure(failure, from: member))) }
             guard let answer = try? Answer(decoding: body) else {
-                return done(.failure(.transient("the answer of \(member) cannot be read")))
+                return done(.failure(.transient("\(member) sent an invalid response")))
             }
             done(.success(answer))
         }

@@ -59,7 +59,7 @@ final class JoinServer {
             answer(connection, header, status)
         case .join:
             guard let request = try? JoinRequest(decoding: body) else {
-                return fail(connection, header, .badMessage, "the request cannot be read")
+                return fail(connection, header, .badMessage, "the request is malformed")
             }
             admit(request, from: connection) { [weak self] in
                 self?.finish(request, connection, header, $0)

@@ -175,7 +175,7 @@ final class JoinService: Service {
             certificate.workerName == name, certificate.publicKey?.pem == key
         else { throw .transient("the member sent no certificate for this machine") }
         if let objection = certificate.objection(trusting: [ca]) {
-            throw .transient("cannot use the member's answer: \(objection)")
+            throw .transient("cannot use the member's response: \(objection)")
         }
         if machine?.hasPinnedCA != true { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
         try install(certificate)

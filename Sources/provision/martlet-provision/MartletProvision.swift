@@ -5,11 +5,13 @@ import DaemonMain
 import Join
 import Roff
 
+/// martlet-provision: the daemon that joins this machine to its cluster and renews its certificate
+/// (`JoinService`). The subcommand `boot` applies the cloud-config (`BootCommand`).
 @main
 struct MartletProvision: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-provision",
-        abstract: "Makes this machine a part of its cluster, and renews its certificate.",
+        abstract: "Join this machine to its cluster and renew its certificate.",
         discussion: """
             Its settings come from the cloud-config, by way of /etc/martlet/provision.conf. Without a role it is idle.
 
@@ -75,7 +77,7 @@ struct MartletProvision: DaemonCommand {
         guard let certificateLifetime else { return Join.defaultCertificateLifetime }
         guard let span = Quantity.span(certificateLifetime), span >= Limits.shortestLifetime else {
             throw ValidationError(
-                "--certificate-lifetime '\(certificateLifetime)': write 20s or more, as in 720h")
+                "--certificate-lifetime '\(certificateLifetime)': use 20s or more, as in 720h")
         }
         return Int64(span.nanoseconds / 1_000_000_000)
     }

@@ -92,7 +92,7 @@ final class Registrar {
         } use: {
             isWritten = $0.succeeded
         }
-        let check: Action = { $0(isWritten ? nil : .transient("the name was asked for twice")) }
+        let check: Action = { $0(isWritten ? nil : .transient("the name was requested twice")) }
         let user: Action =
             identity.role == .member
             ? StoreUsers(client: client).member(machine)

@@ -7,14 +7,14 @@ import Raft
 import Store
 import Wire
 
-// What the pages of a member say: its metrics, and whether it is well.
+// The member's HTTP endpoints: /metrics, /health, /livez and /readyz.
 
-/// Linearizable reads that were begun to see whether they get through.
+/// The linearizable reads that health checks are waiting for.
 struct Probes {
     private var waiting: [UInt32: (Bool) -> Void] = [:]
     private var last: UInt32 = 0
 
-    /// How long a majority may take to confirm one.
+    /// How long a quorum may take to confirm one.
     static let patience = Instant.Span.seconds(2)
 
     mutating func add(_ then: @escaping (Bool) -> Void) -> UInt32 {
@@ -29,7 +29,7 @@ struct Probes {
 }
 
 extension Shell {
-    /// Facts for metrics, included up now.
+    /// Refreshes the process and disk figures in the metrics.
     func refreshMachine() {
         let reach = links.reach
         let wall = Loop.wallClock.nanoseconds
@@ -48,7 +48,7 @@ extension Shell {
         store.machine = facts
     }
 
-    /// Answers a request to the pages.
+    /// Handles a request on the metrics port.
     func serve(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         switch request.path {
         case "/metrics":
@@ -59,11 +59,11 @@ extension Shell {
         case "/livez": report([store.localReadCheck], request, answer)
         case "/readyz": ready(request, answer)
         default:
-            answer(EndpointResponse(404, "there are /metrics, /health, /livez and /readyz"))
+            answer(EndpointResponse(404, "not found; use /metrics, /health, /livez or /readyz"))
         }
     }
 
-    /// As etcd words it: `{"health":"true","reason":""}`, or 503.
+    /// In etcd's format: `{"health":"true","reason":""}`, or status 503.
     private func health(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
         let checks = [store.leaderCheck] + store.alarmChecks(except: request.excluded)
         if request.value(of: "serializable") == "true" || checks.contains(where: \.hasFailed) {
@@ -90,13 +90,13 @@ extension Shell {
 
     private func confirm(_ then: @escaping (HealthCheck) -> Void) {
         let number = probes.add { isConfirmed in
-            let fault = isConfirmed ? nil : "no majority confirmed a read in time"
+            let fault = isConfirmed ? nil : "timed out waiting for a quorum to confirm a read"
             then(HealthCheck("linearizable_read", fault))
         }
         store.probe(stream: number, deadline: loop.now + Probes.patience, at: loop.now)
     }
 
-    /// Line by line with `?verbose`, or when something is wrong.
+    /// Lists each check if `?verbose` is set or one has failed.
     private func report(
         _ checks: [HealthCheck], _ request: EndpointRequest, _ answer: MetricsPage.Respond
     ) {

@@ -37,7 +37,7 @@ struct HealthCheck: ExpressibleByArgument {
                 let reason = (try? JSON(parsing: answer.body))?["reason"]?.text
                 let text = (reason ?? "status \(answer.status)").prefix(Limits.reasonLength)
                 done("\(name) is unhealthy (\(text))")
-            case .failure(let failure): done("\(name) does not answer (\(failure.message))")
+            case .failure(let failure): done("\(name) does not respond (\(failure.message))")
             }
         }
     }

@@ -5,12 +5,14 @@ import DaemonMain
 import EventLoop
 import Roff
 
+/// martlet-update: the daemon that installs signed releases into the passive root slot, and confirms
+/// or reverts their trial boot. `BootSlots` makes the decisions and `Updater` performs them.
 @main
 struct MartletUpdate: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-update",
         abstract:
-            "Installs signed releases into the passive slot, and confirms or reverts their boot.",
+            "Install signed releases into the passive slot, and confirm or revert their boot.",
         discussion: """
             It takes its orders from 'martlet update' and does not use the store. On a machine that \
             was not booted from the Martlet image it only reports that.
@@ -48,7 +50,7 @@ struct MartletUpdate: DaemonCommand {
 
     func start(_ context: DaemonContext) throws -> any Service {
         guard let deadline = Quantity.span(bootDeadline), deadline.nanoseconds > 0 else {
-            throw ValidationError("--boot-deadline '\(bootDeadline)': write a time such as '5m'")
+            throw ValidationError("--boot-deadline '\(bootDeadline)': use a duration such as '5m'")
         }
         let address = try Address(flag: listen, defaultPort: Limits.port)
         let server = try UpdateServer(socket: socket, context)

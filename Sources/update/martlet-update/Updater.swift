@@ -129,7 +129,8 @@ final class Updater {
     private var overload: UpdateError? {
         guard disk.pending >= Limits.queuedRequests else { return nil }
         return UpdateError(
-            code: .overloaded, description: "\(disk.pending) requests already wait for the disk")
+            code: .overloaded,
+            description: "\(disk.pending) requests are already waiting for the disk")
     }
 
     // MARK: Status

@@ -1,3 +1,4 @@
+// CRC-32C, a portable 64-bit hash, and small memory primitives.
 #ifndef MARTLET_CHECKSUM_H
 #define MARTLET_CHECKSUM_H
 #include <stddef.h>

@@ -1,8 +1,8 @@
-// libcurl, with its calls of variable length under names that Swift can call. All sockets of one client
-// are in one epoll descriptor, so that a loop has a single thing to wait for.
+// Wrappers for libcurl's variadic functions, which Swift cannot call. All sockets of one client are
+// in one epoll descriptor, so the event loop polls only that.
 //
-// The library is loaded by the first `ccurl_open`: with all that it brings along it takes 4 MB, and few
-// machines ever ask.
+// The first `ccurl_open` loads the library, because with its dependencies it takes 4 MB and few
+// machines need it.
 #ifndef CCURL_H
 #define CCURL_H
 

@@ -1,4 +1,4 @@
-// The C library's own reader and writer of DNS messages, <arpa/nameser.h>, in terms that Swift can use.
+// Wrappers for the C library's DNS message parser and writer, <arpa/nameser.h>.
 #ifndef CDNS_H
 #define CDNS_H
 

@@ -1,5 +1,5 @@
-// llhttp, the HTTP parser of Node.js. Debian 12 has it as sources that a program builds into itself
-// (node-llhttp), later ones as a library (libllhttp-dev).
+// llhttp, the HTTP parser of Node.js. Debian 12 ships it as sources to compile in (node-llhttp),
+// and later releases as a library (libllhttp-dev).
 #pragma once
 
 #if __has_include("/usr/share/include/llhttp/llhttp.h")

@@ -1,3 +1,4 @@
+// Wrappers for Linux system calls and glibc functions that Swift cannot call directly.
 #ifndef MARTLET_LINUX_H
 #define MARTLET_LINUX_H
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-// The kernel's packet filter in its own language, nft(8), by the library of that command, libnftables(3).
-// The library is opened when it is first wanted: whoever leaves the filter alone does without it.
+// Runs nft(8) commands through libnftables(3). The library is loaded on first use, so it is needed
+// only where the packet filter is used.
 #ifndef CNFT_H
 #define CNFT_H
 

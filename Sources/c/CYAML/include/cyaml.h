@@ -1,4 +1,4 @@
-// libyaml's events, flat enough for Swift: its own are unions, and belong to whoever asked for them.
+// libyaml's events as flat structs. Its own are unions that the caller must free.
 #ifndef CYAML_H
 #define CYAML_H
 
