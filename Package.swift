@@ -110,8 +110,8 @@ let package = Package(
         library(
             "host/DaemonMain",
             [
-                "Daemon", "Client", "Roff", "Prometheus", "EventLoop", "TLS", "Wire", "Base",
-                argumentParser,
+                "Daemon", "Client", "Roff", "Prometheus", "HTTP", "EventLoop", "TLS", "Wire",
+                "Base", argumentParser,
             ]),
         // store
         library("store/Raft", ["Base"]),
@@ -255,7 +255,7 @@ let package = Package(
             ],
             resources: ["Golden"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
-        tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", argumentParser]),
+        tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
         tests("StoreTests", ["Store", "Prometheus", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         tests(
             "SimulationTests", ["Simulation", "Store", "Raft", "MVCC", "WAL", "Wire", "Base"],

@@ -1,5 +1,5 @@
 internal import Base
-package import EventLoop
+internal import EventLoop
 internal import HTTP
 
 /// The HTTP server of a daemon's metrics and health endpoints: one GET request per connection.
