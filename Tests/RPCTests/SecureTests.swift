@@ -33,7 +33,7 @@ struct Papery {
 
 extension Echo {
     convenience init(
-        on loop: Loop, _ keyring: Keyring, welcoming: TLS::Expectation = .user,
+        on loop: Loop, _ keyring: Keyring, welcoming: TLS.Expectation = .user,
         _ settings: RPC::Settings = .test
     ) throws {
         try self.init(on: loop, settings)
@@ -144,7 +144,7 @@ struct SecureTests {
         var client: @Sendable (SecureTests) throws -> Keyring
         var caller: String
         var callee: String
-        var welcoming = TLS::Expectation.user
+        var welcoming = TLS.Expectation.user
     }
 
     static let refusals = [
@@ -355,7 +355,7 @@ struct SecureTests {
             var chance = Chance(seed: 5, name: "mutation")
             for _ in 0..<40 {
                 var hello: [UInt8] = []
-                let session = TLS::Session(calling: .host("127.0.0.1"), context, &hello)
+                let session = TLS.Session(calling: .host("127.0.0.1"), context, &hello)
                 for _ in 0...chance.below(3) {
                     hello[Int(chance.below(UInt64(hello.count)))] ^= UInt8(1 << chance.below(8))
                 }

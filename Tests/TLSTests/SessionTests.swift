@@ -60,8 +60,8 @@ struct SessionTests {
         var testDescription: String
         var client: @Sendable (SessionTests) throws -> Context
         var server: @Sendable (SessionTests) throws -> Context
-        var expecting = TLS::Expectation.host("127.0.0.1")
-        var welcoming = TLS::Expectation.user
+        var expecting = TLS.Expectation.host("127.0.0.1")
+        var welcoming = TLS.Expectation.user
         var caller: Failure
         var callee: Failure
     }

@@ -30,19 +30,19 @@ struct Town {
 
 /// A client and a server session, connected in memory.
 final class Talk {
-    var caller: TLS::Session
-    var callee: TLS::Session
+    var caller: TLS.Session
+    var callee: TLS.Session
     var toCallee: [UInt8] = []
     var toCaller: [UInt8] = []
     var heardByCaller: [UInt8] = []
     var heardByCallee: [UInt8] = []
 
     init(
-        _ client: Context, _ server: Context, expecting: TLS::Expectation = .host("127.0.0.1"),
-        welcoming: TLS::Expectation = .user
+        _ client: Context, _ server: Context, expecting: TLS.Expectation = .host("127.0.0.1"),
+        welcoming: TLS.Expectation = .user
     ) {
-        caller = TLS::Session(calling: expecting, client, &toCallee)
-        callee = TLS::Session(answering: welcoming, server)
+        caller = TLS.Session(calling: expecting, client, &toCallee)
+        callee = TLS.Session(answering: welcoming, server)
     }
 
     /// Transfers pending bytes in pieces of at most `size`, until both sides are idle.

@@ -165,8 +165,8 @@ package final class Channel {
         connection.onFrame = { self.frame($1, $2) }
         connection.onGoaway = { self.goaway($0, $1) }
         connection.onCredit = { _, _, _ in self.sendQueued() }
-        guard let introduction else { return welcome(connection, hello) }
-        introduce(introduction, connection, hello)
+        guard let call = introduction else { return welcome(connection, hello) }
+        introduce(call, connection, hello)
     }
 
     /// Calls wait until the other side knows who makes them.

@@ -57,7 +57,7 @@ package final class Connection {
     package private(set) var peer = Peer.unknown
     /// What they have shown.
     package private(set) var certificate: Certificate?
-    private let line: Line?
+    private let tls: Line?
     private let turnstile: Turnstile?
     /// The TLS handshake is not done yet.
     private(set) var isSecuring: Bool
@@ -83,10 +83,10 @@ package final class Connection {
         self.stream = stream
         self.turnstile = turnstile
         session = Session(side, settings, at: stream.loop.now)
-        line = security.map { Line(stream, side, $0) }
-        isSecuring = line != nil
+        tls = security.map { Line(stream, side, $0) }
+        isSecuring = tls != nil
         if let user = stream.credentials?.user { peer = .unix(uid: user) }
-        stream.onRead = line == nil ? { self.read($0) } : { self.unseal($0) }
+        stream.onRead = tls == nil ? { self.read($0) } : { self.unseal($0) }
         stream.onEnd = { self.ended($0) }
         stream.send { out in
             let start = out.beginFrame()
@@ -107,17 +107,17 @@ package final class Connection {
     // MARK: Input
 
     private func unseal(_ bytes: Bytes) -> Int {
-        guard let line else { return bytes.count }
+        guard let tls else { return bytes.count }
         if isSecuring, let turnstile, !turnstile.pass(else: { self.stream.resumeReading() }) {
             stream.pauseReading()
             return 0
         }
         session.hear(at: stream.loop.now)
-        line.receive(bytes)
-        if isSecuring, line.state == .open || line.hasInput { secured(line) }
+        tls.receive(bytes)
+        if isSecuring, tls.state == .open || tls.hasInput { secured(tls) }
         deliver()
         guard !isClosed else { return bytes.count }
-        switch line.state {
+        switch tls.state {
         case .handshaking: break
         case .open: checkOutput()
         case .closed: close(.finished)
@@ -126,16 +126,16 @@ package final class Connection {
         return bytes.count
     }
 
-    private func secured(_ line: Line) {
+    private func secured(_ tls: Line) {
         isSecuring = false
-        certificate = line.certificate
+        certificate = tls.certificate
         if let name = certificate?.commonName { peer = .certificate(name: name) }
         onSecure?(self)
     }
 
     private func deliver() {
-        guard let line, line.hasInput, !isClosed, !isDeaf else { return }
-        line.show { self.read($0) }
+        guard let tls, tls.hasInput, !isClosed, !isDeaf else { return }
+        tls.show { self.read($0) }
     }
 
     private func insecure(_ failure: TLS::Failure) {
@@ -172,7 +172,7 @@ package final class Connection {
                 take(header, rest.extracting(body))
             } catch {
                 let isTLS =
-                    line == nil && session.phase == .opening && rest.count > 1 && rest[0] == 0x16
+                    tls == nil && session.phase == .opening && rest.count > 1 && rest[0] == 0x16
                     && rest[1] == 3
                 part(session.fault(error.code, isTLS ? Connection.wantsNoTLS : error.message))
                 return bytes.count
@@ -397,7 +397,7 @@ package final class Connection {
         guard !isClosed else { return }
         isHeldUp = false
         stream.resumeReading()
-        if line?.hasInput == true { stream.loop.nextTurn { self.deliver() } }
+        if tls?.hasInput == true { stream.loop.nextTurn { self.deliver() } }
         onCredit?(self, 0, 0)
     }
 
@@ -472,7 +472,7 @@ package final class Connection {
     func close(_ reason: CloseReason) {
         guard !isClosed else { return }
         isClosed = true
-        line?.part()
+        tls?.part()
         switch reason {
         case .closed, .fault, .finished, .noHello, .insecure: stream.finish()
         case .failed, .parted, .silent, .slow, .noHandshake, .cutShort: stream.close()

@@ -32,7 +32,7 @@ package enum Peer: Equatable, Sendable {
 package final class Line {
     private let stream: EventLoop.Stream
     private let keyring: Keyring
-    private var session: TLS::Session
+    private var session: TLS.Session
     /// Plaintext that has not been consumed, usually a partial frame.
     private var inbox: [UInt8] = []
     private var isParting = false
@@ -43,17 +43,17 @@ package final class Line {
         var first: [UInt8] = []
         switch side {
         case .caller:
-            session = TLS::Session(
+            session = TLS.Session(
                 calling: security.expectation, security.keyring.context, &first)
         case .callee:
-            session = TLS::Session(answering: security.expectation, security.keyring.context)
+            session = TLS.Session(answering: security.expectation, security.keyring.context)
         }
         // A strong reference is faster than a weak one, and the stream releases it on close.
         stream.seal = seal
         stream.sendSealed { $0 += first }
     }
 
-    package var state: TLS::Session.State { session.state }
+    package var state: TLS.Session.State { session.state }
     var certificate: Certificate? { session.peer }
     var hasInput: Bool { !inbox.isEmpty }
 

@@ -86,7 +86,7 @@ package struct Session: Equatable {
     private var consumed = 0
     private var started: Instant
     private var heard: Instant
-    private var asked: Instant?
+    private var pingSent: Instant?
 
     package init(_ side: Side, _ settings: Settings, at now: Instant) {
         self.side = side
@@ -382,7 +382,7 @@ package struct Session: Equatable {
     /// Records that input has arrived.
     package mutating func hear(at now: Instant) {
         heard = now
-        asked = nil
+        pingSent = nil
     }
 
     /// Returns the ping or timeout that is due.
@@ -393,9 +393,9 @@ package struct Session: Equatable {
             return now.since(started) >= settings.handshake ? .handshakeTimeout : .nothing
         case .open: break
         }
-        if let asked { return now.since(asked) >= settings.silence ? .silence : .nothing }
+        if let pingSent { return now.since(pingSent) >= settings.silence ? .silence : .nothing }
         guard now.since(heard) >= settings.ping else { return .nothing }
-        asked = now
+        pingSent = now
         return .ping
     }
 }
