@@ -60,8 +60,8 @@ struct SessionTests {
         var testDescription: String
         var client: @Sendable (SessionTests) throws -> Context
         var server: @Sendable (SessionTests) throws -> Context
-        var expecting = TLS::Expectation.host("127.0.0.1")
-        var welcoming = TLS::Expectation.user
+        var expecting = TLS.Expectation.host("127.0.0.1")
+        var welcoming = TLS.Expectation.user
         var caller: Failure
         var callee: Failure
     }
@@ -208,7 +208,7 @@ struct SessionTests {
         let foreign = elsewhere.papers(.client("x"))
         let list = try elsewhere.issuer.revoke(foreign.certificate, in: nil, at: Town.now)
         #expect(throws: PaperFault.self) { try town.context(nil, revoked: [list]) }
-        #expect(throws: PaperFault.unfit("another authority made it")) {
+        #expect(throws: PaperFault.unfit("issued by another CA")) {
             try town.issuer.revoke(foreign.certificate, in: nil, at: Town.now)
         }
     }

@@ -57,7 +57,7 @@ package final class Connection {
     package private(set) var peer = Peer.unknown
     /// What they have shown.
     package private(set) var certificate: Certificate?
-    private let line: Line?
+    private let tls: Line?
     private let turnstile: Turnstile?
     /// The TLS handshake is not done yet.
     private(set) var isSecuring: Bool
@@ -83,10 +83,10 @@ package final class Connection {
         self.stream = stream
         self.turnstile = turnstile
         session = Session(side, settings, at: stream.loop.now)
-        line = security.map { Line(stream, side, $0) }
-        isSecuring = line != nil
+        tls = security.map { Line(stream, side, $0) }
+        isSecuring = tls != nil
         if let user = stream.credentials?.user { peer = .unix(uid: user) }
-        stream.onRead = line == nil ? { self.read($0) } : { self.unseal($0) }
+        stream.onRead = tls == nil ? { self.read($0) } : { self.unseal($0) }
         stream.onEnd = { self.ended($0) }
         stream.send { out in
             let start = out.beginFrame()
@@ -107,17 +107,17 @@ package final class Connection {
     // MARK: Input
 
     private func unseal(_ bytes: Bytes) -> Int {
-        guard let line else { return bytes.count }
+        guard let tls else { return bytes.count }
         if isSecuring, let turnstile, !turnstile.pass(else: { self.stream.resumeReading() }) {
             stream.pauseReading()
             return 0
         }
         session.hear(at: stream.loop.now)
-        line.receive(bytes)
-        if isSecuring, line.state == .open || line.hasInput { secured(line) }
+        tls.receive(bytes)
+        if isSecuring, tls.state == .open || tls.hasInput { secured(tls) }
         deliver()
         guard !isClosed else { return bytes.count }
-        switch line.state {
+        switch tls.state {
         case .handshaking: break
         case .open: checkOutput()
         case .closed: close(.finished)
@@ -126,16 +126,16 @@ package final class Connection {
         return bytes.count
     }
 
-    private func secured(_ line: Line) {
+    private func secured(_ tls: Line) {
         isSecuring = false
-        certificate = line.certificate
+        certificate = tls.certificate
         if let name = certificate?.commonName { peer = .certificate(name: name) }
         onSecure?(self)
     }
 
     private func deliver() {
-        guard let line, line.hasInput, !isClosed, !isDeaf else { return }
-        line.show { self.read($0) }
+        guard let tls, tls.hasInput, !isClosed, !isDeaf else { return }
+        tls.show { self.read($0) }
     }
 
     private func insecure(_ failure: TLS::Failure) {
@@ -151,10 +151,10 @@ package final class Connection {
     }
 
     private static let wantsTLS =
-        "this address wants TLS; name the authority (--ca or MARTLET_CA; members: --peer-ca-file) "
-        + "and, where it is asked for, a certificate of your own"
+        "this address requires TLS; set the CA (--ca or MARTLET_CA; members: --peer-ca-file) "
+        + "and, if required, a client certificate"
     private static let wantsNoTLS =
-        "this is TLS, and this address speaks without; leave out certificates, or start the member "
+        "this address does not use TLS; connect without certificates, or start the member "
         + "with them"
 
     private func read(_ bytes: Bytes) -> Int {
@@ -172,7 +172,7 @@ package final class Connection {
                 take(header, rest.extracting(body))
             } catch {
                 let isTLS =
-                    line == nil && session.phase == .opening && rest.count > 1 && rest[0] == 0x16
+                    tls == nil && session.phase == .opening && rest.count > 1 && rest[0] == 0x16
                     && rest[1] == 3
                 part(session.fault(error.code, isTLS ? Connection.wantsNoTLS : error.message))
                 return bytes.count
@@ -218,11 +218,11 @@ package final class Connection {
     private func refuse(_ header: FrameHeader, _ code: ErrorCode) {
         let message =
             switch code {
-            case .unknownMethod: "method \(header.method.rawValue) is not known here"
+            case .unknownMethod: "unknown method \(header.method.rawValue)"
             case .deadlineExceeded: "a deadline of 0 has already passed"
             default:
-                "\(session.openCalls) calls with \(session.openBytes) bytes are open on this "
-                    + "connection; end some first"
+                "\(session.openCalls) requests of \(session.openBytes) bytes are in flight on this "
+                    + "connection; wait for some to finish"
             }
         let patience = code == .overloaded ? Limits.retryAfter : 0
         write(.error, stream: header.stream, method: header.method) {
@@ -353,8 +353,8 @@ package final class Connection {
 
     private func tooLong(_ length: Int, _ number: UInt32, _ method: Method) {
         let message =
-            "the answer has \(length) bytes, and the caller takes \(session.longestBody); "
-            + "ask for less at a time"
+            "the response has \(length) bytes, over the client's limit of \(session.longestBody); "
+            + "request less at a time"
         write(.error, stream: number, method: method) {
             WireError(code: .frameTooLarge, message: message).encode(into: &$0)
         }
@@ -397,7 +397,7 @@ package final class Connection {
         guard !isClosed else { return }
         isHeldUp = false
         stream.resumeReading()
-        if line?.hasInput == true { stream.loop.nextTurn { self.deliver() } }
+        if tls?.hasInput == true { stream.loop.nextTurn { self.deliver() } }
         onCredit?(self, 0, 0)
     }
 
@@ -472,7 +472,7 @@ package final class Connection {
     func close(_ reason: CloseReason) {
         guard !isClosed else { return }
         isClosed = true
-        line?.part()
+        tls?.part()
         switch reason {
         case .closed, .fault, .finished, .noHello, .insecure: stream.finish()
         case .failed, .parted, .silent, .slow, .noHandshake, .cutShort: stream.close()
@@ -493,18 +493,18 @@ package final class Connection {
 extension Connection.CloseReason: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .closed: "it was closed"
-        case .finished: "the other side closed it"
+        case .closed: "closed locally"
+        case .finished: "closed by the peer"
         case .failed(let failure): failure.description
         case .fault(let failure): failure.message
-        case .parted(let failure): "the other side says: \(failure.message)"
-        case .noHello: "no HELLO came in time"
-        case .silent: "no answer to a ping came in time"
-        case .slow: "the other side does not read what it asked for"
+        case .parted(let failure): "the peer reports: \(failure.message)"
+        case .noHello: "timed out waiting for HELLO"
+        case .silent: "ping timed out"
+        case .slow: "the peer is not reading its responses"
         case .insecure(let failure): failure.description
-        case .noHandshake: "the TLS handshake was not done in time; does the other side speak TLS?"
+        case .noHandshake: "the TLS handshake timed out; check that the peer uses TLS"
         case .cutShort:
-            "the other side closed it during the TLS handshake; its log says why, if it is ours"
+            "closed by the peer during the TLS handshake; see the peer's log"
         }
     }
 }
