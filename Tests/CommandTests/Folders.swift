@@ -1,6 +1,6 @@
 import Foundation
 
-/// Folders that go with the process: a stage that something in its own loop still holds never ends.
+/// Temporary directories, removed at exit: a `Stage` that its own loop retains never runs `deinit`.
 enum Folders {
     private static let root: String = {
         let root = make(in: "/tmp")

@@ -217,7 +217,7 @@ import Wire
     @Test func deletingManyAsksFirst() {
         let stage = asking("y")
         #expect(stage.run("store delete a --prefix", input: "n\n") == 1)
-        #expect(stage.err.hasPrefix("delete the keys that begin with 'a', 2 keys? [y/N] "))
+        #expect(stage.err.hasPrefix("delete the keys with prefix 'a', 2 keys? [y/N] "))
         #expect(stage.err.hasSuffix("martlet: not confirmed: nothing was changed\n"))
         #expect(stage.run("store delete a --prefix", input: "yes\n") == 0)
         #expect(stage.out == "deleted 2 keys at revision 4\n")
@@ -278,7 +278,7 @@ import Wire
         #expect(stage.run(["store", "put", "a", "1"], atHost: false) == 0)
         stage.environment = ["MARTLET_HOST": "nowhere"]
         #expect(stage.run(["store", "get", "a"], atHost: false) == 2)
-        #expect(stage.err.hasPrefix("martlet: MARTLET_HOST names 'nowhere', but "))
+        #expect(stage.err.hasPrefix("martlet: invalid address 'nowhere' in MARTLET_HOST: "))
         #expect(stage.run(["store", "get", "a"]) == 0)
     }
 

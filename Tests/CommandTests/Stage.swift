@@ -6,7 +6,7 @@ import Testing
 
 @testable import Command
 
-/// A run of the program against a fake store, with everything it says caught.
+/// Runs the CLI in this process against a fake store, and captures its output.
 final class Stage {
     let loop = Loop()
     let store: FakeStore
@@ -40,7 +40,7 @@ final class Stage {
 
     var host: [String] { ["--host", store.address.description] }
 
-    /// The exit code; `out` and `err` are of this run alone.
+    /// Returns the exit code. `out` and `err` then hold this run's output. `atHost` adds `--host`.
     @discardableResult
     func run(_ arguments: [String], input: [UInt8] = [], atHost: Bool = true) -> Int32 {
         out = ""
@@ -68,7 +68,7 @@ final class Stage {
         return Command.run(words, terminal, environment: environment, on: loop)
     }
 
-    /// Does something when there is something in a file of the folder.
+    /// Calls `what` as soon as the file `name` in `folder` is not empty.
     func whenWritten(_ name: String, _ what: @escaping () -> Void) {
         let timer = Timer(on: loop) { [unowned self] timer in
             guard (contents(name) ?? "").isEmpty else {
@@ -80,7 +80,7 @@ final class Stage {
         timer.start(after: .milliseconds(5))
     }
 
-    /// Ctrl-C.
+    /// Simulates Ctrl-C.
     func interrupt() { terminal?.interrupt?() }
 
     @discardableResult
@@ -88,7 +88,7 @@ final class Stage {
         run(Shell.words(line), input: Array(input.utf8))
     }
 
-    /// A file with these bytes, opened to be read.
+    /// Writes a file in `folder` and returns a descriptor for reading it.
     func file(_ name: String, _ bytes: [UInt8]) -> Int32 {
         let path = "\(folder)/\(name)"
         let writer = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0o600)
@@ -103,7 +103,7 @@ final class Stage {
     }
 }
 
-/// Words of a command line, with quotes.
+/// Splits a command line into arguments, honouring quotes.
 enum Shell {
     static func words(_ line: String) -> [String] {
         var words: [String] = []

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Command
 
-/// The table of nouns and verbs, as a whole.
+/// The command tree as a whole: examples, help, completions and man pages.
 @Suite struct TableTests {
     private static func verbs(
         _ command: any ParsableCommand.Type = Martlet.self, _ path: [String] = ["martlet"]
@@ -42,13 +42,48 @@ import Testing
         #expect(isOurs, "\(line) does not show \(path)")
     }
 
-    @Test func everyVerbTakesHostTimeoutAndJSON() throws {
+    @Test func everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem() throws {
         for (path, command) in Self.verbs() {
-            let help = command.helpMessage(columns: 200)
-            for option in ["--host", "--timeout", "--json"] {
-                #expect(help.contains(option), "\(path) has no \(option)")
+            let declared = command.helpMessage(columns: 200)
+            let help = HelpText.render(command, includeHidden: false)
+            for option in ["--host <", "--timeout <", "--password-file <"] {
+                #expect(declared.contains(option), "\(path) has no \(option)")
+                #expect(!help.contains(option), "\(path) lists \(option)")
             }
+            #expect(declared.contains("\n  --json ") && !help.contains("\n  --json "), "\(path)")
+            #expect(help.hasSuffix("\n\n" + HelpText.globalOptionsNote), "\(path)")
         }
+    }
+
+    @Test func theRootListsTheGlobalOptionsOnce() {
+        let stage = Stage()
+        stage.run(["--help"], atHost: false)
+        #expect(stage.out.contains("GLOBAL OPTIONS:\n  --host <addresses>"))
+        #expect(stage.out.ranges(of: "--password-file").count == 1)
+        for words in [["store", "--help"], ["help", "store", "put"], ["--json", "status", "-h"]] {
+            stage.run(words, atHost: false)
+            #expect(!stage.out.contains("--password-file"), "\(words)")
+            #expect(stage.out.contains(HelpText.globalOptionsNote), "\(words)")
+        }
+    }
+
+    @Test func theListOfGlobalOptionsWithAValueIsComplete() {
+        let options = Roff.arguments(of: Roff.table(Reach._dumpHelp()))
+            .filter { Roff.kind($0) == "option" }
+        #expect(options.flatMap(Roff.names).map { "--\($0.name)" } == Reach.namesWithValue)
+    }
+
+    @Test func aMisspeltGlobalOptionGetsASuggestion() {
+        let stage = Stage()
+        #expect(stage.run("store get a --timeuot 1s") == 2)
+        #expect(stage.err.contains("Did you mean '--timeout'?"))
+    }
+
+    @Test func longUsageLinesAreWrapped() {
+        let help = HelpText.render(RestoreVerb.self, includeHidden: false)
+        let usage = help.split(separator: "\n").drop { !$0.hasPrefix("USAGE: ") }
+            .prefix { $0 != "ARGUMENTS:" }
+        #expect(usage.count > 1 && usage.allSatisfy { $0.count <= Limits.columns })
     }
 
     @Test func helpIsAnAnswer() {
@@ -64,6 +99,7 @@ import Testing
         for shell in ["bash", "zsh"] {
             #expect(stage.run(["--generate-completion-script", shell], atHost: false) == 0)
             #expect(stage.out.contains("keep-alive") && stage.out.contains("--from-key"))
+            #expect(stage.out.ranges(of: "--password-file").count > Self.verbs().count)
             let script = stage.out
             Glibc.close(stage.file("out", Array(script.utf8)))
             guard let found = Tool.find(shell) else { continue }
@@ -74,16 +110,19 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try Manual.pages()
         let nouns = [
-            "status", "trace", "store", "keys", "service", "unit", "machine", "secret",
-            "template", "token",
-            "cert", "cluster", "provision", "dns", "update", "release", "top",
+            "status", "top", "cluster", "machine", "unit", "secret", "template", "service", "dns",
+            "trace", "store", "keys", "provision", "cert", "token", "update", "release",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }
         #expect(pages.map(\.name) == names)
-        for (path, command) in Self.verbs() where path[1] == "store" {
-            #expect(pages[3].text.contains(path.joined(separator: " ").replacing("-", with: "\\-")))
+        let listing = pages.filter { $0.text.contains(".TP\n\\fB\\-\\-password\\-file\\fR") }
+        #expect(listing.map(\.name) == ["martlet.1"])
+        let store = try #require(pages.first { $0.name == "martlet-store.1" })
+        for (path, command) in Self.verbs()
+        where path[1] == "store" && command.configuration.shouldDisplay {
+            #expect(store.text.contains(path.joined(separator: " ").replacing("-", with: "\\-")))
             let abstract = command.configuration.abstract.replacing("-", with: "\\-")
-            #expect(pages[3].text.contains(abstract), "\(path)")
+            #expect(store.text.contains(abstract), "\(path)")
         }
         guard let groff = Tool.find("groff") else { return }
         let stage = Stage()
@@ -139,8 +178,9 @@ enum Tool {
     }
 
     @Test(arguments: [
-        ("a", "key 'a'"), ("a --prefix", "the keys that begin with 'a'"),
-        ("a c", "the keys from 'a' to before 'c'"), ("a --from-key", "the keys from 'a' on"),
+        ("a", "key 'a'"), ("a --prefix", "the keys with prefix 'a'"),
+        ("a c", "the keys from 'a' to 'c' (exclusive)"),
+        ("a --from-key", "the keys from 'a' onward"),
         ("--all", "all keys"), ("'' --prefix", "all keys"),
     ])
     func intervalsHaveWords(words: String, description: String) throws {

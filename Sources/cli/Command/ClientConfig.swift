@@ -15,8 +15,8 @@ struct ClientConfig: Equatable {
         environment["HOME"].flatMap { $0.isEmpty ? nil : "\($0)/.config/martlet/config" }
     }
 
-    /// The file that was named. Otherwise the first default that exists, unless a host was named: the
-    /// default's certificates may be for another cluster.
+    /// The file given by `--config` or `MARTLET_CONFIG`. Otherwise the first default file that
+    /// exists, unless a host was given: the default's certificates may be for another cluster.
     static func find(_ reach: Reach, _ environment: [String: String]) throws(Complaint) -> Self? {
         let variable = { environment[$0].flatMap { $0.isEmpty ? nil : $0 } }
         if let named = reach.config ?? variable("MARTLET_CONFIG") { return try Self(path: named) }

@@ -1,33 +1,33 @@
-/// The words of `martlet`: one table of nouns and verbs, from which come parsing, help, completions
-/// and man pages.
+/// The implementation of the `martlet` command-line client.
 ///
-/// Picture the front desk of an archive. Whoever comes says a noun and a verb. The clerk
-/// knows the house's words, offers the nearest when one is misspelt, fetches what was asked for
-/// through `Client`, and hands it over in plain words or, to machines, as JSON. He asks twice
-/// before he destroys something, and never says "done" before it is.
+/// One ArgumentParser command tree, rooted at `Martlet`, defines parsing, help, shell completions
+/// and man pages. A leaf of the tree is a `Verb`: its arguments are properties, and `perform` does
+/// the work through a `Session`, which holds the `Client` and the `Terminal`.
 ///
-/// - `Martlet` is the root of the table; `Verbs/` has a file for each noun. A verb has its words as
-///   properties and one function, `perform`.
-/// - Results go to standard output, talk to standard error. Exit codes: 0 well, 1 failed, 2 misused;
-///   of a command that was run, its own.
-/// - What is printed is made by pure functions in `Rendering`, the same ones for tests.
-/// - `run` is the whole program but for the process: its arguments, environment and terminal are
-///   handed in.
+/// - `run` is the entry point. It takes the arguments, environment and terminal as parameters, so
+///   tests run the whole program in their own process.
+/// - Results go to standard output, as text or with `--json` as JSON. Diagnostics, prompts and
+///   progress bars go to standard error.
+/// - Exit codes: 0 success, 1 failure, 2 usage error. A command that runs another program exits
+///   with that program's code.
+/// - Destructive commands prompt for confirmation unless `--yes` is given.
+/// - Every command accepts the global options (`Reach`); only the root's help lists them.
+/// - `Vocabulary` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
+///   fleetctl and kubectl to ours.
 ///
-/// Imports: `Client`, `EventLoop`, `TLS`, `Wire`, `Base`, `DNS`, for `trace` `Catalog` and `Balance`, for
-/// the verbs on files `Archive`, `Disk`, `Salvage`, `Templates` and `TemplateFiles`, ArgumentParser, the C
-/// library (in `Descriptor` and `Terminal` only). Never: `RPC`, daemon
-/// internals.
+/// Imports: `Client`, `Wire`, `EventLoop`, `TLS`, `Base`, `Daemon`, `Roff`, ArgumentParser, the C
+/// library, and the libraries whose data or files the commands handle (see Package.swift).
+/// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
 internal import Base
 package import EventLoop
 
 package enum Command {
     package static let version = "0.2.0"
-    /// Where a store on this machine listens.
+    /// The default socket of the store member on this machine.
     package static let socket = "/run/martlet/store.sock"
 
-    /// Does what the arguments say; the exit code.
+    /// Runs a command line and returns its exit code.
     package static func run(
         _ arguments: [String], _ terminal: Terminal, environment: [String: String],
         on loop: Loop = Loop()
@@ -50,45 +50,46 @@ package enum Command {
         }
     }
 
-    /// The verb that is asked for; nil when the question was about `martlet` itself and is
-    /// answered.
+    /// The command to run. Nil if the request was for help, the version, completions or man pages,
+    /// which this function has then written.
     static func parse(
-        _ arguments: [String], _ terminal: Terminal
+        _ typed: [String], _ terminal: Terminal
     ) throws(Complaint) -> (any Verb)? {
+        let arguments = FamiliarCommands.replacingSynonym(in: typed)
         if let (verb, rest) = Vocabulary.verb(arguments),
             let parsed = try? verb.parseAsRoot(rest) as? any Verb
         {
             return parsed
         }
-        let path = try Vocabulary.check(arguments)
+        let match = try Vocabulary.check(arguments)
         let parsed: any ParsableCommand
         do {
-            parsed = try Martlet.parseAsRoot(arguments)
+            parsed = try Martlet.parseAsRoot(
+                ShortOptions.separatingValues(in: arguments, of: match.command))
         } catch {
-            try answer(error, path, terminal)
+            try answer(error, match.path, terminal)
             return nil
         }
-        if let root = parsed as? Martlet {
-            try root.perform(terminal)
-            return nil
+        switch parsed {
+        case let verb as any Verb: return verb
+        case let root as Martlet: try root.perform(terminal)
+        default:
+            // The parser returns its own command for `help` and `--help`.
+            let includeHidden = arguments.contains("--help-hidden")
+            terminal.print(HelpText.render(match.command, includeHidden: includeHidden))
         }
-        guard let verb = parsed as? any Verb else {
-            // A noun alone, or `help`.
-            var command = parsed
-            do { try command.run() } catch { try answer(error, path, terminal) }
-            return nil
-        }
-        return verb
+        return nil
     }
 
-    /// Help, version and completions are answers; all else is a misuse.
+    /// The parser throws the version and completion scripts too: prints those, and turns anything
+    /// else into a usage error.
     private static func answer(
         _ error: any Error, _ path: String, _ terminal: Terminal
     ) throws(Complaint) {
         guard Martlet.exitCode(for: error) == .success else {
             let message = Vocabulary.sentence(Martlet.message(for: error))
-            let isHelped = message.contains("Did you mean")
-            throw .misused(isHelped ? message : "\(message). Try '\(path) --help'")
+            let hasSuggestion = message.contains("Did you mean")
+            throw .misused(hasSuggestion ? message : "\(message). Try '\(path) --help'")
         }
         terminal.print(Martlet.fullMessage(for: error, columns: Limits.columns))
     }

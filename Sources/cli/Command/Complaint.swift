@@ -1,13 +1,13 @@
-/// What goes to standard error when a command does not do what it was asked.
+/// Why a command ended without success: its exit code, and the message for standard error.
 package struct Complaint: Error, Equatable {
     package enum Kind: Equatable, Sendable {
-        /// It was right to ask, but it did not work: exit code 1.
+        /// The command was valid but failed: exit code 1.
         case failed
-        /// It was not asked rightly: exit code 2.
+        /// A usage error: exit code 2.
         case misused
-        /// All was said already, or nobody listens any more: exit code 1 and no words.
+        /// The failure is already reported, or standard output is closed: exit code 1, no message.
         case silent
-        /// A command that was run for us ended like this: its exit code, and no words.
+        /// A program that the command ran has exited: its exit code, no message.
         case ended(Int32)
     }
     package var kind: Kind
@@ -29,6 +29,6 @@ package struct Complaint: Error, Equatable {
         }
     }
 
-    /// There is something to be said.
+    /// Whether `message` should be printed.
     package var isSpoken: Bool { kind == .failed || kind == .misused }
 }

@@ -1,6 +1,6 @@
 internal import Glibc
 
-/// Plain files, pipes and terminals: the only place of this room that talks to the kernel.
+/// Blocking system calls on files, pipes and terminals.
 @safe package enum Descriptor {
     /// Writes all of it; the reason, if that fails. A reader that has gone is the reason "".
     package static func write(_ bytes: [UInt8], to descriptor: Int32) -> String? {
@@ -48,7 +48,7 @@ internal import Glibc
             }
             guard all.count <= limit else {
                 throw .failed(
-                    "cannot take \(name): it is longer than \(Spelling.count(limit)) bytes")
+                    "cannot read \(name): it is longer than \(Spelling.count(limit)) bytes")
             }
         }
     }
@@ -101,7 +101,7 @@ internal import Glibc
         _ path: String, _ bytes: [UInt8], mode: UInt32
     ) throws(Complaint) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
-        guard descriptor >= 0 else { throw .failed("cannot make '\(path)': \(reason())") }
+        guard descriptor >= 0 else { throw .failed("cannot create '\(path)': \(reason())") }
         defer { close(descriptor) }
         var failure = write(bytes, to: descriptor)
         if failure == nil, fsync(descriptor) != 0 { failure = reason() }
@@ -115,7 +115,7 @@ internal import Glibc
     /// A folder for its owner alone; one that is there is left as it is.
     package static func makeFolder(_ path: String) throws(Complaint) {
         guard unsafe mkdir(path, 0o700) != 0, errno != EEXIST else { return }
-        throw .failed("cannot make the folder '\(path)': \(reason())")
+        throw .failed("cannot create directory '\(path)': \(reason())")
     }
 
     /// One that nobody else has.
@@ -125,7 +125,9 @@ internal import Glibc
         let isMade = unsafe template.withUnsafeMutableBufferPointer {
             unsafe mkdtemp($0.baseAddress!) != nil
         }
-        guard isMade else { throw .failed("cannot make a folder in '\(base)': \(reason())") }
+        guard isMade else {
+            throw .failed("cannot create a temporary directory in '\(base)': \(reason())")
+        }
         return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
@@ -138,7 +140,7 @@ internal import Glibc
         guard fsync(descriptor) == 0 else { throw .failed("cannot write '\(path)': \(reason())") }
         close(descriptor)
         guard unsafe rename(temporary, path) == 0 else {
-            throw .failed("cannot name the file '\(path)': \(reason())")
+            throw .failed("cannot rename '\(temporary)' to '\(path)': \(reason())")
         }
     }
 

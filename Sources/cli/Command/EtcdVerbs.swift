@@ -1,10 +1,9 @@
-/// What the verbs of etcd's tools are called here: a table in the manual, for those who come from
-/// there.
+/// The equivalents of etcdctl's and etcdutl's commands, for martlet-store(1).
 enum EtcdVerbs {
     struct Row: Equatable, Sendable {
-        /// As it was typed.
+        /// The other tool's command or flag.
         var old: String
-        /// As it is now, or why there is nothing to type.
+        /// Our equivalent, or why none is needed.
         var new: String
 
         init(_ old: String, _ new: String) {
@@ -34,16 +33,16 @@ enum EtcdVerbs {
                 Row("lease list", "martlet store lease list"),
                 Row("lease keep-alive", "martlet store lease keep-alive"),
                 Row("member add", "martlet store member add (always as a learner)"),
-                Row("member remove", "martlet store member remove, or replace for a dead one"),
+                Row("member remove", "martlet store member remove, or replace for a failed member"),
                 Row("member update", "martlet store member update"),
                 Row("member list", "martlet store member list"),
-                Row("member promote", "martlet store member promote (or by itself)"),
+                Row("member promote", "martlet store member promote (usually automatic)"),
                 Row("endpoint health", "martlet status"),
                 Row("endpoint status", "martlet status"),
                 Row("endpoint hashkv", "martlet store digest"),
                 Row("alarm list", "martlet store alarm list"),
                 Row("alarm disarm", "martlet store alarm clear"),
-                Row("defrag", "not needed: space is used again as it falls free"),
+                Row("defrag", "not needed: free space is reused"),
                 Row("snapshot save", "martlet store backup"),
                 Row("snapshot status", "martlet store verify"),
                 Row("snapshot restore", "martlet store restore"),
@@ -59,16 +58,16 @@ enum EtcdVerbs {
                 Row("check datascale", "martlet store check datascale"),
                 Row("version", "martlet --version"),
                 Row("completion", "martlet --generate-completion-script bash"),
-                Row("options", "martlet store --help"),
+                Row("options", "martlet --help"),
             ]),
         Tool(
             name: "etcdutl",
             rows: [
                 Row("snapshot status", "martlet store verify"),
                 Row("snapshot restore", "martlet store restore"),
-                Row("defrag", "not needed: space is used again as it falls free"),
-                Row("hashkv", "martlet store verify, or digest of a running member"),
-                Row("migrate", "not needed: members read what the version before them wrote"),
+                Row("defrag", "not needed: free space is reused"),
+                Row("hashkv", "martlet store verify, or digest for a running member"),
+                Row("migrate", "not needed: members read the previous version's data"),
                 Row("version", "martlet --version"),
                 Row("completion", "martlet --generate-completion-script bash"),
             ]),
@@ -86,7 +85,7 @@ enum EtcdVerbs {
                 Row("update", "martlet keys update"),
                 Row("updatedir", "martlet keys update --dir"),
                 Row("watch", "martlet keys watch --limit 1"),
-                Row("exec-watch", "martlet keys watch, in a pipe"),
+                Row("exec-watch", "martlet keys watch, piped to a command"),
                 Row("cluster-health", "martlet status"),
                 Row("member", "martlet store member"),
                 Row("user", "martlet store user"),
@@ -96,10 +95,10 @@ enum EtcdVerbs {
                 Row("import", "martlet store import"),
             ]),
         Tool(
-            name: "etcd's own flags and files",
+            name: "etcd flags, endpoints and tools",
             rows: [
                 Row("etcd --force-new-cluster", "martlet store force-new-cluster"),
-                Row("/metrics", "martlet store metrics, and the metrics port"),
+                Row("/metrics", "martlet store metrics, or the metrics port"),
                 Row("etcd-dump-logs", "martlet store verify"),
             ]),
     ]

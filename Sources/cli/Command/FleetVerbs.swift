@@ -1,5 +1,4 @@
-/// What the verbs and flags of fleetctl are called here: a table in the manual, for those who come from
-/// there.
+/// The equivalents of fleet's commands, flags and settings, for martlet-unit(1).
 enum FleetVerbs {
     typealias Tool = EtcdVerbs.Tool
     typealias Row = EtcdVerbs.Row
@@ -18,21 +17,23 @@ enum FleetVerbs {
                 Row("status", "martlet unit status"),
                 Row("journal", "martlet unit journal"),
                 Row("cat", "martlet unit cat"),
-                Row("ssh", "martlet machine shell, or unit exec: no SSH is needed"),
+                Row("ssh", "martlet machine shell, or unit exec: neither needs SSH"),
                 Row("list-machines", "martlet machine list"),
                 Row("list-unit-files", "martlet unit list-files"),
                 Row("list-units", "martlet unit list"),
                 Row("verify", "martlet unit verify"),
-                Row("fd-forward", "not needed: the store is reached by TCP and TLS"),
+                Row("fd-forward", "not needed: the CLI connects to the store over TCP with TLS"),
                 Row("version", "martlet --version"),
                 Row("help", "martlet --help"),
             ]),
         Tool(
-            name: "Flags of fleetctl",
+            name: "fleetctl flags",
             rows: [
-                Row("--endpoint", "--host, which names the store"),
-                Row("--driver", "not needed: there is one way"),
-                Row("--etcd-key-prefix", "--namespace parts the units of several owners"),
+                Row("--endpoint", "--host, with the store's addresses"),
+                Row("--driver", "not needed: there is only one driver"),
+                Row(
+                    "--etcd-key-prefix", "--namespace, to keep groups of units under separate names"
+                ),
                 Row("--cert-file, --key-file, --ca-file", "--cert, --key, --ca"),
                 Row("--tunnel, --ssh-username, --ssh-port, --ssh-timeout", "--host with --ca"),
                 Row("--known-hosts-file, --strict-host-key-checking", "--ca"),
@@ -41,20 +42,26 @@ enum FleetVerbs {
                 Row("--block-attempts", "--timeout"),
                 Row("--replace", "--replace"),
                 Row("--fields, --no-legend", "--json"),
-                Row("--full", "names of machines are never cut; ids in --json"),
-                Row("--lines, --follow, --output", "the same with unit journal"),
-                Row("--sign", "not needed: who may write units is the store's access control"),
+                Row(
+                    "--full",
+                    "not needed: machine names are never truncated, and --json has the ids"),
+                Row(
+                    "--lines, --follow, --output",
+                    "unit journal has --lines and --follow; use --json for --output"),
+                Row("--sign", "not needed: the store's access control decides who may write units"),
             ]),
         Tool(
             name: "fleet.conf",
             rows: [
                 Row("etcd_servers", "martlet-scheduler --store"),
                 Row("metadata", "martlet-scheduler --label, martlet machine label"),
-                Row("public_ip", "found by itself"),
+                Row("public_ip", "not needed: the address is detected"),
                 Row("units_directory", "martlet-scheduler --units"),
                 Row("systemd_user", "martlet-scheduler --user"),
-                Row("disable_engine", "not needed: one of all that run is elected"),
-                Row("agent_ttl, engine_reconcile_interval", "not needed: changes are heard of"),
+                Row("disable_engine", "not needed: the schedulers elect a leader"),
+                Row(
+                    "agent_ttl, engine_reconcile_interval",
+                    "not needed: the scheduler watches the store for changes"),
             ]),
     ]
 

@@ -1,6 +1,6 @@
 package import Base
 
-/// What this room refuses to go beyond, and how long it is patient.
+/// The CLI's size limits, intervals and default timeouts.
 package enum Limits {
     /// How long `unit start` and `machine drain` wait unless told otherwise.
     package static let units = Instant.Span.seconds(30)

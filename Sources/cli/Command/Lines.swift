@@ -1,9 +1,9 @@
-/// Cuts blocks of bytes into lines and numbers them.
+/// Splits a stream of bytes into numbered lines.
 package struct Lines: Equatable, Sendable {
     package struct Line: Equatable, Sendable {
         package var number: Int
         package var bytes: [UInt8]
-        /// Bytes of input up to its end.
+        /// The offset in the input just after this line.
         package var end: Int64
     }
 
@@ -23,27 +23,27 @@ package struct Lines: Equatable, Sendable {
         block += bytes
     }
 
-    /// No more comes: a last line may lack its line end.
+    /// Marks the end of the input, after which a last line without a newline is returned too.
     package mutating func finish() { isAtEnd = true }
 
-    /// Bytes that were added and are not yet part of a line that was handed out.
+    /// The number of buffered bytes that no returned line has consumed.
     package var waiting: Int { block.count - at }
 
-    /// The next whole line, without its line end; nil when more must be added first.
+    /// The next complete line without its line ending, or nil if more input is needed.
     package mutating func next() throws(Complaint) -> Line? {
         if let end = block[at...].firstIndex(of: 0x0A) {
             defer { at = end + 1 }
             return line(at..<end, consuming: end + 1 - at)
         }
         guard waiting <= Limits.importLine else {
-            throw .failed("it is longer than \(Spelling.count(Limits.importLine)) bytes")
+            throw .failed("the line is longer than \(Spelling.count(Limits.importLine)) bytes")
         }
         guard isAtEnd, waiting > 0 else { return nil }
         defer { at = block.count }
         return line(at..<block.count, consuming: waiting)
     }
 
-    /// The number of the line that `next` would hand out.
+    /// The number of the line that `next` returns next.
     package var nextNumber: Int { number + 1 }
 
     private mutating func line(_ range: Range<Int>, consuming count: Int) -> Line {

@@ -2,23 +2,19 @@ internal import ArgumentParser
 internal import Base
 package import Roff
 
-/// Manual pages, made from the same table as everything else: `martlet(1)`, and one for each noun.
+/// Generates man pages from the command tree: martlet(1), and one for each of its subcommands.
 package enum Manual {
     package static func pages() throws(Complaint) -> [Page] {
         let root = Roff.table(Martlet._dumpHelp())
         let nouns = Roff.subcommands(of: root)
         let others = nouns.map { title(["martlet", $0["commandName"]?.text ?? ""]) }
-        let first = page(root, ["martlet"], sections: [], seeAlso: others)
-        return [first]
-            + nouns.map { noun in
-                let path = ["martlet", noun["commandName"]?.text ?? ""]
-                return page(noun, path, sections: leaves(noun, path), seeAlso: ["martlet"])
-            }
+        let globals = Set(Roff.arguments(of: root).flatMap(Roff.names).map(\.name))
+        return [rootPage(root, seeAlso: others)] + nouns.map { page($0, globals: globals) }
     }
 
     private static func title(_ path: [String]) -> String { path.joined(separator: "-") }
 
-    /// Every verb below a noun, with its full sentence.
+    /// Every leaf command below `command`, with its path.
     private static func leaves(_ command: JSON, _ path: [String]) -> [(JSON, [String])] {
         Roff.subcommands(of: command).flatMap { child in
             let below = path + [child["commandName"]?.text ?? ""]
@@ -27,76 +23,72 @@ package enum Manual {
         }
     }
 
-    // MARK: A page
+    // MARK: Pages
 
-    private static func page(
-        _ command: JSON, _ path: [String], sections: [(JSON, [String])], seeAlso: [String]
-    ) -> Page {
-        let name = title(path)
-        let abstract = command["abstract"]?.text ?? ""
-        var lines = Roff.head(name, section: 1, version: Command.version, abstract)
-        lines += sections.isEmpty ? synopsis(command, path) : sections.flatMap(synopsis)
+    private static func rootPage(_ root: JSON, seeAlso: [String]) -> Page {
+        var lines = head(root, ["martlet"])
+        lines.append("\\fBmartlet\\fR [\\fIglobal options\\fR] \\fIsubcommand\\fR")
+        lines += prose(root, heading: ".SH DESCRIPTION")
+        lines +=
+            [".SH COMMANDS"]
+            + Roff.subcommands(of: root).flatMap { command in
+                Roff.tagged(command["commandName"]?.text ?? "", command["abstract"]?.text ?? "")
+            }
+        lines += [".SH GLOBAL OPTIONS"] + Roff.arguments(of: root).flatMap(Roff.entry)
+        lines += examples(root, heading: [".SH EXAMPLES"])
+        lines += [".SH EXIT STATUS"] + exitCodes.flatMap { Roff.tagged($0.key, $0.value) }
+        lines += [".SH ENVIRONMENT"] + variables.flatMap { Roff.tagged($0.key, $0.value) }
+        lines += Roff.references(seeAlso.map { ($0, 1) })
+        return Page(name: "martlet.1", text: lines.joined(separator: "\n") + "\n")
+    }
+
+    /// The page of one subcommand of `martlet`, without the options named in `globals`.
+    private static func page(_ command: JSON, globals: Set<String>) -> Page {
+        let path = ["martlet", command["commandName"]?.text ?? ""]
+        let isGlobal = { Roff.names($0).contains { globals.contains($0.name) } }
+        let options = { Roff.arguments(of: $0).filter { !isGlobal($0) }.flatMap(Roff.entry) }
+        let sections = leaves(command, path)
+        var lines = head(command, path)
+        for (verb, words) in sections.isEmpty ? [(command, path)] : sections {
+            lines += Roff.synopsis(verb, words, passing: isGlobal)
+        }
         lines += prose(command, heading: ".SH DESCRIPTION")
-        if sections.isEmpty { lines += options(command, ".SH OPTIONS") }
+        if !options(command).isEmpty { lines += [".SH OPTIONS"] + options(command) }
         lines += examples(command, heading: [".SH EXAMPLES"])
-        if !sections.isEmpty { lines.append(".SH VERBS") }
+        if !sections.isEmpty { lines.append(".SH COMMANDS") }
         for (verb, words) in sections {
             lines.append(".SS \(Roff.escape(words.dropFirst(path.count).joined(separator: " ")))")
             lines.append(Roff.escape(verb["abstract"]?.text ?? ""))
-            lines += prose(verb, heading: nil)
-            lines += options(verb, nil)
+            lines += prose(verb, heading: nil) + options(verb)
             lines += examples(verb, heading: [".PP", "Examples:", ".br"])
         }
         if path == ["martlet", "store"] { lines += EtcdVerbs.manual(Roff.escape) }
         if path == ["martlet", "unit"] { lines += FleetVerbs.manual(Roff.escape) }
-        lines += common(command, sections)
-        lines += Roff.references(seeAlso.map { ($0, 1) })
-        return Page(name: "\(name).1", text: lines.joined(separator: "\n") + "\n")
+        lines += Roff.references([("martlet", 1)])
+        lines.append("for global options, environment variables and exit codes.")
+        return Page(name: "\(title(path)).1", text: lines.joined(separator: "\n") + "\n")
     }
 
-    private static func synopsis(_ command: JSON, _ path: [String]) -> [String] {
-        let isNoun = !Roff.subcommands(of: command).isEmpty
-        return Roff.synopsis(command, path, passing: isCommon).map {
-            isNoun && $0 != ".br" ? "\($0) \\fInoun\\fR" : $0
-        }
+    private static func head(_ command: JSON, _ path: [String]) -> [String] {
+        Roff.head(
+            title(path), section: 1, version: Command.version, command["abstract"]?.text ?? "")
     }
 
-    private static func common(_ command: JSON, _ sections: [(JSON, [String])]) -> [String] {
-        let source = sections.first?.0 ?? command
-        var lines = [".SH COMMON OPTIONS"]
-        for argument in Roff.arguments(of: source) where isCommon(argument) {
-            lines += Roff.entry(argument)
-        }
-        lines += [
-            ".SH EXIT STATUS", ".TP", "0", "It is done, or all is well.", ".TP", "1",
-            "It failed; standard error says why.", ".TP", "2", "It was asked wrongly.",
-            ".SH ENVIRONMENT", ".TP", "\\fBMARTLET_CONFIG\\fR",
-            "The config file, as with \\fB\\-\\-config\\fR.", ".TP", "\\fBMARTLET_HOST\\fR",
-            "Where the cluster is, as with \\fB\\-\\-host\\fR.", ".TP",
-            "\\fBMARTLET_CA\\fR, \\fBMARTLET_CERT\\fR, \\fBMARTLET_KEY\\fR",
-            "Files for TLS, as with \\fB\\-\\-ca\\fR, \\fB\\-\\-cert\\fR and "
-                + "\\fB\\-\\-key\\fR.", ".TP", "\\fBMARTLET_NAMESPACE\\fR",
-            "Whose units are meant, as with \\fB\\-\\-namespace\\fR.", ".TP", "\\fBNO_COLOR\\fR",
-            "When it is set, nothing is coloured.",
-        ]
-        return lines
-    }
-
-    // MARK: Options
-
-    private static let commonNames = [
-        "host", "ca", "cert", "key", "timeout", "namespace", "json", "help", "version",
+    private static let exitCodes: KeyValuePairs = [
+        "0": "Success.",
+        "1": "The command failed, or a health check did not pass.",
+        "2": "Usage error.",
+        "other": "A command that runs another program exits with that program's code.",
     ]
 
-    private static func isCommon(_ argument: JSON) -> Bool {
-        Roff.names(argument).contains { commonNames.contains($0.name) }
-    }
-
-    private static func options(_ command: JSON, _ heading: String?) -> [String] {
-        let own = Roff.arguments(of: command).filter { !isCommon($0) }
-        guard !own.isEmpty else { return [] }
-        return (heading.map { [$0] } ?? []) + own.flatMap(Roff.entry)
-    }
+    private static let variables: KeyValuePairs = [
+        "MARTLET_HOST": "Default for --host.",
+        "MARTLET_CONFIG": "Default for --config.",
+        "MARTLET_CA, MARTLET_CERT, MARTLET_KEY": "Defaults for --ca, --cert and --key.",
+        "MARTLET_USER, MARTLET_PASSWORD_FILE": "Defaults for --user and --password-file.",
+        "MARTLET_NAMESPACE": "Default for --namespace.",
+        "NO_COLOR": "If set and not empty, disables coloured output.",
+    ]
 
     // MARK: Text
 

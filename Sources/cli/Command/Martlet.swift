@@ -1,50 +1,63 @@
 package import ArgumentParser
 internal import Roff
 
-/// The root of the table.
+/// The root of the command tree.
 package struct Martlet: ParsableCommand {
     package static var configuration: CommandConfiguration {
         CommandConfiguration(
-            commandName: "martlet", abstract: "Looks after a Martlet cluster.",
+            commandName: "martlet", abstract: "Manage a Martlet cluster.",
+            usage: "martlet [<global options>] <subcommand>",
             discussion: """
-                Without --host it talks to the cluster that this machine belongs to.
+                Without --host or a config file, martlet connects to the cluster that this machine \
+                belongs to. Global options are accepted before or after any subcommand.
 
                 EXAMPLES:
-                  # Is it well?
+                  # Check the health of the cluster
                   martlet status
+                  # Start a unit and follow its logs
+                  martlet unit start web.service
+                  martlet unit journal -f web.service
                   # Write a key and read it back
                   martlet store put greeting hello
                   martlet store get greeting
                 """,
-            version: "martlet \(Command.version)",
-            subcommands: [
-                StatusVerb.self, TraceVerb.self, StoreNoun.self, KeysNoun.self,
-                ServiceNoun.self,
-                UnitNoun.self, MachineNoun.self, SecretNoun.self, TemplateNoun.self, TokenNoun.self,
-                CertNoun.self, ClusterNoun.self,
-                ProvisionNoun.self,
-                DNSNoun.self, UpdateNoun.self, ReleaseNoun.self, ClusterTopVerb.self,
-            ])
+            version: "martlet \(Command.version)", groupedSubcommands: groups)
     }
 
-    /// Before the noun they mean the same as after the verb.
-    @OptionGroup package var reach: Reach
+    private static var groups: [CommandGroup] {
+        [
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [
+                    StatusVerb.self, ClusterTopVerb.self, ClusterNoun.self, MachineNoun.self,
+                ]),
+            CommandGroup(
+                name: "Workload", subcommands: [UnitNoun.self, SecretNoun.self, TemplateNoun.self]),
+            CommandGroup(
+                name: "Service discovery",
+                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self]),
+            CommandGroup(name: "Key-value store", subcommands: [StoreNoun.self, KeysNoun.self]),
+            CommandGroup(
+                name: "Setup and update",
+                subcommands: [
+                    ProvisionNoun.self, CertNoun.self, TokenNoun.self, UpdateNoun.self,
+                    ReleaseNoun.self,
+                ]),
+        ]
+    }
+
+    @OptionGroup(title: "Global options") package var reach: Reach
 
     @Option(
         name: .customLong("generate-man-pages"),
-        help: ArgumentHelp("Write the manual into this folder.", visibility: .hidden))
+        help: ArgumentHelp("Write the man pages to this directory.", visibility: .hidden))
     package var manPages: String?
 
     package init() {}
 
-    /// `martlet` without a noun.
+    /// Runs `martlet` without a subcommand.
     func perform(_ terminal: Terminal) throws(Complaint) {
-        guard let folder = manPages else {
-            throw .misused(
-                "say what to do: status, trace, store, keys, service, unit, machine, secret, template, token, "
-                    + "cert, cluster, provision, dns, update, release or top. "
-                    + "Try 'martlet --help'")
-        }
+        guard let folder = manPages else { throw Vocabulary.missingSubcommand(Vocabulary.Match()) }
         for page in try Manual.pages() {
             if let reason = page.write(into: folder) { throw .failed(reason) }
             terminal.print("\(folder)/\(page.name)")
@@ -54,18 +67,39 @@ package struct Martlet: ParsableCommand {
 
 package struct StoreNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
-        noun(
-            "store", "Keys at revisions, leases, watches and the members that keep them.",
-            [
-                PutVerb.self, GetVerb.self, RangeVerb.self, DeleteVerb.self, TxnVerb.self,
-                WatchVerb.self, ImportVerb.self, ExportVerb.self, CompactVerb.self,
-                BackupVerb.self, RestoreVerb.self, VerifyVerb.self, ForceNewClusterVerb.self,
-                LeaseNoun.self, LockVerb.self, ElectVerb.self, MemberNoun.self, LeaderNoun.self,
-                AlarmNoun.self, DigestVerb.self, ScrubVerb.self, MetricsVerb.self, SlowVerb.self,
-                TopVerb.self, RecordingVerb.self, AuthNoun.self, UserNoun.self, RoleNoun.self,
-                QuotaNoun.self,
-                MirrorVerb.self, CheckNoun.self,
-                VersionVerb.self,
+        CommandConfiguration(
+            commandName: "store", abstract: "Read, write and administer the key-value store.",
+            groupedSubcommands: [
+                CommandGroup(
+                    name: "Key",
+                    subcommands: [
+                        PutVerb.self, GetVerb.self, RangeVerb.self, DeleteVerb.self, TxnVerb.self,
+                        WatchVerb.self, ImportVerb.self, ExportVerb.self, MirrorVerb.self,
+                    ]),
+                CommandGroup(
+                    name: "Coordination",
+                    subcommands: [LeaseNoun.self, LockVerb.self, ElectVerb.self]),
+                CommandGroup(
+                    name: "Cluster maintenance",
+                    subcommands: [
+                        MemberNoun.self, LeaderNoun.self, AlarmNoun.self, CompactVerb.self,
+                        VersionVerb.self,
+                    ]),
+                CommandGroup(
+                    name: "Backup and recovery",
+                    subcommands: [
+                        BackupVerb.self, RestoreVerb.self, VerifyVerb.self,
+                        ForceNewClusterVerb.self,
+                    ]),
+                CommandGroup(
+                    name: "Access control",
+                    subcommands: [AuthNoun.self, UserNoun.self, RoleNoun.self, QuotaNoun.self]),
+                CommandGroup(
+                    name: "Diagnostic",
+                    subcommands: [
+                        TopVerb.self, MetricsVerb.self, SlowVerb.self, DigestVerb.self,
+                        ScrubVerb.self, RecordingVerb.self, CheckNoun.self,
+                    ]),
             ])
     }
     @OptionGroup package var reach: Reach
@@ -75,7 +109,7 @@ package struct StoreNoun: ParsableCommand {
 package struct LeaseNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "lease", "Lives that keys can be tied to.",
+            "lease", "Manage leases.",
             [
                 LeaseGrantVerb.self, LeaseKeepAliveVerb.self, LeaseRevokeVerb.self,
                 LeaseTimeToLiveVerb.self, LeaseListVerb.self,
@@ -88,7 +122,7 @@ package struct LeaseNoun: ParsableCommand {
 package struct MemberNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "member", "The members of the cluster.",
+            "member", "Manage the members of the store.",
             [
                 MemberListVerb.self, MemberAddVerb.self, MemberPromoteVerb.self,
                 MemberRemoveVerb.self, MemberUpdateVerb.self, MemberReplaceVerb.self,
@@ -101,7 +135,9 @@ package struct MemberNoun: ParsableCommand {
 
 package struct LeaderNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
-        noun("leader", "The member that leads.", [LeaderShowVerb.self, LeaderMoveVerb.self])
+        noun(
+            "leader", "Show the leader or transfer leadership.",
+            [LeaderShowVerb.self, LeaderMoveVerb.self])
     }
     @OptionGroup package var reach: Reach
     package init() {}
@@ -110,7 +146,7 @@ package struct LeaderNoun: ParsableCommand {
 package struct AuthNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "auth", "Whether rights are asked for.",
+            "auth", "Enable, disable or inspect authentication.",
             [AuthEnableVerb.self, AuthDisableVerb.self, AuthStatusVerb.self])
     }
     @OptionGroup package var reach: Reach
@@ -120,7 +156,7 @@ package struct AuthNoun: ParsableCommand {
 package struct UserNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "user", "Those who may do something.",
+            "user", "Manage users.",
             [
                 UserAddVerb.self, UserGetVerb.self, UserListVerb.self, UserDeleteVerb.self,
                 UserPasswordVerb.self, UserGrantRoleVerb.self, UserRevokeRoleVerb.self,
@@ -133,7 +169,7 @@ package struct UserNoun: ParsableCommand {
 package struct RoleNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "role", "What users may do.",
+            "role", "Manage roles and their permissions.",
             [
                 RoleAddVerb.self, RoleGetVerb.self, RoleListVerb.self, RoleDeleteVerb.self,
                 RoleGrantVerb.self, RoleRevokeVerb.self,
@@ -146,7 +182,7 @@ package struct RoleNoun: ParsableCommand {
 package struct QuotaNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "quota", "How much may be kept, and how much is.",
+            "quota", "Set quotas and show their usage.",
             [QuotaSetVerb.self, QuotaListVerb.self])
     }
     @OptionGroup package var reach: Reach

@@ -1,20 +1,20 @@
 internal import Base
 internal import EventLoop
 
-/// The bar of a long work, as text.
+/// A progress bar, as text.
 package struct Bar: Equatable, Sendable {
     package var verb: String
     package var done: Int64
-    /// Nil when nobody knows.
+    /// Nil if unknown.
     package var total: Int64?
     package var keys: Int
     package var milliseconds: UInt64
-    /// What is counted beside the bar.
+    /// The unit of the count and rate next to the bar.
     package var unit = Unit.keys
 
     package enum Unit: Equatable, Sendable {
         case keys
-        /// `done` is bytes.
+        /// `done` is a number of bytes.
         case bytes
     }
 
@@ -51,7 +51,7 @@ package struct Bar: Equatable, Sendable {
     }
 }
 
-/// Draws a bar now and then: on a terminal only.
+/// Redraws a `Bar` periodically if standard error is a terminal.
 final class Progress {
     private let session: Session
     private var timer: Timer?

@@ -4,7 +4,7 @@ package import EventLoop
 internal import TLS
 internal import Wire
 
-/// One run of the program: whom it talks to, and how it speaks.
+/// What a command runs with: the global options, the event loop, the terminal and the store client.
 package final class Session {
     package let terminal: Terminal
     package let loop: Loop
@@ -23,12 +23,12 @@ package final class Session {
 
     package var isJSON: Bool { reach.json }
 
-    /// A variable of the environment; nil when it is empty too.
+    /// An environment variable; nil if it is unset or empty.
     func variable(_ name: String) -> String? {
         environment[name].flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    // MARK: Whom
+    // MARK: Connecting
 
     package func client() throws(Complaint) -> Client {
         if let made { return made }
@@ -46,7 +46,8 @@ package final class Session {
         try Secrecy(reach, environment, ClientConfig.find(reach, environment))?.keyring()
     }
 
-    /// Where the cluster is: `--host`, else `MARTLET_HOST`, else the config file, else this machine's own socket.
+    /// The store's addresses: from `--host`, `MARTLET_HOST` or the config file, in that order.
+    /// Without any of them, the local socket.
     package func hosts() throws(Complaint) -> [Address] {
         if let host = reach.host { return try Session.hosts(host, from: "--host") }
         if let host = environment["MARTLET_HOST"], !host.isEmpty {
@@ -65,17 +66,18 @@ package final class Session {
             do throws(Address.Fault) {
                 addresses.append(try Address(String(text)))
             } catch {
-                throw .misused("\(source) names '\(text)', but \(error)")
+                throw .misused("invalid address '\(text)' in \(source): \(error)")
             }
         }
         guard addresses.count <= Client.maximumEndpoints else {
             throw .misused(
-                "\(source) names \(addresses.count) hosts; the limit is \(Client.maximumEndpoints)")
+                "\(source) lists \(addresses.count) addresses; the limit is \(Client.maximumEndpoints)"
+            )
         }
         return addresses
     }
 
-    /// Another cluster, that a flag names, by the same certificates. Who asks for it closes it.
+    /// A client with the same certificates for the cluster in `flag`. The caller closes it.
     package func client(of list: String, from flag: String) throws(Complaint) -> Client {
         let hosts = try Session.hosts(list, from: flag)
         return Client(
@@ -85,22 +87,22 @@ package final class Session {
 
     package func end() { made?.close() }
 
-    /// Ours, for a program that we start, and these.
+    /// The environment for a child process: the variables that the CLI reads, and `more`.
     package func environment(adding more: [(String, String)]) -> [String] {
         var all = environment
         for (name, value) in more { all[name] = value }
         return all.keys.sorted().map { "\($0)=\(all[$0]!)" }
     }
 
-    // MARK: How long
+    // MARK: Timeouts
 
     package var patience: Patience {
         Patience(timeout: reach.timeout?.span ?? Limits.timeout)
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
-    /// The answer, or a complaint that says what could not be done. `what` follows "cannot".
+    /// Sends a request and waits for the response. The error reads "cannot `what`: …".
     package func ask<Answer>(
         _ what: String, _ begin: (Client, @escaping Client.Then<Answer>) -> Void
     ) throws(Complaint) -> Answer {
@@ -112,8 +114,8 @@ package final class Session {
         }
     }
 
-    /// The same for a write that may be asked for again until its answer is heard, and is carried out
-    /// once.
+    /// Sends a write and waits for the response. With `isOnce`, it retries if the response is lost,
+    /// and the store applies the write only once.
     package func askOnce<Answer>(
         _ isOnce: Bool, _ what: String, _ begin: (Client, @escaping Client.Then<Answer>) -> Void
     ) throws(Complaint) -> Answer {
@@ -121,7 +123,7 @@ package final class Session {
         let client = try client()
         client.writeOnce()
         let answer = try ask(what, begin)
-        // What comes of this does not matter: the session ends by itself.
+        // The result does not matter: the write session also expires.
         var isDone = false
         client.endWriteOnce(Patience(timeout: Limits.releasePatience)) { isDone = true }
         _ = loop.run(for: Limits.releasePatience) { isDone }
@@ -136,8 +138,8 @@ package final class Session {
             message += ". The addresses are from '\(config.path)'"
         } else if failure.code == .notPermitted, made?.workerName != nil {
             message +=
-                ". A worker reaches only its own records: run this on a member, or with the "
-                + "config file of 'martlet cluster init'"
+                ". A worker's certificate gives access only to that worker's data: run this on a "
+                + "member, or use the config file written by 'martlet cluster init'"
         } else if let advice = Session.advice(failure, usesDefault: reach.host == nil) {
             message += ". \(advice)"
         }
@@ -148,20 +150,20 @@ package final class Session {
         switch failure {
         case .unreachable:
             return usesDefault
-                ? "Start martlet-store, or say where it is with --host or MARTLET_HOST"
+                ? "Start martlet-store, or set its address with --host or MARTLET_HOST"
                 : "Try 'martlet status' with another --host"
         case .refused(let error, _):
             switch error.code {
             case .noLeader: return "Try 'martlet status'"
-            case .noSpace: return "Free some: delete keys, or 'martlet store compact'"
+            case .noSpace: return "To free space, delete keys and run 'martlet store compact'"
             case .leaseNotFound: return "Try 'martlet store lease list'"
             case .memberNotFound: return "Try 'martlet store member list'"
-            case .unauthenticated: return "Say who you are with --user, or MARTLET_USER"
+            case .unauthenticated: return "Authenticate with --user or MARTLET_USER"
             case .notPermitted: return "Try 'martlet store auth status'"
             case .userNotFound: return "Try 'martlet store user list'"
             case .roleNotFound: return "Try 'martlet store role list'"
             case .quotaExceeded: return "Try 'martlet store quota list'"
-            case .membershipBusy: return "Try again when that is done"
+            case .membershipBusy: return "Try again when that change has finished"
             default: return nil
             }
         case .timedOut: return "Try 'martlet status', or a longer --timeout"
@@ -169,29 +171,30 @@ package final class Session {
         }
     }
 
-    /// Asks whether to go on. Without somebody to ask, and without `--yes`, it was a misuse.
+    /// Prompts for confirmation unless `--yes` was given. Without a terminal, throws a usage error.
     package func confirm(_ isAgreed: Bool, _ question: String) throws(Complaint) {
         if isAgreed { return }
         guard terminal.canAsk else {
-            throw .misused("will not \(question) unasked: add --yes to confirm")
+            throw .misused("refusing to \(question) non-interactively: add --yes to confirm")
         }
         guard terminal.confirm("\(question)?") else {
             throw .failed("not confirmed: nothing was changed")
         }
     }
 
-    // MARK: Speaking
+    // MARK: Output
 
     package func print(_ json: JSON) { terminal.print(json.line) }
 
-    /// The words or the JSON, whichever is wanted.
-    package func print(_ json: @autoclosure () -> JSON, or words: @autoclosure () -> String) {
-        terminal.print(isJSON ? json().line : words())
+    /// Prints the JSON with `--json`, and otherwise the text.
+    package func print(_ json: @autoclosure () -> JSON, or text: @autoclosure () -> String) {
+        terminal.print(isJSON ? json().line : text())
     }
 
-    package func note(_ words: String) { terminal.say("martlet: \(words)") }
+    /// Prints a diagnostic to standard error.
+    package func note(_ message: String) { terminal.say("martlet: \(message)") }
 
-    /// After the last result: whether it could all be written.
+    /// Flushes standard output, and throws if any write to it failed.
     package func finish() throws(Complaint) {
         terminal.flush()
         terminal.eraseBar()

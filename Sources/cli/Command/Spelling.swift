@@ -1,9 +1,9 @@
 internal import Base
 
-/// How bytes, counts, sizes and times are written for people.
+/// Formats bytes, counts, sizes and durations for display.
 package enum Spelling {
-    /// Bytes that fit on one line and between two tabs: what would break that, or is no UTF-8, is
-    /// written as `\n`, `\t`, `\\` or `\xNN`.
+    /// Escapes bytes for one field of a tab-separated line: backslashes, control characters and
+    /// invalid UTF-8 become `\n`, `\r`, `\t`, `\\` or `\xNN`.
     package static func line(_ bytes: [UInt8]) -> String {
         var line = ""
         var rest = bytes[...]
@@ -19,7 +19,7 @@ package enum Spelling {
         return line
     }
 
-    /// Bytes as they are named in a message: in quotes, cut when they are long.
+    /// Bytes for a message: escaped, quoted, and truncated after 60 bytes.
     package static func quoted(_ bytes: [UInt8]) -> String {
         let longest = 60
         guard bytes.count > longest else { return "'\(line(bytes))'" }
@@ -55,7 +55,7 @@ package enum Spelling {
         }
     }
 
-    /// 1234567 → "1,234,567"
+    /// 1234567 → "1,234,567". For quantities only: a flag does not accept a grouped revision or id.
     package static func count(_ number: Int64) -> String {
         let digits = Array(String(number.magnitude).utf8)
         var text = number < 0 ? "-" : ""

@@ -1,7 +1,7 @@
 internal import EventLoop
 internal import Glibc
 
-/// Where words go to and come from: results, talk, and what a person types.
+/// Standard output, error and input: buffered results, diagnostics, prompts and colour.
 package final class Terminal {
     /// Standard output or standard error.
     package struct Output {

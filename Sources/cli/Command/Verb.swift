@@ -1,13 +1,13 @@
 package import ArgumentParser
 
-/// A leaf of the table: something that can be done.
+/// A leaf of the command tree.
 package protocol Verb: ParsableCommand {
     static var examples: [Example] { get }
     var reach: Reach { get }
     func perform(_ session: Session) throws(Complaint)
 }
 
-/// A line that works as it stands, and what it does.
+/// A valid command line and its description.
 package struct Example: Equatable, Sendable {
     package var what: String
     package var line: String
@@ -19,7 +19,7 @@ package struct Example: Equatable, Sendable {
 }
 
 extension Verb {
-    /// The entry of a verb: its name, one sentence, more if need be, and its examples.
+    /// A command's configuration: its name, a summary, optional details, and its examples.
     static func entry(
         _ name: String, _ abstract: String, more: String = "", aliases: [String] = []
     ) -> CommandConfiguration {
@@ -30,7 +30,7 @@ extension Verb {
     }
 }
 
-/// A branch of the table: a noun with its verbs.
+/// The configuration of a command that only groups subcommands.
 func noun(
     _ name: String, _ abstract: String, _ verbs: [any ParsableCommand.Type]
 ) -> CommandConfiguration {

@@ -1,49 +1,40 @@
 internal import ArgumentParser
 internal import Base
 
-/// The nouns and verbs as words: which one was meant, and where a sentence went wrong.
+/// Finds the subcommand that a command line names, and words the error when there is none.
 enum Vocabulary {
-    /// Walks the words down the table, complains of the first that is not in it, and returns how
-    /// far it came.
-    static func check(_ arguments: [String]) throws(Complaint) -> String {
+    /// A command, and the words that lead to it from `martlet`.
+    struct Match {
         var command: any ParsableCommand.Type = Martlet.self
-        var path = ["martlet"]
-        var rest = arguments[...]
-        if rest.first == "help" { rest.removeFirst() }
-        while let word = rest.first, word != "--", !names(of: command).isEmpty {
-            rest.removeFirst()
-            if word.hasPrefix("-") {
-                if takesValue(word) { rest = rest.dropFirst() }
-                continue
-            }
-            guard let next = subcommand(word, of: command) else {
-                throw unknown(word, after: path, names(of: command))
-            }
-            command = next
-            path.append(word)
-        }
-        guard names(of: command).isEmpty || isQuestion(arguments) || path.count == 1 else {
-            throw .misused(
-                "'\(path.joined(separator: " "))' needs one more word: "
-                    + "\(names(of: command).joined(separator: ", ")). "
-                    + "Try '\(path.joined(separator: " ")) --help'")
-        }
-        guard !(path.count == 1 && arguments.isEmpty) else {
-            throw .misused(
-                "say what to do: \(names(of: command).joined(separator: ", ")). "
-                    + "Try 'martlet --help'")
-        }
-        return path.joined(separator: " ")
+        var path = "martlet"
     }
 
-    /// The verb that plain words lead to, and what stands behind them: the parser need not look at the whole
-    /// table then.
+    /// Follows the subcommand names in `arguments`. Throws if one is unknown, or if a subcommand is
+    /// missing and no help was requested.
+    static func check(_ arguments: [String]) throws(Complaint) -> Match {
+        let words = wordPositions(in: arguments).map { arguments[$0] }
+        var match = Match()
+        for word in words where hasSubcommands(match.command) {
+            guard let next = subcommand(word, of: match.command) else {
+                throw unknown(word, after: match, in: words)
+            }
+            match = Match(command: next, path: "\(match.path) \(word)")
+        }
+        // The root command has options of its own, such as --generate-completion-script.
+        guard hasSubcommands(match.command), !words.isEmpty, !isQuestion(arguments) else {
+            return match
+        }
+        throw missingSubcommand(match)
+    }
+
+    /// The fast path: the leaf command that the first arguments name, and the remaining arguments.
+    /// The parser then need not build the whole command tree.
     static func verb(
         _ arguments: [String]
     ) -> (command: any ParsableCommand.Type, rest: [String])? {
         var command: any ParsableCommand.Type = Martlet.self
         var rest = arguments[...]
-        while !command.configuration.subcommands.isEmpty {
+        while hasSubcommands(command) {
             guard let word = rest.first, let next = subcommand(word, of: command) else {
                 return nil
             }
@@ -53,24 +44,37 @@ enum Vocabulary {
         return (command, Array(rest))
     }
 
+    /// The indexes of the arguments that can name a subcommand: all before `--`, except options,
+    /// the values of global options, and a leading `help`.
+    static func wordPositions(in arguments: [String]) -> [Int] {
+        var positions: [Int] = []
+        var index = arguments.first == "help" ? 1 : 0
+        while index < arguments.count, arguments[index] != "--" {
+            if !arguments[index].hasPrefix("-") { positions.append(index) }
+            index += takesValue(arguments[index]) ? 2 : 1
+        }
+        return positions
+    }
+
+    /// Whether the arguments ask for help or the version.
     private static func isQuestion(_ arguments: [String]) -> Bool {
-        arguments.first == "help" || arguments.contains { $0 == "--help" || $0 == "-h" }
-            || arguments.contains("--version") || arguments.contains("--experimental-dump-help")
+        let flags = ["--help", "-h", "--help-hidden", "--version", "--experimental-dump-help"]
+        return arguments.first == "help" || arguments.contains(where: flags.contains)
     }
 
-    /// Options that may stand before the noun or verb.
-    private static func takesValue(_ word: String) -> Bool {
-        [
-            "--host", "--timeout", "--user", "--password-file", "--ca", "--cert", "--key",
-            "--namespace", "--config",
-            "--generate-man-pages",
-            "--generate-completion-script",
-        ]
-        .contains(word)
+    private static func takesValue(_ option: String) -> Bool {
+        Reach.namesWithValue.contains(option) || option == "--generate-man-pages"
+            || option == "--generate-completion-script"
     }
 
+    private static func hasSubcommands(_ command: any ParsableCommand.Type) -> Bool {
+        !command.configuration.subcommands.isEmpty
+    }
+
+    /// The names of the subcommands that help lists.
     static func names(of command: any ParsableCommand.Type) -> [String] {
-        command.configuration.subcommands.map { $0._commandName }
+        command.configuration.subcommands.filter { $0.configuration.shouldDisplay }
+            .map { $0._commandName }
     }
 
     private static func subcommand(
@@ -81,19 +85,43 @@ enum Vocabulary {
         }
     }
 
-    private static func unknown(
-        _ word: String, after path: [String], _ words: [String]
-    ) -> Complaint {
-        let so = path.joined(separator: " ")
-        if let near = Suggestion.nearest(to: word, among: words) {
-            return .misused("'\(so)' has no '\(word)'. Did you mean '\(so) \(near)'?")
-        }
-        return .misused(
-            "'\(so)' has no '\(word)'; it has \(words.joined(separator: ", ")). "
-                + "Try '\(so) --help'")
+    // MARK: Errors
+
+    static func missingSubcommand(_ match: Match) -> Complaint {
+        .misused("'\(match.path)' needs a subcommand: \(choices(match))")
     }
 
-    /// The parser's words in the manner of the house: one line, lower-case start.
+    private static func choices(_ match: Match) -> String {
+        "\(names(of: match.command).joined(separator: ", ")). Try '\(match.path) --help'"
+    }
+
+    private static func unknown(
+        _ word: String, after match: Match, in words: [String]
+    ) -> Complaint {
+        if let (command, advice) = FamiliarCommands.hint(for: words) {
+            return .misused("unknown command 'martlet \(command)'. \(advice)")
+        }
+        let problem = "unknown command '\(match.path) \(word)'"
+        let candidates = suggestions(for: word, below: match.command)
+        guard !candidates.isEmpty else {
+            return .misused("\(problem). Available: \(choices(match))")
+        }
+        let list = candidates.map { "'\(match.path) \($0)'" }.joined(separator: " or ")
+        return .misused("\(problem). Did you mean \(list)?")
+    }
+
+    /// Commands of that name one level down (`put` → `store put`), or else the nearest spelling.
+    private static func suggestions(
+        for word: String, below command: any ParsableCommand.Type
+    ) -> [String] {
+        let nested = command.configuration.subcommands
+            .filter { $0.configuration.shouldDisplay && names(of: $0).contains(word) }
+            .map { "\($0._commandName) \(word)" }
+        guard nested.isEmpty else { return nested }
+        return Suggestion.nearest(to: word, among: names(of: command)).map { [$0] } ?? []
+    }
+
+    /// A message of ArgumentParser in our style: one line, with a lower-case start.
     static func sentence(_ message: String) -> String {
         let line = message.split(separator: "\n").map { part in
             String(part.drop { $0 == " " })

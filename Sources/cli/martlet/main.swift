@@ -1,7 +1,9 @@
+// The `martlet` command-line client. Passes the process's arguments, environment and terminal to
+// `Command.run`, which does all the work, and exits with its exit code.
 internal import Command
 
-// Results are written out by the time `run` returns.
+// `run` flushes standard output before it returns.
 let environment = Descriptor.environment()
 let terminal = Terminal.standard(environment: environment)
-let words = Array(CommandLine.arguments.dropFirst())
-Descriptor.leave(Command.run(words, terminal, environment: environment))
+let arguments = Array(CommandLine.arguments.dropFirst())
+Descriptor.leave(Command.run(arguments, terminal, environment: environment))

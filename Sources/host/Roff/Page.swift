@@ -1,7 +1,7 @@
 internal import Base
 internal import Glibc
 
-/// A manual page: "martlet-store.1", and what stands in it.
+/// A man page: its file name, such as "martlet-store.1", and its roff source.
 package struct Page: Equatable, Sendable {
     package var name: String
     package var text: String
@@ -11,7 +11,7 @@ package struct Page: Equatable, Sendable {
         self.text = text
     }
 
-    /// Why it could not be written into `folder`, if so.
+    /// Writes the page to the directory `folder`. Returns an error message on failure.
     package func write(into folder: String) -> String? {
         let path = "\(folder)/\(name)"
         guard let file = unsafe fopen(path, "we") else { return Page.reason(path) }
@@ -26,7 +26,7 @@ package struct Page: Equatable, Sendable {
     }
 }
 
-/// What a daemon's page says besides its settings.
+/// An extra section of a daemon's man page: paragraphs, tagged paragraphs, then an example.
 package struct Chapter: Sendable {
     package var title: String
     package var prose: [String]
@@ -46,14 +46,15 @@ package struct Chapter: Sendable {
     fileprivate var lines: [String] {
         [".SH \(title.uppercased())"]
             + prose.enumerated().flatMap { ($0 == 0 ? [] : [".PP"]) + [Roff.escape($1)] }
-            + terms.flatMap { [".TP", "\\fB\(Roff.escape($0.term))\\fR", Roff.escape($0.text)] }
+            + terms.flatMap { Roff.tagged($0.term, $0.text) }
             + (example.isEmpty ? [] : [".PP"] + Page.verbatim(example.split(separator: "\n")))
     }
 }
 
 extension Page {
-    /// - Parameter dump: `_dumpHelp()` of the program. In its discussion a line is a paragraph, an
-    ///   indented one an example, and 'Exit codes: ' begins what becomes a chapter of its own.
+    /// - Parameter dump: `_dumpHelp()` of the program. Each line of its discussion is a paragraph,
+    ///   indented lines are examples, and a line that starts with 'Exit codes: ' becomes the section
+    ///   EXIT STATUS.
     package init(
         daemon dump: String, version: String, _ chapters: [Chapter],
         seeAlso: [(name: String, section: Int)]

@@ -1,26 +1,26 @@
-/// Manual pages, set from the table that the argument parser has of a program.
+/// Generates man pages from ArgumentParser's description of a program, so that a page lists the
+/// same options with the same text as `--help`. Hidden options and subcommands are left out.
 ///
-/// Picture a printer who is sent the very list that the house is run by: a setting that is on it stands in
-/// the book, with the same words as in `--help`, and one that is not cannot.
+/// - `Roff` reads that description (the JSON of `_dumpHelp()`) and formats its parts in man(7).
+/// - `Page` is a finished man page, and can write itself to a directory.
+/// - `Page.init(daemon:)` builds a daemon's page; each `Chapter` adds a section of free text.
 ///
-/// - `Roff` sets parts of a table in the language of man(7); it is given the parser's own description.
-/// - `Page` is a finished one, and goes into a folder.
-/// - `Page.init(daemon:)` makes that of a daemon, with chapters for what no table holds.
-///
-/// Imports: `Base`. Never: the argument parser, what a setting means.
+/// Imports: `Base`, the C library. Never: ArgumentParser, or knowledge of what an option means.
 package import Base
 
 package enum Roff {
-    /// From `_dumpHelp()`.
+    /// The root command in the output of `_dumpHelp()`.
     package static func table(_ dump: String) -> JSON {
         guard let json = try? JSON(parsing: Array(dump.utf8)), let root = json["command"] else {
-            preconditionFailure("the parser's description of its own table cannot be read")
+            preconditionFailure("ArgumentParser's help dump is not valid JSON")
         }
         return root
     }
 
     package static func subcommands(of command: JSON) -> [JSON] {
-        (command["subcommands"]?.items ?? []).filter { $0["commandName"]?.text != "help" }
+        (command["subcommands"]?.items ?? []).filter {
+            $0["commandName"]?.text != "help" && $0["shouldDisplay"] != .bool(false)
+        }
     }
 
     package static func head(
@@ -49,7 +49,7 @@ package enum Roff {
         (argument["names"]?.items ?? []).map { ($0["kind"]?.text ?? "", $0["name"]?.text ?? "") }
     }
 
-    /// How a command is written, without what `passing` takes for granted.
+    /// The synopsis of a command, without the arguments for which `passing` is true.
     package static func synopsis(
         _ command: JSON, _ path: [String], passing: (JSON) -> Bool = { _ in false }
     ) -> [String] {
@@ -59,7 +59,9 @@ package enum Roff {
             words.append("[\\fIoptions\\fR]")
         }
         for argument in own where kind(argument) == "positional" {
-            let name = "\\fI\(escape(value(argument)))\\fR"
+            var name = "\\fI\(escape(value(argument)))\\fR"
+            if argument["isRepeating"]?.isTrue == true { name += "..." }
+            if argument["parsingStrategy"]?.text == "postTerminator" { name = "\\-\\- \(name)" }
             words.append(argument["isOptional"]?.isTrue == true ? "[\(name)]" : name)
         }
         return [".br", words.joined(separator: " ")]
@@ -74,13 +76,20 @@ package enum Roff {
             spelling += spelling.isEmpty ? value : " \(value)"
         }
         var text = argument["abstract"]?.text ?? ""
-        if let fallback = argument["defaultValue"]?.text { text += " Else \(fallback)." }
+        let values = (argument["allValues"]?.items ?? []).compactMap(\.text)
+        if !values.isEmpty { text += " Values: \(values.joined(separator: ", "))." }
+        if let fallback = argument["defaultValue"]?.text { text += " Default: \(fallback)." }
         return [".TP", spelling, escape(text)]
+    }
+
+    /// A tagged paragraph: `term` in bold, with `text` indented below it.
+    package static func tagged(_ term: String, _ text: String) -> [String] {
+        [".TP", "\\fB\(escape(term))\\fR", escape(text)]
     }
 
     // MARK: Text
 
-    /// So that nothing in it is taken for a request of roff.
+    /// Escapes `text` so that roff reads none of it as a request or an escape sequence.
     package static func escape(_ text: String) -> String {
         var escaped = ""
         for letter in text {
