@@ -31,7 +31,7 @@ package final class Session {
     // MARK: Connecting
 
     package func client() throws(Complaint) -> Client {
-        if let made { return made }
+        if let client = made { return client }
         let hosts = try hosts()
         let client = Client(
             on: loop, hosts, software: "martlet/\(Command.version)",
