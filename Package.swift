@@ -153,7 +153,7 @@ let package = Package(
         library("scheduler/Placement", ["UnitFiles", "Base"]),
         library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Tickets", ["UnitFiles", "Wire", "Base"]),
-        library("scheduler/Fleet", ["UnitFiles", "Wire", "Base"]),
+        library("scheduler/Fleet", ["Prometheus", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["YAML", "UnitFiles", "Base"]),
         program(
             "scheduler/martlet-scheduler",

@@ -99,7 +99,7 @@ import Testing
                 shown?["names"]
                     == .array([.string("10.0.0.1"), .string("urn:martlet:member:m1")]))
             #expect(run(stage, "cert show \(folder)/ca.key") == 1)
-            #expect(stage.err.contains("there is no certificate in PEM form in it"))
+            #expect(stage.err.contains("no PEM certificate found"))
         }
     }
 
@@ -178,19 +178,19 @@ import Testing
             #expect(stage.err.contains("also need --ca"))
             stage.environment["MARTLET_CERT"] = nil
             #expect(stage.run("store put a 1") == 2)
-            #expect(stage.err.contains("belong together"))
+            #expect(stage.err.contains("must be set together"))
             stage.environment = [:]
             #expect(stage.run("store put a 1 --timeout 1s") == 1)
-            #expect(stage.err.contains("this address wants TLS"))
+            #expect(stage.err.contains("this address requires TLS"))
             #expect(stage.run("store put a 1 --timeout 1s --ca \(folder)/ca.crt") == 1)
-            #expect(stage.err.contains("wants a certificate, and we gave none"))
+            #expect(stage.err.contains("requires a client certificate"))
             #expect(stage.run("store put a 1 --ca \(folder)/nothing") == 1)
             #expect(stage.err.contains("cannot open '\(folder)/nothing'"))
             #expect(
                 stage.run(
                     "store put a 1 --ca \(folder)/ca.crt --cert \(folder)/client-alice.crt --key "
                         + "\(folder)/ca.key") == 1)
-            #expect(stage.err.contains("the key does not belong to the certificate"))
+            #expect(stage.err.contains("the key does not match the certificate"))
         }
     }
 }

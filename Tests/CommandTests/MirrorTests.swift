@@ -217,7 +217,7 @@ import Wire
         let stage = Stage()
         #expect(stage.run("store mirror") == 2)
         #expect(stage.run("store mirror --to nowhere") == 2)
-        #expect(stage.err.contains("--to names 'nowhere'"))
+        #expect(stage.err.contains("invalid address 'nowhere' in --to"))
     }
 }
 

@@ -62,8 +62,9 @@ import Wire
         #expect(stage.run("store watch a --revision 2") == 1)
         #expect(
             stage.err == """
-                martlet: cannot watch key 'a' from revision 2: what was before revision 4 is \
-                compacted. Read it all with 'martlet store range', then watch from there
+                martlet: cannot watch key 'a' from revision 2: revisions before 4 have been \
+                compacted. Read the current keys with 'martlet store range', then watch from that \
+                revision
 
                 """)
     }
@@ -137,8 +138,8 @@ import Wire
         #expect(stage.run("store import", input: bad) == 1)
         #expect(
             stage.err == """
-                martlet: cannot import line 4 of standard input: "key" must be a text. Lines up to \
-                3 are imported; go on with --from-line 4
+                martlet: cannot import line 4 of standard input: "key" must be a string. Imported \
+                through line 3; resume with --from-line 4
 
                 """)
         #expect(stage.run("store import --from-line 5 --json", input: bad) == 0)
@@ -146,17 +147,17 @@ import Wire
     }
 
     @Test(arguments: [
-        ("nope", "it is not JSON: this is no value, at byte 1"),
-        ("{\"key\":\"a\"}", "it has no \"value\""), ("{\"value\":\"a\"}", "it has no \"key\""),
-        ("{\"key\":\"\",\"value\":\"\"}", "its key is empty"),
+        ("nope", "invalid JSON: expected a value, at byte 1"),
+        ("{\"key\":\"a\"}", "missing \"value\""), ("{\"value\":\"a\"}", "missing \"key\""),
+        ("{\"key\":\"\",\"value\":\"\"}", "the key is empty"),
         ("{\"key64\":\"*\",\"value\":\"\"}", "\"key64\" must be base64 (RFC 4648, with padding)"),
         (
             "{\"key\":\"a\",\"key64\":\"YQ==\",\"value\":\"\"}",
-            "\"key\" and \"key64\" exclude one another"
+            "\"key\" and \"key64\" are mutually exclusive"
         ),
         (
             "{\"key\":\"a\",\"value\":\"b\"} x",
-            "it is not JSON: there is more after the value, at byte 25"
+            "invalid JSON: unexpected data after the value, at byte 25"
         ),
     ])
     func eachMistakeHasItsWords(line: String, words: String) {
@@ -164,8 +165,8 @@ import Wire
         #expect(stage.run("store import", input: line) == 1)
         #expect(
             stage.err == """
-                martlet: cannot import line 1 of standard input: \(words). Nothing is sure to be \
-                imported; run it again when that is mended
+                martlet: cannot import line 1 of standard input: \(words). No line is confirmed as \
+                imported; run the import again from the start
 
                 """)
     }
@@ -178,7 +179,7 @@ import Wire
         }
         #expect(stage.run("store import --in-flight 1", input: lines(3)) == 1)
         #expect(stage.err.hasPrefix("martlet: cannot import line 2 of standard input: the value"))
-        #expect(stage.err.hasSuffix("Lines up to 1 are imported; go on with --from-line 2\n"))
+        #expect(stage.err.hasSuffix("Imported through line 1; resume with --from-line 2\n"))
     }
 
     @Test func emptyLinesAndLinesWithoutEndAreTaken() {
@@ -217,7 +218,7 @@ import Wire
     @Test func deletingManyAsksFirst() {
         let stage = asking("y")
         #expect(stage.run("store delete a --prefix", input: "n\n") == 1)
-        #expect(stage.err.hasPrefix("delete the keys with prefix 'a', 2 keys? [y/N] "))
+        #expect(stage.err.hasPrefix("delete the keys with prefix 'a' (2 keys)? [y/N] "))
         #expect(stage.err.hasSuffix("martlet: not confirmed: nothing was changed\n"))
         #expect(stage.run("store delete a --prefix", input: "yes\n") == 0)
         #expect(stage.out == "deleted 2 keys at revision 4\n")
@@ -226,9 +227,9 @@ import Wire
     @Test func compactingAndRemovingAskFirst() {
         let stage = asking("")
         #expect(stage.run("store compact 2", input: "") == 1)
-        #expect(stage.err.hasPrefix("forget everything before revision 2? [y/N] "))
+        #expect(stage.err.hasPrefix("discard the history before revision 2? [y/N] "))
         #expect(stage.run("store member remove b", input: "no\n") == 1)
-        #expect(stage.err.hasPrefix("remove member 'b' for good? [y/N] "))
+        #expect(stage.err.hasPrefix("permanently remove member 'b'? [y/N] "))
         #expect(stage.store.members.count == 2)
         #expect(stage.run("store member remove b", input: "y\n") == 0)
         #expect(stage.store.members.count == 1)
@@ -241,7 +242,7 @@ import Wire
         #expect(!stage.out.contains("\u{1B}"))
         stage.outIsTerminal = true
         stage.run("status")
-        #expect(stage.out.contains("\u{1B}[32mwell\u{1B}[0m"))
+        #expect(stage.out.contains("\u{1B}[32mhealthy\u{1B}[0m"))
         stage.environment = ["NO_COLOR": "1"]
         stage.run("status")
         #expect(!stage.out.contains("\u{1B}"))
@@ -295,13 +296,13 @@ import Wire
         #expect(stage.run(words, atHost: false) == 1)
         #expect(
             stage.err == """
-                martlet: cannot put 'a': no host answers: unix:/nowhere/s (no such file or \
+                martlet: cannot put 'a': no endpoint is reachable: unix:/nowhere/s (no such file or \
                 directory), unix:/nowhere/t (no such file or directory). Try 'martlet status' with \
                 another --host
 
                 """)
         #expect(stage.run(["status"] + words.suffix(2), atHost: false) == 1)
-        #expect(stage.out.hasPrefix("no member answers\n"))
+        #expect(stage.out.hasPrefix("cluster is unavailable: no member is reachable\n"))
     }
 
     @Test func tooManyHostsAreRefused() {
@@ -320,7 +321,7 @@ import Wire
             _ = Timer.once(on: stage.loop, after: .milliseconds(1)) { stage.interrupt() }
         }
         #expect(stage.run("store lease keep-alive 10") == 0)
-        #expect(stage.out == String(repeating: "lease 0000000000000010 lives for 2 s\n", count: 2))
+        #expect(stage.out == String(repeating: "lease 0000000000000010 renewed with TTL 2s\n", count: 2))
     }
 }
 

@@ -36,7 +36,7 @@ import Wire
         for words in [
             "3 instances of 'web'", "failing: status 500", "2 instances can receive traffic",
             "\(shut.address) by round-robin",
-            "\(shut.address) failed: nobody listens there",
+            "\(shut.address) failed: connection refused",
             "\(open.address) connected in",
         ] { #expect(stage.out.contains(words), "\(stage.out)") }
         #expect(stage.run(["trace", "web", "--json"]) == 0)

@@ -68,8 +68,8 @@ import Wire
 
     @Test func recordings() {
         let stage = Stage()
-        let line = "store recording \(stage.folder)/out"
-        check("recording.txt", on: stage, [line, line + " --json", "store recording /no/where"])
+        let line = "store dump-recording \(stage.folder)/out"
+        check("recording.txt", on: stage, [line, line + " --json", "store dump-recording /no/where"])
         #expect(stage.contents("out") == "MARTREC1")
         stage.store.isRecordingDamaged = true
         check("recording-damaged.txt", on: stage, [line])
@@ -145,19 +145,19 @@ import Wire
         stage.inputIsTerminal = true
         stage.errIsTerminal = true
         #expect(stage.run("store auth status --user root", input: "secret\n") == 0)
-        #expect(stage.out.contains("you are user 'root'"))
-        #expect(stage.err.contains("password of 'root': "))
+        #expect(stage.out.contains("authenticated as user 'root'"))
+        #expect(stage.err.contains("password for 'root': "))
         #expect(stage.run("store user add bob", input: "one\ntwo\n") == 1)
-        #expect(stage.err.contains("the two passwords differ"))
+        #expect(stage.err.contains("the passwords do not match"))
         #expect(stage.run("store user add bob", input: "one\none\n") == 0)
         #expect(stage.run("store user add bob", input: "\n\n") == 1)
         stage.environment["MARTLET_USER"] = "ann:secret"
         #expect(stage.run("store auth status") == 0)
-        #expect(stage.out.contains("you are user 'ann'"))
+        #expect(stage.out.contains("authenticated as user 'ann'"))
         close(stage.file("out", Array("secret\nmore".utf8)))
         stage.environment = ["MARTLET_USER": "joe"]
         #expect(stage.run("store auth status --password-file \(stage.folder)/out") == 0)
-        #expect(stage.out.contains("you are user 'joe'"))
+        #expect(stage.out.contains("authenticated as user 'joe'"))
     }
 
     @Test func members() {
@@ -215,7 +215,7 @@ import Wire
                 "store member replace berlin e --peer 10.0.0.5:2380",
                 "store member replace berlin e --peer 10.0.0.5:2380 --yes",
                 "store member replace berlin e --peer 10.0.0.5:2380 --yes --json",
-                "store member replace --give-up --yes", "store member replace b --give-up --yes",
+                "store member replace --cancel --yes", "store member replace b --cancel --yes",
             ])
     }
 

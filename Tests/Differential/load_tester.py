@@ -47,7 +47,7 @@ def each_lone_put_is_synced(store):
 
 def curves_are_drawn(ours, etcd):
     path = os.path.join(ours.folder, "put.svg")
-    subprocess.run(ours.tester("put", 2, 1, *BRIEFLY, "--plot", path, "--beside", etcd.hosts), check=True)
+    subprocess.run(ours.tester("put", 2, 1, *BRIEFLY, "--plot", path, "--compare", etcd.hosts), check=True)
     drawing = xml.parse(path).getroot()
     assert [len(line.get("points").split()) for line in drawing.findall("{*}polyline")] == [2] * 4
     assert {"martlet", "etcd"} <= {text.text for text in drawing}
@@ -55,7 +55,7 @@ def curves_are_drawn(ours, etcd):
 
 def mistakes_are_told(store):
     for words, told in ((["--plot", "/proc/no/put.svg"], "cannot write"), (["--beside", store.hosts], "needs --plot"),
-                        (["--metrics", "127.0.0.1:1"], "does not tell")):
+                        (["--metrics", "127.0.0.1:1"], "does not report")):
         done = subprocess.run(store.tester("get", 1, 1, *words), capture_output=True, text=True)
         assert done.returncode > 0 and told in done.stderr, done
 

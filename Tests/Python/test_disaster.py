@@ -125,9 +125,9 @@ def all_are_lost(folder):
     last = os.path.join(folder, "last.backup")
     old.call("store", "backup", last, "--since", more)
     words = run("store", "restore", full, "--data-dir", old.data("m1"), "--name", "m1", code=1)
-    assert "living member" in words, words
+    assert "running member" in words, words
     old.kill()
-    assert "sound" in run("store", "verify", "--data-dir", old.data("m1"))
+    assert "intact" in run("store", "verify", "--data-dir", old.data("m1"))
     for file in [full, more, last]:
         assert json.loads(run("store", "verify", file, "--json"))["sound"]
     new = Cluster(os.path.join(folder, "new"), old.names, old.peers + old.clients)

@@ -140,7 +140,7 @@ def take_port():
             stderr=subprocess.PIPE, text=True)
         try:
             said = []
-            while not said or "the keys API is served" not in said[-1]:
+            while not said or "serving the etcd API on" not in said[-1]:
                 said.append(daemon.stderr.readline())
                 assert said[-1], said
             assert "127.0.0.1:2379" in said[-1] and "127.0.0.1:4001" not in said[-1], said

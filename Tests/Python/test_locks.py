@@ -123,7 +123,7 @@ def a_lost_lock_ends_the_command(cluster, folder):
 
 def elections_are_followed(cluster, folder):
     listen = cluster.start("store", "elect", "boss", "--listen")
-    assert listen.stdout.readline() == "nobody leads\n"
+    assert listen.stdout.readline() == "no leader\n"
     first = cluster.start("store", "elect", "boss", "ada")
     assert listen.stdout.readline().endswith("\tada\n")
     second = cluster.start("store", "elect", "boss", "bob")
@@ -135,7 +135,7 @@ def elections_are_followed(cluster, folder):
     assert second.stdout.readline() != ""
     second.send_signal(signal.SIGTERM)
     assert second.wait(LIMIT) == 0
-    assert listen.stdout.readline() == "nobody leads\n"
+    assert listen.stdout.readline() == "no leader\n"
     listen.send_signal(signal.SIGINT)
     assert listen.wait(LIMIT) == 0
 

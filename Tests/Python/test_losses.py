@@ -190,7 +190,7 @@ def all_members_are_replaced(folder):
     assert re.findall(rb'"node":{"key":"/n/(\d)"', told) == [b"0", b"1", b"2"], told
     # With its flags it would find nobody when it starts again: it says so, and what to write.
     until("it says where the members are", lambda: any(
-        "write that in its place" in line and f"127.0.0.1:{ports['f']}" in line for line in daemon.said().splitlines()))
+        "Update the configuration" in line and f"127.0.0.1:{ports['f']}" in line for line in daemon.said().splitlines()))
 
 
 def thousands_wait_for_one_key(folder, count=5_000):

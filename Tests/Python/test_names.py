@@ -70,7 +70,7 @@ def services_have_names(house, upstream):
     assert firsts == {"10.0.0.1", "10.0.0.2", "10.0.0.3"}, firsts
     assert addresses(house, "_web._tcp.service.martlet", "srv")[0].startswith("0 100 80 0a0000")
     missing = house.resolve("nobody.service.martlet")
-    assert missing.returncode == 1 and "there is no name" in missing.stderr, missing
+    assert missing.returncode == 1 and "not found (NXDOMAIN)" in missing.stderr, missing
 
 
 def many_come_by_tcp(house, upstream):
@@ -115,10 +115,10 @@ def a_taken_port_stops_nothing_else(house, upstream):
         stderr=subprocess.PIPE, text=True)
     try:
         said = []
-        while not said or "the keys API is served" not in said[-1]:
+        while not said or "serving the etcd API on" not in said[-1]:
             said.append(other.stderr.readline())
             assert said[-1], said
-        assert any("no names are served" in line and "address in use" in line for line in said), said
+        assert any("not serving DNS" in line and "address in use" in line for line in said), said
     finally:
         other.terminate()
         other.wait(timeout=LIMIT)

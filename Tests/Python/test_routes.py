@@ -190,7 +190,7 @@ def a_service_gets_the_address_it_asks_for(house):
     until("it is reached there", reached)
     trace = [os.path.join(binaries, "martlet"), "--host", f"127.0.0.1:{house.store_port}", "trace"]
     done = subprocess.run([*trace, "shop"], capture_output=True, text=True, timeout=LIMIT)
-    assert done.returncode == 0 and "took it after" in done.stdout, done
+    assert done.returncode == 0 and "connected in" in done.stdout, done
     instance.stop()
     done = subprocess.run([*trace, "shop", "--json"], capture_output=True, text=True, timeout=LIMIT)
     assert done.returncode == 1 and not json.loads(done.stdout)["connected"], done
@@ -239,7 +239,7 @@ def a_container_has_it_on_its_own_loopback(house):
     own = subprocess.Popen(["nsenter", "-t", str(container.pid), "-n", sys.executable, "-c", OWN],
                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     assert own.stdout.readline() == "taken\n"
-    porter = house.start("martlet-discovery", "attach", str(container.pid), "--to", house.attach,
+    porter = house.start("martlet-discovery", "attach", str(container.pid), "--daemon-socket", house.attach,
                          "--name", "web", "--root", "/apps/web", "--read", "/", "--write", "/state",
                          "--service", "db")
 
@@ -356,7 +356,34 @@ with socket.socket(type=socket.SOCK_DGRAM) as asker:
     print("the last is refused" if (answer[1], answer[3] & 15) == (100, 2) else answer)
 """
 
-TESTS = [callers_reach_who_is_there, a_service_gets_the_address_it_asks_for,
+
+def label_routes_can_be_switched_off(house):
+    instance = Instance("switch")
+    config = os.path.join(house.folder, "switch.conf")
+    cases = [("", ["--no-label-routes"], False), ("", ["--no-route-wishes"], False),
+             ("label-routes = no", [], False), ("route-wishes = no", [], False),
+             ("no-route-wishes = yes", [], False), ("route-wishes = no", ["--label-routes"], True),
+             ("label-routes = no", ["--route-wishes"], True)]
+    house.daemon.terminate()
+    house.daemon.wait(LIMIT)
+    for text, flags, is_open in cases:
+        fixed, labelled = free_port(), free_port()
+        house.offer(instance, "switch", labels=[martlet_client.catalog.Label(name="Route", value=str(labelled))])
+        with open(config, "w") as file:
+            file.write(text + "\n")
+        daemon = house.start("martlet-discovery", "--store", f"127.0.0.1:{house.store_port}", "--config", config,
+                             "--listen", f"127.0.0.1:{house.keys_port}", "--attach-socket", house.attach,
+                             "--socket", os.path.join(house.folder, "switch.sock"), "--dns-listen", "none",
+                             "--metrics-address", "none", "--route", f"switch={fixed}", *flags)
+        until("the catalog is loaded", lambda: house.reached(fixed) == "switch")
+        assert (house.reached(labelled) == "switch") == is_open, (text, flags)
+        daemon.terminate()
+        daemon.wait(LIMIT)
+    house.withdraw(instance, "switch")
+    house.daemon = house.discover()
+
+
+TESTS = [callers_reach_who_is_there, a_service_gets_the_address_it_asks_for, label_routes_can_be_switched_off,
          a_container_has_it_on_its_own_loopback, a_container_cannot_take_all_nor_stay_when_it_is_let_go]
 
 

@@ -275,7 +275,7 @@ def a_disk_fills_up_during_a_snapshot(folder):
         import_values(trio.ports[other], 72, 1 << 20)
         ballast(place)
         trio.start(name)
-        says(trio.members[name], "space left|snapshot was not|No space")
+        says(trio.members[name], "out of disk space|snapshot transfer failed|No space")
         assert trio.members[name].process.poll() is None
         run("store", "put", "meanwhile", "1", port=trio.ports[other])
         os.unlink(os.path.join(place, "ballast"))
@@ -298,12 +298,12 @@ def a_backup_to_a_full_disk_leaves_nothing(folder):
     def test(place):
         file = os.path.join(place, "full.backup")
         words = run("store", "backup", file, port=port, code=1)
-        assert file in words and "No space left" in words and "free some space" in words, words
+        assert file in words and "No space left" in words and "free up disk space" in words, words
         assert os.listdir(place) == [], os.listdir(place)
         kept = os.path.join(folder, "kept.backup")
         run("store", "backup", kept, port=port)
         words = run("store", "restore", kept, "--data-dir", os.path.join(place, "m"), code=1)
-        assert "MiB are free" in words, words
+        assert "MiB free" in words, words
         assert os.listdir(place) == [], os.listdir(place)
     mounted(folder, "size=512k,mode=700", test)
     member.stop()
@@ -355,13 +355,13 @@ def backups_are_encrypted(folder):
     assert b"vvvv" not in content and b"big0" not in content and b"MRTLARCH" not in content
     assert json.loads(run("store", "verify", full, "--decrypt", key, "--json"))["encrypted"]
     new = os.path.join(folder, "new")
-    for words, code, hint in [([], 1, "--decrypt"), (["--decrypt", other], 1, "with another key")]:
+    for words, code, hint in [([], 1, "--decrypt"), (["--decrypt", other], 1, "with a different key")]:
         said = run("store", "restore", full, more, "--data-dir", new, *words, code=code)
         assert full in said and hint in said and not os.path.exists(new), said
     cut = os.path.join(folder, "cut.backup")
     with open(cut, "wb") as file:
         file.write(content[:64 + 65_552])
-    assert "cut off" in run("store", "verify", cut, "--decrypt", key, code=1)
+    assert "truncated" in run("store", "verify", cut, "--decrypt", key, code=1)
     # However the key's file ends.
     with open(key, "wb") as file:
         file.write(b"correct horse battery")
@@ -373,7 +373,7 @@ def backups_are_encrypted(folder):
     again.stop()
     with open(key, "wb") as file:
         file.write(b"short\n")
-    assert "can be guessed" in run("store", "verify", full, "--decrypt", key, code=1)
+    assert "too short" in run("store", "verify", full, "--decrypt", key, code=1)
 
 
 def interrupted_backups_leave_nothing(folder):
@@ -420,7 +420,7 @@ def a_killed_restoration_is_noticed(folder):
     assert new in words, words
     run("store", "restore", kept, "--data-dir", new, "--name", "m1")
     assert glob.glob(new + "*") == [new]
-    assert "sound" in run("store", "verify", "--data-dir", new)
+    assert "intact" in run("store", "verify", "--data-dir", new)
 
 
 # Clocks and certificates
@@ -556,13 +556,13 @@ def nobody_may_use_it(folder):
 
 def sockets_that_cannot_be(folder):
     for path, words in [("x" * 120, "longer than 107 bytes; choose a shorter"),
-                        ("nowhere/s", "there is no directory .*nowhere'; make it")]:
+                        ("nowhere/s", "directory .*nowhere' does not exist; create it")]:
         refused(Member(folder, "--listen-unix", os.path.join(folder, path)), words)
 
 
 def flags_that_go_with_join(folder):
     for flags in (["--cluster", "12"], ["--learner"]):
-        refused(Member(folder, *flags), f"{flags[0]} goes with --join", code=2)
+        refused(Member(folder, *flags), f"{flags[0]} requires --join", code=2)
 
 
 def interrupts_end_well(folder):

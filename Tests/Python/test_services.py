@@ -137,7 +137,7 @@ def follows_its_program(house):
         until("it is well", lambda: house.recorded("web") == [("web", "well")])
         house.martlet("service", "check", "web")
     until("it is failing", lambda: house.recorded("web") == [("web", "failing")])
-    assert "nobody listens there" in house.martlet("service", "show", "web")
+    assert "connection refused" in house.martlet("service", "show", "web")
     with listener(port):
         until("it is well again", lambda: house.recorded("web") == [("web", "well")])
         house.martlet("service", "drain", "web", "--machine", "m1")
@@ -178,7 +178,7 @@ def catches_up(house):
         until("it is well", lambda: house.recorded("late") == [("late", "well")])
         house.store.kill()
         house.store.wait()
-    until("it is not routable", lambda: house.instances("late")[0]["reason"] == "nobody listens there")
+    until("it is not routable", lambda: house.instances("late")[0]["reason"] == "connection refused")
     house.start_store()
     until("the store knows", lambda: house.recorded("late") == [("late", "failing")])
     house.ask("DELETE", "/units/late")
@@ -188,7 +188,7 @@ def hears_programs(house):
     house.ask("PUT", "/units/beat", "[X-Service]\nPort=9\nCheck=ttl\nCheckInterval=200ms\n")
     until("it is known", lambda: house.ask("PUT", "/units/beat/well")[0] == 200)
     assert house.instances("beat")[0]["routable"]
-    until("its time is over", lambda: "has not said" in house.instances("beat")[0]["reason"])
+    until("its time is over", lambda: "TTL expired" in house.instances("beat")[0]["reason"])
     house.ask("PUT", "/units/beat", "[X-Service]\nPort=9\nCheck=ttl\nCheckInterval=1h\n")
     house.ask("PUT", "/units/beat/ill")
     until("it is believed", lambda: house.recorded("beat") == [("beat", "failing")])
@@ -198,6 +198,14 @@ def hears_programs(house):
     until("once is enough", lambda: house.recorded("beat") == [("beat", "failing")])
     assert house.instances("beat")[0]["reason"] == "out of paper"
     assert house.ask("PUT", "/units/other/well")[0] == 404
+    house.ask("PUT", "/units/beat/healthy")
+    until("it is healthy", lambda: house.recorded("beat") == [("beat", "well")])
+    house.ask("PUT", "/units/beat/unhealthy", "disk full")
+    until("it is unhealthy", lambda: house.recorded("beat") == [("beat", "failing")])
+    assert house.instances("beat")[0]["reason"] == "disk full"
+    assert house.ask("PUT", "/units/other/healthy")[0] == 404
+    assert house.ask("PUT", "/units/beat/pre-stop")[0] == 200
+    until("it is draining", lambda: house.recorded("beat") == [("beat", "draining")])
 
 
 class Page(http.server.BaseHTTPRequestHandler):
@@ -227,14 +235,14 @@ def looks_at_pages(house):
     house.ask("PUT", "/units/page", f"[X-Service]\nPort={server.server_port}\nCheckInterval=100ms\n"
                                     "Check=https:/health 200 body~is fine\n")
     until("it is well", lambda: house.recorded("page") == [("page", "well")])
-    for Page.status, Page.text, words in [(503, b"all is fine", "503 instead of 200"), (200, b"all is lost", "'is fine'")]:
+    for Page.status, Page.text, words in [(503, b"all is fine", "503, expected 200"), (200, b"all is lost", "'is fine'")]:
         until(words, lambda: words in house.instances("page")[0]["reason"])
         assert house.recorded("page") == [("page", "failing")]
     Page.text = b"all is fine again"
     until("it is well again", lambda: house.recorded("page") == [("page", "well")])
     server.shutdown()
     server.server_close()
-    until("nobody is there", lambda: "nobody listens" in house.instances("page")[0]["reason"])
+    until("nobody is there", lambda: "connection refused" in house.instances("page")[0]["reason"])
 
 
 def asks_name_servers(house):
@@ -248,8 +256,8 @@ def asks_name_servers(house):
 
 
 def leaves_before_it_stops(house):
-    def leave(unit):
-        return subprocess.Popen([discovery, "leave", unit, "--to", house.socket])
+    def leave(unit, command="drain", flag="--daemon-socket"):
+        return subprocess.Popen([discovery, command, unit, flag, house.socket])
 
     with listener() as busy, listener() as idle:
         for unit, server, drain in [("busy", busy, "1h"), ("late", busy, "600ms"), ("idle", idle, "1h")]:
@@ -260,7 +268,8 @@ def leaves_before_it_stops(house):
             leaving = leave("busy")
             until("nobody new is sent to it", lambda: house.recorded("busy") == [("busy", "draining")])
             assert leave("idle").wait(LIMIT) == 0, "without callers there is nothing to wait for"
-            assert leave("late").wait(LIMIT) == 0, "its time is over"
+            assert leave("late", "leave", "--to").wait(LIMIT) == 0, "its time is over"
+            until("the aliases drain too", lambda: house.recorded("late") == [("late", "draining")])
             assert leaving.poll() is None, "somebody is connected"
             caller.close()
         assert leaving.wait(LIMIT) == 0
@@ -277,16 +286,16 @@ def leaves_a_name_to_whoever_has_it(house):
 
     house.ask("PUT", "/units/shop", "[X-Service]\nPort=80\nCheck=none\n")
     until("it is offered", lambda: house.recorded("shop") == [("shop", "well")])
-    says(house.start_guest("--socket", house.socket), "another martlet-discovery of this machine answers")
+    says(house.start_guest("--socket", house.socket), "another martlet-discovery is listening")
     other = os.path.join(house.folder, "other.sock")
     guest = house.start_guest("--socket", other, "--address", "127.0.0.2")
-    says(guest, "the name 'm1' belongs to a machine at 127.0.0.1")
+    says(guest, "the machine name 'm1' is in use by a machine at 127.0.0.1")
     assert house.recorded("shop") == [("shop", "well")]
     assert house.ask("GET", "/services"), "the socket is still that of the first"
     house.daemon.kill()
     house.daemon.wait()
     house.martlet("store", "delete", base64.b64encode(b"\0nodes/m1").decode(), "--base64")
-    says(guest, "nobody else is called 'm1'")
+    says(guest, "the machine name 'm1' is no longer in conflict")
     until("the other one speaks now", lambda: "127.0.0.2" in house.martlet("service", "show", "shop"))
 
 
@@ -324,7 +333,7 @@ def speaks_with_old_programs(house):
 
 
 def says_what_is_wrong(house):
-    for text, words in (("Port=x", "must be a port"), ("Port=1\nCheck=exec:/bin/true", "unit files only")):
+    for text, words in (("Port=x", "expected a port"), ("Port=1\nCheck=exec:/bin/true", "only in unit files")):
         house.ask("PUT", "/units/broken", f"[X-Service]\n{text}\n")
 
         def said():

@@ -70,7 +70,7 @@ class Member:
 def await_leadership(member):
     """Reads what the member says until it leads."""
     for line in member.process.stderr:
-        if "leads in term" in line:
+        if "became leader in term" in line:
             return
     raise AssertionError("it ended before it led")
 
@@ -155,7 +155,7 @@ def open_to_others(folder):
     data = os.path.join(folder, "data")
     os.mkdir(data)
     os.chmod(data, 0o755)
-    refused(Member(folder), "lets other users in", "chmod 0700")
+    refused(Member(folder), "allows access by other users", "chmod 0700")
 
 
 def not_a_directory(folder):
@@ -184,7 +184,7 @@ def mounted(folder, options, test):
 
 def full_disk(folder):
     mounted(folder, "size=64m,mode=700",
-            lambda place: refused(Member(folder, data=os.path.join(place, "data")), "MiB are free"))
+            lambda place: refused(Member(folder, data=os.path.join(place, "data")), "MiB free"))
 
 
 def read_only_disk(folder):
@@ -203,7 +203,7 @@ def newer_format(folder):
     os.chmod(path, 0o600)
     with open(path, "w") as file:
         file.write(re.sub(r"format \d+", "format 99", text))
-    refused(Member(folder), "newer program", "format 99|99", code=4)
+    refused(Member(folder), "newer version", "format 99|99", code=4)
 
 
 def clock_went_back(folder):
@@ -220,7 +220,7 @@ def clock_went_back(folder):
          "--peer-listen", f"127.0.0.1:{free_port()}"],
         stderr=subprocess.PIPE, text=True, timeout=LIMIT, env=environment)
     assert member.returncode == 1, member.stderr
-    assert "the clock is" in member.stderr and "--accept-clock" in member.stderr, member.stderr
+    assert "the system clock is" in member.stderr and "--accept-clock" in member.stderr, member.stderr
 
 
 def damage_in_the_middle(folder):
@@ -239,8 +239,8 @@ def damage_in_the_middle(folder):
             written[place] ^= 0xFF
         file.seek(0)
         file.write(written)
-    refused(Member(folder), "damaged", "Nothing was changed", "No other member", "store restore")
-    refused(Member(folder, "--repair", "never"), "damaged", "Nothing was changed", "--repair=auto")
+    refused(Member(folder), "corrupt", "Nothing was changed", "no other voting member", "store restore")
+    refused(Member(folder, "--repair", "never"), "corrupt", "Nothing was changed", "--repair=auto")
 
 
 class Trio:
@@ -308,7 +308,7 @@ def damage_of_a_log_heals(folder):
     names = [n for n in os.listdir(log) if n.startswith("segment")]
     assert os.path.basename(segment) not in names, f"the damaged segment stays: {names}"
     words = trio.members[name].stop()
-    assert "does not lead" in words and "sound again" in words, words
+    assert "cannot become leader" in words and "healthy again" in words, words
     trio.start(name)
     trio.heals(name)
     trio.stop()
@@ -347,19 +347,19 @@ def damage_of_a_state_heals(folder):
     trio.start(name)
     trio.heals(name)
     words = trio.members[name].stop()
-    assert "fails its checksum" in words and "sound again" in words, words
+    assert "fails its checksum" in words and "healthy again" in words, words
     trio.stop()
 
 
 def misused(folder):
     for words, expected in [
         (["--repair", "maybe"], "auto or never"),
-        (["--scrub-rate", "fast"], "bytes a second"),
+        (["--scrub-rate", "fast"], "bytes per second"),
         (["--nam", "m1"], "--name"),
-        (["--election-ms", "20", "--heartbeat-ms", "20"], "two heartbeats"),
+        (["--election-ms", "20", "--heartbeat-ms", "20"], "twice the heartbeat"),
         (["--listen", "nonsense:port"], "nonsense"),
         (["--log-level", "loud"], "error, warning"),
-        (["--join", "127.0.0.1:1", "--initial-cluster", "m1=127.0.0.1:1"], "one of them"),
+        (["--join", "127.0.0.1:1", "--initial-cluster", "m1=127.0.0.1:1"], "cannot use both"),
     ]:
         refused(Member(folder, *words), expected, code=2)
 
@@ -409,7 +409,7 @@ def joining_and_leaving(folder):
     assert martlet(second, "store", "get", "before") == "it joined\n"
     # One that is a member already cannot join again under the same name.
     refused(Member(folder, "--join", f"127.0.0.1:{first}", name="m2",
-                   data=os.path.join(folder, "three")), "exists already", "member replace")
+                   data=os.path.join(folder, "three")), "already exists", "member replace")
     # With two voters both are needed, and one that comes back goes on where it was.
     two.stop(signal.SIGKILL)
     two = Member(folder, "--listen", f"127.0.0.1:{second}", name="m2",
@@ -421,9 +421,9 @@ def joining_and_leaving(folder):
             martlet(first, "store", "member", "remove", "m2", "--yes")
             break
         except AssertionError as error:  # Its return may be a change of members.
-            assert "under way" in str(error), error
+            assert "in progress" in str(error), error
     assert "m2" not in martlet(first, "store", "member", "list")
-    assert "for good" in two.ends(4)
+    assert "stopping permanently" in two.ends(4)
     martlet(first, "store", "put", "alone", "again")
     one.stop()
 
@@ -462,7 +462,7 @@ def tells_of_itself(folder):
     if os.path.exists(simulate):
         done = subprocess.run([simulate, "--recording", recording], capture_output=True,
                               text=True, timeout=60)
-        assert done.returncode == 0 and "all decided again" in done.stdout, done.stdout
+        assert done.returncode == 0 and "identical results" in done.stdout, done.stdout
 
 
 def rights(folder):
@@ -476,20 +476,20 @@ def rights(folder):
     martlet(port, "store", "role", "grant", "clerk", "readwrite", "app/", "--prefix")
     martlet(port, "store", "user", "add", "bob:pw")
     martlet(port, "store", "user", "grant-role", "bob", "clerk")
-    denied(port, "sign in as a user with the role 'root' first", "store", "auth", "enable")
+    denied(port, "authenticate as a user with the role 'root' first", "store", "auth", "enable")
     martlet(port, "store", "auth", "enable", "--user", "root:secret")
-    denied(port, "belongs to no user", "store", "put", "app/x", "1")
-    denied(port, "name or the password is wrong", "store", "get", "app/x", "--user", "bob:no")
+    denied(port, "authentication required", "store", "put", "app/x", "1")
+    denied(port, "invalid user name or password", "store", "get", "app/x", "--user", "bob:no")
     martlet(port, "store", "put", "app/x", "1", "--user", "bob:pw")
     denied(port, "user 'bob' may not write the key 'b'", "store", "put", "b", "1", "--user", "bob:pw")
     own = subprocess.run(
         [os.path.join(os.path.dirname(os.path.abspath(program)), "martlet"), "--host",
          "unix:" + one.socket, "store", "auth", "status"], capture_output=True, text=True,
         timeout=LIMIT)
-    assert "you are user 'root'" in own.stdout, own
+    assert "authenticated as user 'root'" in own.stdout, own
     words = one.stop()
     assert re.search(r"audit: 'bob' from .*put write the key 'app/x': done", words), words
-    assert re.search(r"audit: nobody from .*put write the key 'app/x': refused", words), words
+    assert re.search(r"audit: anonymous from .*put write the key 'app/x': refused", words), words
     assert "secret" not in words, words
 
 

@@ -124,7 +124,7 @@ def a_file_follows_the_store(house):
     house.run("store", "put", "/live/flag/b", "2")
     until("it follows", lambda: read(told) == "shop 1\nshop 12\n")
     house.stop_store()
-    house.says("until the store is back")
+    house.says("until the store is available")
     assert read(target) == "shop 12\n"
     house.start_store()
     house.run("keys", "set", "/live/app/name", "mill")
@@ -142,11 +142,11 @@ def a_file_follows_the_store(house):
 def what_is_wrong_spoils_nothing(house):
     """A broken template, a missing key, a check that says no or hangs, a folder that is not ours."""
     cases = {
-        "broken": ('a\n{{if}}', [], "broken.tmpl:2: what follows 'if' is missing"),
-        "missing": ('{{getv "/no"}}', ["keys = /"], "missing.tmpl:1: there is no key '/no'"),
-        "bad": ("new", ["check = false"], "was not found good by 'false': it ended with code 1"),
-        "slow": ("new", ["check = sleep 600", "timeout = 100ms"], "it took longer than 100 ms"),
-        "owner": ("new", ["owner = nobody-has-this-name"], "there is no user"),
+        "broken": ('a\n{{if}}', [], "broken.tmpl:2: missing value after 'if'"),
+        "missing": ('{{getv "/no"}}', ["keys = /"], "missing.tmpl:1: key '/no' not found"),
+        "bad": ("new", ["check = false"], "exited with code 1; keeping the old file"),
+        "slow": ("new", ["check = sleep 600", "timeout = 100ms"], "timed out after 100 ms"),
+        "owner": ("new", ["owner = nobody-has-this-name"], "user 'nobody-has-this-name' not found"),
     }
     for name, (text, lines, _) in cases.items():
         with open(house.order(name, text, *lines), "w") as file:
@@ -158,7 +158,7 @@ def what_is_wrong_spoils_nothing(house):
         house.says(words)
         assert read(house.path(name)) == "old", name
     house.says("cannot write '/proc/nowhere/.file.new'")
-    house.says("is made by")
+    house.says("is already the target of")
     assert not [name for name in os.listdir(house.folder) if name.endswith(".new")]
 
 

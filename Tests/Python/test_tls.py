@@ -123,14 +123,14 @@ def three_members_speak_tls_with_all(folder):
             member.says(f"connected to member '{other}'")
     # In the open, without a certificate, at the members' door.
     plain = {"MARTLET_HOST": f"127.0.0.1:{clients[0]}"}
-    assert "this address wants TLS" in run("store", "get", "a", "--timeout", "1s", code=1, env=plain)
+    assert "this address requires TLS" in run("store", "get", "a", "--timeout", "1s", code=1, env=plain)
     nameless = {**plain, "MARTLET_CA": f"{pki}/ca.crt"}
     words = run("store", "get", "a", "--timeout", "1s", code=1, env=nameless)
-    assert "the other side wants a certificate" in words, words
-    members[0].says("turned away 127.0.0.1:")
+    assert "the peer requires a client certificate" in words, words
+    members[0].says("rejected connection from 127.0.0.1:")
     wrong = {**env, "MARTLET_HOST": f"127.0.0.1:{peers[1]}"}
     words = run("store", "get", "a", "--timeout", "1s", code=1, env=wrong)
-    assert "does not accept our certificate" in words, words
+    assert "rejected our certificate" in words, words
     members[1].says("its certificate is for 'alice', not for a member")
     # Somebody else's authority vouches for nobody here.
     other = os.path.join(folder, "other")
@@ -139,10 +139,10 @@ def three_members_speak_tls_with_all(folder):
     words = run("store", "get", "a", "--timeout", "1s", code=1,
                 env={**env, "MARTLET_CERT": f"{other}/client-alice.crt",
                      "MARTLET_KEY": f"{other}/client-alice.key"})
-    assert "does not trust the authority of our certificate" in words, words
+    assert "does not trust the CA of our certificate" in words, words
     words = run("store", "get", "a", "--timeout", "1s", code=1,
                 env={**env, "MARTLET_CA": f"{other}/ca.crt"})
-    assert "an authority that is not trusted here" in words, words
+    assert "signed by an unknown CA" in words, words
     for member in members:
         member.stop()
 
@@ -215,13 +215,13 @@ def nobody_speaks_for_another_member(folder):
 
     first, second, third = (speak(port, "member-m2").peer.member_id for port in peers)
     mismatch = wire.MEMBER_MISMATCH
-    words = "the certificate is for member 'm2', but HELLO says that this is 'm3'"
+    words = "the certificate is for member 'm2', but the peer identified itself as 'm3'"
     until_told(lambda: refused(lambda: speak(peers[0], "member-m2", member_id=third), mismatch,
                                words), words)
     refused(lambda: speak(peers[0], "member-m2", member_id=second), mismatch,
-            "this connection is of member 'm2', and a message on it is not", message(third, first))
+            "belongs to member 'm2', but a message on it names a different sender", message(third, first))
     refused(lambda: speak(peers[0], "member-m2"), mismatch,
-            "members say in HELLO who they are", message(second, first))
+            "did not send a member ID in HELLO", message(second, first))
     # A client is no member: not at the members' door, and not by what it says at its own.
     def knock():
         try:
@@ -257,7 +257,7 @@ def a_learner_joins_by_tls(folder):
     second = Member(folder, "m2", "--listen", f"127.0.0.1:{client2}", "--peer-listen",
                     f"127.0.0.1:{peer2}", "--join", f"127.0.0.1:{client}",
                     *papers(pki, "member-m2"))
-    second.says("follows 'm1'")
+    second.says("following leader 'm1'")
     first.stop()
     second.stop()
 
@@ -277,7 +277,7 @@ def new_files_are_used_without_a_restart(folder):
         good = file.read()
         file.truncate(100)
     member.process.send_signal(signal.SIGHUP)
-    member.says("The old certificate stays in use.")
+    member.says("keeping the previous certificate")
     run("status", env=env)
     with open(f"{pki}/member-m1.crt", "w", encoding="utf-8") as file:
         file.write(good)
@@ -306,14 +306,14 @@ def new_files_are_used_without_a_restart(folder):
     run("cert", "revoke", f"{other}/client-gone.crt", "--dir", other, "--yes")
     for name in ["ca.crt", "ca.crl", "member-m1.crt", "member-m1.key"]:
         os.replace(f"{other}/{name}", f"{pki}/{name}")
-    member.says("was read anew; valid to")
+    member.says("reloaded certificate")
     new = {**environment(other, [client]), "MARTLET_CA": f"{pki}/ca.crt"}
     until("the new certificates serve",
           lambda: subprocess.run([martlet, "status"], env={**os.environ, **new},
                                  capture_output=True, timeout=LIMIT, check=False).returncode == 0)
     words = run("store", "get", "a", "--timeout", "1s", code=1,
                 env={**env, "MARTLET_CA": f"{pki}/ca.crt"})
-    assert "does not trust the authority" in words, words
+    assert "does not trust the CA" in words, words
     member.stop()
 
 
@@ -327,21 +327,21 @@ def bad_files_are_named_at_the_start(folder):
 
     good = papers(pki, "member-m1")
     refuses("--ca-file is missing", *good[:4], code=2)
-    refuses("--client-cert-auth is 'on' or 'off'", *good, "--client-cert-auth", "maybe", code=2)
+    refuses("invalid --client-cert-auth 'maybe'", *good, "--client-cert-auth", "maybe", code=2)
     refuses("cannot use certificate '/nowhere': no such file", "--cert-file", "/nowhere", *good[2:])
-    refuses("there is no certificate in PEM form in it", "--cert-file", f"{pki}/ca.key", *good[2:])
-    refuses("does not belong to the certificate", *good[:2], "--key-file", f"{pki}/member-m2.key",
+    refuses("no PEM certificate found", "--cert-file", f"{pki}/ca.key", *good[2:])
+    refuses("does not match the certificate", *good[:2], "--key-file", f"{pki}/member-m2.key",
             *good[4:])
-    refuses("it is for member 'm2', and this is 'm1'", *papers(pki, "member-m2"))
+    refuses("it is for member 'm2', but this member is 'm1'", *papers(pki, "member-m2"))
     os.chmod(f"{pki}/member-m1.key", 0o644)
-    refuses("others may read or change it (mode 644)", *good)
+    refuses("other users can read or change it (mode 644)", *good)
     os.chmod(f"{pki}/member-m1.key", 0o600)
-    refuses("it is not made for a server", *papers(pki, "client-alice"))
+    refuses("it is not valid for server authentication", *papers(pki, "client-alice"))
     run("cert", "server", "s", "--dir", pki, "--address", "127.0.0.1")
-    refuses("it names no member", *good, *papers(pki, "server-s", "peer-"))
+    refuses("it is not a member certificate", *good, *papers(pki, "server-s", "peer-"))
     other = os.path.join(folder, "other")
     run("cert", "ca", other)
-    refuses("an authority that is not trusted here", *good[:4], "--ca-file", f"{other}/ca.crt")
+    refuses("signed by an unknown CA", *good[:4], "--ca-file", f"{other}/ca.crt")
 
 
 def one_host_needs_tls_for_clients_alone(folder):
@@ -359,11 +359,11 @@ def one_host_needs_tls_for_clients_alone(folder):
     member.stop()
     outside = Member(folder, "m1", "--peer-listen", f"0.0.0.0:{peer}", "--listen-unix", path,
                      *papers(pki, "server-s"))
-    outside.ends(1, "members would talk in the open at 0.0.0.0")
+    outside.ends(1, "so peer traffic on 0.0.0.0")
     # Without any TLS it is said once and done.
     member = Member(folder, "open", "--listen", f"0.0.0.0:{client}", "--listen-unix", path,
                     "--peer-listen", f"127.0.0.1:{peer}")
-    member.says("everybody on the network can read and write here")
+    member.says("anyone on the network can read and write")
     member.stop()
 
 

@@ -97,24 +97,24 @@ def fill(host, count=400):
 
 def a_trap_leaves_a_recording(folder, number):
     [member] = members(folder, 1)
-    member.start().hears("leads in term")
+    member.start().hears("became leader in term")
     for key in range(20):
         call(member.host, "store", "put", f"k{key}", "v")
     member.die(number)
     file = os.path.join(member.data, "recording.fatal")
     done = subprocess.run([simulate, "--recording", file], capture_output=True, text=True,
                           timeout=LIMIT)
-    assert done.returncode == 0 and "all decided again as they were" in done.stdout, done.stdout
-    member.start().hears(f"ended by signal {int(number)} .*recording.fatal")
-    member.hears("leads in term")
+    assert done.returncode == 0 and "replayed from startup: identical results" in done.stdout, done.stdout
+    member.start().hears(f"crashed with signal {int(number)} .*recording.fatal")
+    member.hears("became leader in term")
     assert call(member.host, "store", "get", "k19").strip() == "v"
     member.die(signal.SIGKILL)
-    member.start().hears("did not end in order")
-    member.hears("leads in term")
+    member.start().hears("did not shut down cleanly")
+    member.hears("became leader in term")
     member.process.send_signal(signal.SIGTERM)
     assert member.process.wait(LIMIT) == 0
-    member.start().hears("leads in term")
-    assert not [line for line in member.lines if line and "last life" in line]
+    member.start().hears("became leader in term")
+    assert not [line for line in member.lines if line and "previous run" in line]
     member.die(signal.SIGKILL)
 
 
@@ -147,12 +147,12 @@ def checkpointed(all_members):
 
 def alone_with_damage(folder):
     [member] = members(folder, 1)
-    member.start().hears("leads in term")
+    member.start().hears("became leader in term")
     fill(member.host)
     checkpointed([member])
     member.die(signal.SIGSEGV)
     spoil(member)
-    member.start().hears("state in .* is damaged: page .*verify.*restore")
+    member.start().hears("database in .* is corrupt: page .*verify.*restore")
     assert member.process.wait(LIMIT) == 1
     verify = subprocess.run([martlet, "store", "verify", "--data-dir", member.data],
                             capture_output=True, text=True, timeout=LIMIT)
@@ -170,13 +170,13 @@ def damage_is_mended_by_others(folder):
     bad = three[1]
     bad.die(signal.SIGBUS)
     spoil(bad)
-    bad.start().hears("damage on the disk: the state's file: page")
-    bad.hears("is sound again")
+    bad.start().hears("disk corruption detected: database file: page")
+    bad.hears("is healthy again")
     stopped(bad)
     verify = subprocess.run([martlet, "store", "verify", "--data-dir", bad.data],
                             capture_output=True, text=True, timeout=LIMIT)
     assert verify.returncode == 0, verify.stdout + verify.stderr
-    bad.start().hears("(follows|leads)")
+    bad.start().hears("(following leader|became leader)")
     found = call(bad.host, "store", "range", "--all", "--json")
     assert found.count("k00") >= 400
     for member in three:
@@ -209,13 +209,13 @@ def changed_values_are_never_told(folder):
     bad = three[1]
     bad.die(signal.SIGKILL)
     flip(bad)
-    bad.start().hears("(follows|leads)")
+    bad.start().hears("(following leader|became leader)")
     told = subprocess.run(
         [martlet, "store", "get", "k00001", "--serializable", "--host", bad.host, "--timeout", "20s"],
         capture_output=True, text=True, timeout=LIMIT)
     assert told.returncode != 0 or told.stdout.strip() == "v" * 200, told.stdout
-    bad.hears("damage on the disk: the state's file: a record that was read")
-    bad.hears("is sound again")
+    bad.hears("disk corruption detected: database file: a record that was read")
+    bad.hears("is healthy again")
     assert call(bad.host, "store", "get", "k00001", "--serializable").strip() == "v" * 200
     for member in three:
         member.die(signal.SIGKILL)

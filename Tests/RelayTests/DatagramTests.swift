@@ -101,7 +101,7 @@ private final class Post {
             caller.send("hello", to: address)
             return !caller.letters.isEmpty
         }
-        #expect(house.told.contains { $0.hasSuffix("failed(nobody listens there)") })
+        #expect(house.told.contains { $0.hasSuffix("failed(connection refused)") })
     }
 
     @Test func whoIsSilentIsForgotten() throws {

@@ -87,7 +87,7 @@ import Testing
         let gate = try house.gate(house.terms)
         let callers = (0..<6).map { house.call(gate.address, "\($0)") }
         house.turn { callers.indices.allSatisfy { callers[$0].text == "\($0)" } }
-        #expect(house.told.contains("0 failed(nobody listens there)"))
+        #expect(house.told.contains("0 failed(connection refused)"))
         #expect(house.told.count { $0 == "2 answered" } == 6)
     }
 
@@ -129,7 +129,7 @@ import Testing
         let listens = house.call(gate.address)
         house.turn { asks.end != nil }
         #expect(asks.end != .finished)
-        #expect(house.told.contains { $0.hasSuffix("failed(it did not answer in time)") })
+        #expect(house.told.contains { $0.hasSuffix("failed(timed out)") })
         #expect(listens.end == nil, "it was not asked anything")
     }
 

@@ -198,7 +198,7 @@ def test_a_machine_that_is_away_says_so():
     assert done.returncode == 1 and "n3" in done.stderr, done
     # Nobody reaches it: it counts as lost.
     until("it is lost", lambda: '"there":false' in martlet("n1", "machine", "show", "n3", "--json").stdout)
-    assert "1 away" in martlet("n1", "top", "--once").stdout
+    assert "1 offline" in martlet("n1", "top", "--once").stdout
     rig("start", "n3")
     settle()
 

@@ -297,7 +297,7 @@ def test_certificates_are_renewed_without_a_restart():
     first = certificate(WORKER)
     until("the certificate is renewed", lambda: certificate(WORKER)["serial"] != first["serial"])
     await_members_log("renewed the certificate of 'n4'")
-    until("the scheduler has loaded one", lambda: "was read anew" in journal(WORKER, "martlet-scheduler"))
+    until("the scheduler has loaded one", lambda: "reloaded certificate" in journal(WORKER, "martlet-scheduler"))
     assert show(WORKER, "martlet-scheduler.service", "MainPID") == process
 
 

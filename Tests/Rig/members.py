@@ -189,7 +189,7 @@ def test_a_removed_member_stays_down_until_it_joins_anew():
 
     def last_words():
         journal = node(victim, "journalctl", "--no-pager", "-o", "cat", "-u", unit(victim)).stdout
-        return [line for line in journal.splitlines() if "for good" in line]
+        return [line for line in journal.splitlines() if "stopping permanently" in line]
 
     assert "--join" in until("it says what to do", last_words)[-1]
     # Nobody starts it again: neither systemd nor those who knock at the socket.
@@ -249,7 +249,7 @@ def test_a_unit_offers_its_service_while_it_is_up():
     node("n1", "systemctl", "kill", "--signal=KILL", "shop.service")
     until("the shop has crashed", lambda: conditions("n2", "shop") == [])
     journal = node("n1", "journalctl", "--no-pager", "-u", "martlet-discovery.service").stdout
-    assert "broken.service:4: Port= is 'none'" in journal, journal
+    assert "broken.service:4: invalid value 'none' for Port=" in journal, journal
     node("n1", "systemctl", "stop", "broken.service")
 
 

@@ -150,7 +150,7 @@ def test_a_release_whose_store_cannot_start_falls_back():
     write("n1", "/etc/martlet/update.conf", "boot-deadline = 2s\n")
     install(bundle("2"))
     error = reboot(code=1).stderr
-    assert "fell back to version 1 in slot a" in error and "martlet-store does not answer" in error, error
+    assert "fell back to version 1 in slot a" in error and "martlet-store does not respond" in error, error
     assert (status()["failed_version"], entries()) == ("2", ["martlet-a.conf", "martlet-b+0-1.conf"])
     assert "failed its trial boot" in update("rollback", *BY_ADDRESS, code=1).stderr
 
@@ -191,7 +191,7 @@ def test_a_rollback_returns_to_the_old_release():
 def test_an_unhealthy_machine_without_a_good_slot_stays_up():
     write("n1", "/etc/martlet/update.conf", "boot-deadline = 1s\nhealth-check = absent=127.0.0.1:9\n")
     sh("cd /efi/loader/entries; rm martlet-b.conf; mv martlet-a.conf martlet-a+3.conf")
-    assert "no good slot to return to: absent does not answer" in reboot(code=1).stderr
+    assert "no good slot to return to: absent does not respond" in reboot(code=1).stderr
     boot = status()["boot"]
     sh("systemctl stop martlet-update; systemctl start martlet-update-fallback martlet-update")
     assert (status()["boot"], entries()) == (boot, ["martlet-a+2-1.conf"])

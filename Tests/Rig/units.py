@@ -123,7 +123,7 @@ def test_units_leave_machines_that_are_emptied_or_lost():
     # What nobody can run says why.
     write(other, "/srv/units/huge.service", JOB + "[X-Martlet]\nMemory=900G\n")
     done = wishes(other, "unit", "start", "huge.service", check=False)
-    assert done.returncode == 1 and "without the memory" in done.stderr, done.stderr
+    assert done.returncode == 1 and "insufficient memory" in done.stderr, done.stderr
     for wish in ("moving", "huge"):
         wishes(other, "unit", "destroy", "--yes", wish)
     until("it is gone", lambda: where("moving.service") == [])
@@ -262,7 +262,7 @@ def test_what_fails_everywhere_says_so():
     write("n1", "/srv/units/broken.service", BROKEN)
     done = wishes("n1", "unit", "start", "broken", check=False)
     assert done.returncode == 1 and "broken.service" in done.stderr, done.stderr
-    until("it failed everywhere, and that is said", lambda: "again and again" in wishes(
+    until("it failed everywhere, and that is said", lambda: "failed to run the unit repeatedly" in wishes(
         "n1", "unit", "why", "broken", check=False).stdout)
     destroy("broken.service")
 

@@ -62,7 +62,7 @@ def test_a_text_that_does_not_work_is_taken_back():
     before = [shown(f"shop@{number}.service", "InvocationID") for number in (2, 3)]
     write("n1", "/srv/bad", SHOP.format(version="bad").replace("sleep infinity", "false"))
     done = martlet("unit", "update", "shop@.service", "--file", "/srv/bad", check=False)
-    assert done.returncode == 1 and "from before again" in done.stderr, done.stderr
+    assert done.returncode == 1 and "was rolled back" in done.stderr, done.stderr
     until("all run as before", lambda: shops() == ["SHOP=two"] * 3)
     assert before == [shown(f"shop@{number}.service", "InvocationID") for number in (2, 3)], "only one had it"
     martlet("unit", "destroy", "--yes", "shop@.service")

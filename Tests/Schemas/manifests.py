@@ -2,8 +2,8 @@
 
     manifests.py MARTLET CORPUS WORK
 
-Each file of CORPUS becomes units ('martlet unit import --into') and manifests again ('martlet unit export'). Units that
-Kubernetes has no word for are exported, too, as '--on-hosts' has them.
+Each file of CORPUS becomes units ('martlet unit import --output-dir') and manifests again ('martlet unit export'). Units that
+Kubernetes has no word for are exported, too, as '--host-systemd' has them.
 """
 import pathlib
 import subprocess
@@ -41,7 +41,7 @@ def main(program, corpus, work):
     for file in sorted(pathlib.Path(corpus).glob("*.yaml")):
         own = check(file.name, file.read_bytes())
         folder = pathlib.Path(work, file.stem)
-        martlet(program, "import", "-f", str(file), "--into", str(folder))
+        martlet(program, "import", "-f", str(file), "--output-dir", str(folder))
         made = check(f"{file.name}, exported", martlet(program, "export", "kubernetes", "-f", str(folder)))
         assert made == own, f"{file.name}: {own} manifests became {made}"
         count += own + made
@@ -49,7 +49,7 @@ def main(program, corpus, work):
     folder.mkdir()
     for name, text in PLAIN.items():
         (folder / name).write_text(text)
-    made = check("units of no container", martlet(program, "export", "kubernetes", "--on-hosts", "-f", str(folder)))
+    made = check("units of no container", martlet(program, "export", "kubernetes", "--host-systemd", "-f", str(folder)))
     assert made == len(PLAIN)
     print(f"{count + made} manifests are as the schemas want them")
 

@@ -81,10 +81,10 @@ start_update() {
 
 start_provision() { start_daemon "$1" provision "$3" --config /dev/null; }
 
-has_spoken_of_keys() { grep -qs "the keys API is" "$1/discovery/log"; }
+has_spoken_of_keys() { grep -qs "serving the etcd API" "$1/discovery/log"; }
 
 # Where it serves the keys API; another program may have the usual ports.
 keys_address() {
     wait_until 5 has_spoken_of_keys "$1" || return 1
-    grep -o 'keys API is served on .*' "$1/discovery/log" | grep -o -m 1 '127\.0\.0\.1:[0-9]*' | head -n 1
+    grep -o 'serving the etcd API on .*' "$1/discovery/log" | grep -o -m 1 '127\.0\.0\.1:[0-9]*' | head -n 1
 }

@@ -65,7 +65,7 @@ class Machines:
         # A busy emulated machine can miss the handshake's limit. Nothing was sent then.
         for _ in range(3 if self.is_virtual and words[0] == "update" else 0):
             done = run(*command, check=False)
-            if "no host answers" not in done.stderr:
+            if "no endpoint is reachable" not in done.stderr:
                 expect(done.returncode == 0 or not check, done.stdout + done.stderr)
                 return done
         return run(*command, check=check)

@@ -253,7 +253,12 @@ package struct Certainty: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
             "Retry if the response is lost. The write is still applied only once."))
-    package var once = false
+    package var exactlyOnce = false
+
+    /// A hidden alias of `--exactly-once`.
+    @Flag(name: .customLong("once"), help: .hidden) package var onceAlias = false
+
+    package var once: Bool { exactlyOnce || onceAlias }
 
     package init() {}
 }

@@ -7,7 +7,7 @@ internal import Roff
 /// declares each setting once.
 struct ConfigArguments {
     static let folder = "/etc/martlet"
-    private static let excluded: Set = ["config", "help", "version"]
+    private static let excluded: Set = ["config", "help", "version", "generate-man-pages"]
 
     private var path = ""
     private var entries: [ConfigFile.Entry] = []
@@ -65,7 +65,8 @@ struct ConfigArguments {
     private static func flags(
         of command: any ParsableCommand.Type
     ) -> [(key: ConfigFile.Key, isSwitch: Bool)] {
-        Roff.arguments(of: Roff.table(command._dumpHelp())).flatMap { argument in
+        // Hidden flags are keys too, so that aliases work in config files.
+        (Roff.table(command._dumpHelp())["arguments"]?.items ?? []).flatMap { argument in
             let repeats = argument["isRepeating"]?.isTrue == true
             return Roff.names(argument).filter { $0.kind == "long" && !excluded.contains($0.name) }
                 .map { (ConfigFile.Key($0.name, repeats: repeats), Roff.kind(argument) == "flag") }

@@ -115,7 +115,7 @@ struct Persistence {
     var released: UInt64?
     /// Everything up to here is durable.
     var durable = LogIndex.zero
-    /// The same as a number of the journal's, which never falls.
+    /// The same as a number of the WAL's, which never falls.
     var durableGroup: UInt64 = 0
     var wantedHardState: HardState?
     var savingHardState: HardState?
@@ -339,7 +339,7 @@ extension Store {
         checkJournalInvariants()
     }
 
-    /// What the journal holds, and what is on its way there.
+    /// What the WAL holds, and what is on its way there.
     private mutating func checkJournalInvariants() {
         let newest = persistence.inFlight?.group ?? persistence.durableGroup
         precondition(newest == journal.lastGroup, "what was written is durable, or on its way")

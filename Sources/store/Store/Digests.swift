@@ -219,8 +219,8 @@ extension Store {
         case nil where verdict.isSplit:
             raise(
                 .corrupt, 0,
-                "members hold different data, and no majority agrees, so that nobody can tell who "
-                    + "is right; compare them by 'martlet store digest'")
+                "members have different data and no majority agrees; compare them with 'martlet "
+                    + "store digest'")
         case nil: break
         }
         precondition(digests.round == nil, "a verdict ends its round")
@@ -243,16 +243,16 @@ extension Store {
             clear(.digestUnchecked, id)
             raise(
                 .corrupt, id,
-                "\(name(of: member)) holds other data than the majority at entry \(index); it "
-                    + "serves nobody and gets a fresh copy")
+                "data of \(name(of: member)) differs from the majority at index \(index); it "
+                    + "stops serving requests until it is repaired from a snapshot")
         case .unknown:
             let since = digests.lastCompared(member, at: now)
             guard now.since(since) >= Limits.digestUnchecked else { return }
             raise(
                 .digestUnchecked, id,
-                "\(name(of: member)) could not be compared with the others for more than "
-                    + "\(Limits.digestUnchecked.nanoseconds / 60_000_000_000) minutes; see "
-                    + "whether it runs")
+                "\(name(of: member)) has not passed a consistency check for more than "
+                    + "\(Limits.digestUnchecked.nanoseconds / 60_000_000_000) minutes; check that "
+                    + "it is running")
         }
     }
 

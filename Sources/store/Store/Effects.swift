@@ -129,7 +129,7 @@ package enum LogJob {
 /// What is kept beside the log in two alternating slots.
 package struct Slots: Equatable, Sendable {
     package var hardState: HardState
-    /// The journal's group that was durable when the slots were written.
+    /// The WAL's group that was durable when the slots were written.
     package var durableGroup: UInt64
 
     package init(hardState: HardState, durableGroup: UInt64) {

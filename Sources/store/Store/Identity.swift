@@ -153,7 +153,7 @@ package struct Recovered {
     package var hardState: HardState
     /// The state of the last checkpoint.
     package var tables: any Tables
-    /// The log's life, where it is not the journal's own: when a recording is done again.
+    /// The log's life, where it is not the WAL's own: when a recording is done again.
     package var life: UInt64?
 
     package init(
@@ -180,7 +180,7 @@ package struct Recovered {
         return HardState(term: Term(rawValue: last.term), vote: nil)
     }
 
-    /// The log that Raft goes on from: what the journal has without a gap up to its end, if that
+    /// The log that Raft goes on from: what the WAL has without a gap up to its end, if that
     /// reaches the checkpoint; else nothing above the checkpoint. Where it has another entry at the
     /// checkpoint's index it is older than the checkpoint, which came from another member, and void.
     func log(above state: MVCC) -> (mark: SnapshotMark, entries: [Entry]) {

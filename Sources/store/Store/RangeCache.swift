@@ -7,7 +7,7 @@ internal import Wire
 /// Picture a clerk who is asked for the same lists all day. Once he has copied out a page as often as a copy is
 /// worth, he keeps one, and hands that out for as long as nothing on it changes.
 ///
-/// The pages are the districts in which keys are counted. Nobody is told of writes: who reads looks whether there
+/// The pages are the buckets in which keys are counted. Nobody is told of writes: who reads looks whether there
 /// was one on the page since it was last known to be right.
 struct RangeCache {
     struct Page {
@@ -94,7 +94,7 @@ struct RangeCache {
     private(set) var byteCount = 0
     private var clock: UInt64 = 0
 
-    /// The place of a district's page, which is begun when there is none. Pairs that changed are gone from it.
+    /// The place of a bucket's page, which is begun when there is none. Pairs that changed are gone from it.
     mutating func place(of district: KeyRange, _ state: MVCC) -> Int {
         var place = pages.partition { $0.range.lower.span.compared(to: district.lower.span) >= 0 }
         if place < pages.count, pages[place].range == district {

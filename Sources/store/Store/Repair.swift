@@ -79,8 +79,8 @@ extension Store {
         guard let alarm = alarm(.corrupt, member.rawValue) else {
             return raise(
                 .corrupt, member.rawValue,
-                "\(name(of: member)) found damage in its state; it serves nobody and gets a "
-                    + "fresh copy")
+                "\(name(of: member)) detected corruption in its database; it stops serving "
+                    + "requests until it is repaired from a snapshot")
         }
         guard checkpointing.durable > request.applied, checkpointing.durable >= alarm.index else {
             if appliedIndex.rawValue <= request.applied { digests.isWanted = true }

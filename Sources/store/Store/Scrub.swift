@@ -249,8 +249,8 @@ extension Store {
         guard raft.role == .leader else { return }
         raise(
             .corrupt, identity.member.rawValue,
-            "\(name(of: identity.member)) has damage in its state (\(words)), and there is no other "
-                + "member to mend it from: restore a backup with 'martlet store restore'")
+            "\(name(of: identity.member)) has a corrupt database (\(words)) and no other member "
+                + "to repair it from: restore a backup with 'martlet store restore'")
     }
 
     mutating func scrub(_ call: Call, _ body: Bytes) throws(Refusal) {

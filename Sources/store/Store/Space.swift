@@ -50,7 +50,7 @@ extension Store {
         precondition(!isOn || shortages.count > 0, "an alarm that stands is known")
         if limit > 0, used >= limit, !isOn {
             ask(
-                .quota, "it holds \(used >> 10) KiB of state, and its quota is \(limit >> 10) KiB",
+                .quota, "its database uses \(used >> 10) KiB, and its quota is \(limit >> 10) KiB",
                 used, limit)
         }
         // Without a quota there is nothing to be over.
@@ -68,8 +68,8 @@ extension Store {
         if available < floor, !hasAlarm(.disk) {
             ask(
                 .disk,
-                "its disk has \(available >> 10) KiB left, and \(floor >> 10) KiB are needed; it "
-                    + "holds \(used >> 10) KiB of state", used, limit)
+                "its disk has \(available >> 10) KiB free, but \(floor >> 10) KiB are required; "
+                    + "its database uses \(used >> 10) KiB", used, limit)
         }
         guard hasAlarm(.disk), available >= floor + floor / 10, used < limit / 10 * 9 else {
             return

@@ -113,7 +113,7 @@ package struct Store {
     /// A member that goes on from what its disk holds.
     ///
     /// - Parameters:
-    ///   - recovered: what the journal, the slots and the checkpoint gave.
+    ///   - recovered: what the WAL, the slots and the checkpoint gave.
     ///   - incarnation: different at every start of every member; names the commands taken here.
     package init(
         identity: Identity, settings: Settings, recovered: Recovered, incarnation: UInt64,

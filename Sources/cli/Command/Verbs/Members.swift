@@ -22,7 +22,7 @@ package struct MemberAddVerb: Verb {
     package static let examples = [
         Example(
             "Add a fourth member",
-            "martlet store member add d --peer 10.0.0.4:4402 --client 10.0.0.4:4401")
+            "martlet store member add d --peer 10.0.0.4:2380 --client 10.0.0.4:2390")
     ]
     package static var configuration: CommandConfiguration {
         entry(

@@ -6,13 +6,13 @@ internal import Wire
 
 package struct MirrorVerb: Verb {
     package static let examples = [
-        Example("Mirror all keys to another cluster", "martlet store mirror --to 10.0.0.9:2379"),
+        Example("Mirror all keys to another cluster", "martlet store mirror --to 10.0.0.9:2390"),
         Example(
             "Copy one prefix to another and exit",
-            "martlet store mirror --to 10.0.0.9:2379 --prefix app/ --dest-prefix copy/ --once"),
+            "martlet store mirror --to 10.0.0.9:2390 --prefix app/ --dest-prefix copy/ --once"),
         Example(
             "Resume from a state file after a restart",
-            "martlet store mirror --to 10.0.0.9:2379 --state /var/lib/mirror/revision"),
+            "martlet store mirror --to 10.0.0.9:2390 --state /var/lib/mirror/revision"),
     ]
     package static var configuration: CommandConfiguration {
         entry(

@@ -83,12 +83,12 @@ package struct TemplateRenderVerb: Verb {
 
     package func perform(_ session: Session) throws(Complaint) {
         let order: Order
-        do throws(Order.Mistakes) {
+        do {
             order = try Order(loading: file)
         } catch {
             throw .failed(error.lines.joined(separator: "\nmartlet: "))
         }
-        do throws(OrderFault) {
+        do {
             let template = try order.readTemplate()
             let new = try filled(template, order, session)
             let old = try order.current()
