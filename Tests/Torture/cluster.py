@@ -80,7 +80,7 @@ class Space:
              "ip link set lo up && echo ready && exec cat"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         if self.process.stdout.readline() != b"ready\n":
-            raise OSError("namespaces cannot be made here")
+            raise OSError("cannot create namespaces")
         self.enter = ["nsenter", f"--net=/proc/{self.process.pid}/ns/net",
                       f"--mount=/proc/{self.process.pid}/ns/mnt"]
 
@@ -153,7 +153,7 @@ class Member:
         if code is None or self.forgiven:
             return False
         if code < 0 or code > 1:
-            raise Trouble(f"member {self.name} ended with code {code}; see {self.name}.log")
+            raise Trouble(f"member {self.name} exited with code {code}; see {self.name}.log")
         return True
 
 
@@ -258,7 +258,7 @@ class Cluster:
         """Starts whoever is down."""
         for member in self.members:
             if member.fell() and not may_fall:
-                raise Trouble(f"member {member.name} gave up by itself; see {member.name}.log")
+                raise Trouble(f"member {member.name} exited unexpectedly; see {member.name}.log")
             if member.process.poll() is not None:
                 member.start()
 
@@ -277,7 +277,7 @@ class Cluster:
         deadline = time.monotonic() + patience
         while not holds():
             if time.monotonic() > deadline:
-                raise Trouble(f"not within {patience} s: {what}")
+                raise Trouble(f"timed out after {patience} s waiting for {what}")
             self.halt.wait(0.1)
 
     def accepts(self, member):
@@ -299,9 +299,9 @@ class Cluster:
             found["digests"] = {status.digest for status in statuses}
             return True
 
-        self.until("all members are at the same place", same)
+        self.until("all members to reach the same index", same)
         if len(found["digests"]) != 1:
-            raise Trouble("members at the same place have different digests")
+            raise Trouble("members at the same index have different digests")
 
     def stop(self):
         """In order; whoever does not end so did wrong."""
@@ -312,7 +312,7 @@ class Cluster:
             try:
                 code = member.process.wait(LIMIT)
             except subprocess.TimeoutExpired:
-                raise Trouble(f"member {member.name} does not stop") from None
+                raise Trouble(f"member {member.name} did not stop") from None
             if code:
                 raise Trouble(f"member {member.name} stopped with code {code}")
 

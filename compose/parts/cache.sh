@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Folders that are slow to build, kept under a hash of their inputs. Checkouts that set
-# MARTLET_CACHE to the same folder share them.
+# Caches directories that are slow to build, keyed by a hash of their inputs. Checkouts that set
+# MARTLET_CACHE to the same directory share them.
 
 cache=$(realpath -m "${MARTLET_CACHE:-$state/cache}")
 

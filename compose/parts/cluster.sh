@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# A cluster of store members on loopback as plain processes, in one folder:
-#   FOLDER/token            the name of this cluster, made once
-#   FOLDER/m1/data          what the member keeps
-#   FOLDER/m1/log           what it says
+# A cluster of store members on loopback as plain processes, in one directory:
+#   FOLDER/token            the cluster token, generated once
+#   FOLDER/m1/data          the member's data directory
+#   FOLDER/m1/log           its log
 #   FOLDER/m1/pid           its supervisor: process id and start time
-#   FOLDER/m1/member        the member itself: the same
-#   FOLDER/m1/binary        the checksum of the program it runs
-# Used by compose/up and, through with-cluster, by the demonstration and tests.
+#   FOLDER/m1/member        the member: process id and start time
+#   FOLDER/m1/binary        the checksum of the binary it runs
+# Used by compose/up and, through with-cluster, by compose/demo and tests.
 
 readonly leader_limit=30 orderly_stop_limit=35
 
@@ -34,7 +34,7 @@ client_addresses() {
 socket_path() {
     local path=$1/m$2/store.sock
     ((${#path} <= 100)) ||
-        fail "'$path' is too long for a unix socket (100 bytes). Set MARTLET_STATE to a shorter folder."
+        fail "'$path' is too long for a unix socket (100 bytes). Set MARTLET_STATE to a shorter path."
     printf '%s\n' "$path"
 }
 
@@ -71,12 +71,12 @@ runs_current_binary() {
 
 port_answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# Says which port is taken before a member does so in its log.
+# Reports a port conflict here, so that the user need not find it in the member's log.
 require_free_ports() {
     local i=$1 port
     for port in "$(client_port "$i" "$2")" "$(peer_port "$i" "$2")"; do
         ! port_answers "$port" || fail "cannot start member 'm$i': port $port on 127.0.0.1 is in" \
-            "use by another program. Stop it ('ss -ltnp sport = :$port' names it) or set MARTLET_PORT."
+            "use by another program. Stop it ('ss -ltnp sport = :$port' shows it) or set MARTLET_PORT."
     done
 }
 
@@ -96,27 +96,27 @@ start_process() {
 
 stop_process() { stop_supervised "$1/m$2" "member 'm$2'"; }
 
-# Ends what is kept running in folder $1; $2 is its name for people.
+# Stops the supervised process in directory $1; $2 is its name in messages.
 stop_supervised() {
     local place=$1 pid start
     { read -r pid start <"$place/pid"; } 2>/dev/null || return 0
     if is_process "$pid" "$start"; then
         kill -TERM "$pid"
         wait_until "$orderly_stop_limit" process_ended "$pid" "$start" ||
-            fail "$2 (process $pid) does not stop: see '$place/log'."
+            fail "$2 (process $pid) did not stop: see '$place/log'."
     fi
     rm -f "$place/pid" "$place/member" "$place/binary"
 }
 
 process_ended() { ! is_process "$@"; }
 
-# Waits until the cluster has a leader; shows what its members say when it gets none.
+# Waits until the cluster has a leader; on timeout, prints each member's last log line.
 await_leader() {
     local folder=$1 port=$2 i
     MARTLET_HOST=$(client_addresses "$port") timeout "$leader_limit" "$binaries/martlet" status --wait >/dev/null 2>&1 &&
         return
     for i in 1 2 3; do
-        say "m$i: $(tail -n 1 "$folder/m$i/log" 2>/dev/null || echo 'has not said anything')"
+        say "m$i: $(tail -n 1 "$folder/m$i/log" 2>/dev/null || echo 'no log output')"
     done
     return 1
 }

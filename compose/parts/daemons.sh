@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The other daemons beside the members of compose/up, kept running as they are: by the user's systemd, or by
-# a supervisor. FOLDER/NAME holds what a member's folder does.
+# Runs the other daemons of compose/up like the store members: under the systemd user manager, or under
+# parts/supervise. FOLDER/NAME has the same files as a member's directory.
 
 up_unit() { echo "martlet-$1-up.service"; }
 
@@ -18,11 +18,11 @@ start_daemon() {
     local folder=$1 name=$2 kind=$3 place=$1/$2
     shift 3
     local command=("$binaries/martlet-$name" "$@")
-    # Beside the systemd that it gives orders to.
+    # The scheduler must run next to the systemd that it controls.
     [[ $name != scheduler || $kind == unit ]] || ! has_node "$folder" ||
         command=(env "MARTLET_RIG=$folder/rig" "$root/compose/rig" visit n1 "martlet-$name" "$@")
     mkdir -p "$place"
-    # What it said before is of no use to whoever waits for its first words.
+    # Rotate the log, so that waiting for a startup line does not match an old one.
     [[ ! -f $place/log ]] || mv "$place/log" "$place/log.old"
     checksum "$binaries/martlet-$name" >"$place/binary"
     if [[ $kind == unit ]]; then
@@ -31,7 +31,7 @@ start_daemon() {
             --property=Type=notify --property=WatchdogSec=10s --property=Restart=always \
             --property=RestartSec=500ms --property=RestartPreventExitStatus=2 \
             --property=StandardError="append:$place/log" -- "${command[@]}" ||
-            fail "the user manager refuses martlet-$name: see '$place/log'."
+            fail "the systemd user manager cannot start martlet-$name: see '$place/log'."
     else
         setsid "$root/compose/parts/supervise" "$place" "${command[@]}" </dev/null >>"$place/log" 2>&1 &
         wait_until 5 test -s "$place/member" || fail "cannot start martlet-$name: see '$place/log'."
@@ -55,19 +55,19 @@ start_scheduler() {
     local store=(--store "$(client_addresses "$2")") why
     if [[ $3 == unit ]] && ! has_node "$1" && [[ $EUID != 0 || ${MARTLET_UP:-} == host || -d $1/scheduler/units ]]; then
         start_daemon "$1" scheduler "$3" "${store[@]}" --user --data "$1/scheduler/units"
-        have podman || say "units run in your own systemd; containers need podman, which is not installed"
+        have podman || say "units run in your systemd user manager; containers need podman, which is not installed"
         return
     fi
     if [[ ${MARTLET_UP:-} == process ]]; then
-        why="MARTLET_UP says so"
+        why="MARTLET_UP=process is set"
     elif ((EUID != 0)); then
-        why="you have no systemd of your own, and a node with one needs root. Type 'sudo ./compose/up'."
+        why="you have no systemd user manager, and starting a node needs root. Run 'sudo ./compose/up'."
     elif ! (start_node "$1"); then
         why="its node did not start"
         stop_node "$1"
     else
         start_daemon "$1" scheduler process "${store[@]}" --machine n1
-        say "units run on the node n1: '$(rig_of "$1") exec n1 systemctl' looks inside"
+        say "units run on the node n1; to list them, run '$(rig_of "$1") exec n1 systemctl'"
         return
     fi
     say "martlet-scheduler runs no units and no containers here: $why"

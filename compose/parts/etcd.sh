@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Debian's own etcd, for tests beside the real one: unpacked and not installed, so that no service of it starts.
+# Debian's etcd, for comparison tests. The packages are unpacked, not installed, so that no etcd service starts.
 
 # Sets $etcd, the folder of its programs; fails when they cannot be had.
 find_etcd() {
@@ -53,9 +53,9 @@ find_benchmark() {
     local log=$state/etcd-benchmark.log
     benchmark=$state/etcd-benchmark
     [[ ! -x $benchmark ]] || return 0
-    say "building etcd's own load tester; that takes some minutes, and 1.5 GB meanwhile"
+    say "building etcd's benchmark tool; this takes a few minutes and 1.5 GB of temporary disk space"
     build_benchmark "$state/etcd-build" "$benchmark" >"$log" 2>&1 || {
-        say "cannot build etcd's own load tester: $(tail -n 1 "$log"). The whole text: '$log'."
+        say "cannot build etcd's benchmark tool: $(tail -n 1 "$log"). Full log: '$log'."
         return 1
     }
 }

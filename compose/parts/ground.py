@@ -27,10 +27,10 @@ def prepare(*programs):
     compared with is left out when that cannot be had."""
     for program in programs:
         if not os.access(os.path.join(BINARIES, program), os.X_OK):
-            sys.exit(f"{os.path.basename(sys.argv[0])}: {program} is missing. Type 'swift build -c release'.")
+            sys.exit(f"{os.path.basename(sys.argv[0])}: {program} is missing. Run 'swift build -c release'.")
     if importlib.util.find_spec("google") and importlib.util.find_spec("google.protobuf"):
         return
-    python = from_parts("""make_state; (install_packages figures) || say "going on without"
+    python = from_parts("""make_state; (install_packages figures) || say "continuing without the comparison tools"
                            find_python; echo $python""")
     os.execv(python, [python, os.path.abspath(sys.argv[0]), *sys.argv[1:]])
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Packages and toolchain: installs only what is missing, and says so.
+# Installs missing packages, finds the Swift toolchain, and builds the programs.
 
 # The names in the sections of compose/packages that are given.
 package_names() {
@@ -39,12 +39,12 @@ as_root() {
 
 # Installs the packages of the given sections that are missing.
 install_packages() {
-    have dpkg-query || fail "this is no Debian: 'dpkg-query' is missing. Debian 12 is needed."
+    have dpkg-query || fail "'dpkg-query' is missing. This script needs Debian 12."
     local missing
     mapfile -t missing < <(missing_packages "$@")
     ((${#missing[@]} == 0)) && return
     ((EUID == 0)) || have sudo ||
-        fail "packages are missing and there is neither root nor sudo. As root, type:" \
+        fail "cannot install missing packages without root or sudo. As root, run:" \
             "apt-get install ${missing[*]}"
     say "installing ${missing[*]}"
     # Package.swift looks at what is installed, and swift remembers what it said.
@@ -56,12 +56,12 @@ install_packages() {
         as_root systemctl --quiet mask docker-registry.service
     fi
     as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >"$log" 2>&1 && return
-    say "the package lists may be old: fetching them anew"
+    say "the package lists may be out of date: running 'apt-get update'"
     as_root "${apt[@]}" update >"$log" 2>&1 ||
-        fail "cannot fetch the package lists: $(tail -n 1 "$log"). The whole text: '$log'."
+        fail "cannot fetch the package lists: $(tail -n 1 "$log"). Full log: '$log'."
     mapfile -t missing < <(missing_packages "$@")
     as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >>"$log" 2>&1 ||
-        fail "cannot install ${missing[*]}: $(tail -n 1 "$log"). The whole text: '$log'."
+        fail "cannot install ${missing[*]}: $(tail -n 1 "$log"). Full log: '$log'."
 }
 
 # Puts a Swift 6 toolchain on PATH or says what to install.
@@ -73,15 +73,15 @@ find_swift() {
         done
     fi
     have swift || fail "no Swift toolchain found. Install Swift 6.2 or newer for Debian 12:" \
-        "get swiftly from https://www.swift.org/install/linux/ and type" \
-        "'swiftly install latest', then run this again."
+        "get swiftly from https://www.swift.org/install/linux/ and run" \
+        "'swiftly install latest', then try again."
     local version
     version=$(swift --version 2>/dev/null | grep -oE 'Swift version [0-9]+\.[0-9]+' | head -n 1)
     version=${version##* }
     local major=${version%%.*} minor=${version##*.}
     ((${major:-0} > 6 || (${major:-0} == 6 && ${minor:-0} >= 2))) ||
-        fail "'$(command -v swift)' is version '${version:-unknown}', 6.2 or newer is needed." \
-            "Type 'swiftly install latest' (https://www.swift.org/install/linux/)."
+        fail "'$(command -v swift)' is version '${version:-unknown}'; 6.2 or newer is required." \
+            "Run 'swiftly install latest' (https://www.swift.org/install/linux/)."
 }
 
 # Builds the programs for release and finds them. MARTLET_BINARIES names a build to use instead.
@@ -95,7 +95,7 @@ build_release() {
     say "building (release)"
     if ! (cd "$root" && swift build -c release >"$log" 2>&1); then
         grep -E 'error:' "$log" >&2 || tail -n 20 "$log" >&2
-        fail "the build failed. The whole text: '$log'."
+        fail "the build failed. Full log: '$log'."
     fi
     find_binaries
     say "built in $(seconds_since "$start")"
@@ -106,7 +106,7 @@ find_binaries() {
     binaries=${MARTLET_BINARIES:-$(cd "$root" && swift build -c release --show-bin-path)}
     local program
     for program in martlet-store martlet-discovery martlet-scheduler martlet; do
-        [[ -x $binaries/$program ]] || fail "'$binaries/$program' is missing. Type 'swift build -c release'."
+        [[ -x $binaries/$program ]] || fail "'$binaries/$program' is missing. Run 'swift build -c release'."
     done
 }
 
@@ -140,5 +140,5 @@ find_python() {
     local log=$state/python.log
     python=$state/python/bin/python
     install_python_packages python protobuf ||
-        fail "cannot install 'protobuf' from PyPI: $(tail -n 1 "$log"). The whole text: '$log'."
+        fail "cannot install 'protobuf' from PyPI: $(tail -n 1 "$log"). Full log: '$log'."
 }

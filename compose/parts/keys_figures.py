@@ -45,7 +45,7 @@ class Side:
                           for words in commands]
         deadline = time.monotonic() + 30
         while not self.answers():
-            assert time.monotonic() < deadline, f"{name} does not answer"
+            assert time.monotonic() < deadline, f"{name} does not respond"
             time.sleep(0.01)
 
     def answers(self):
@@ -126,7 +126,7 @@ def measure_waiters(both, count=5_000, rounds=10):
         cuts = statistics.quantiles(delays, n=100)
         memory = ", ".join(f"{resident(process):.0f}" for process in side.processes)
         waiters.close()
-        print(f"keys API, {count:,} wait for one key, {side.name:8} p50 {cuts[49]:6.1f}  p99 {cuts[98]:6.1f}  "
+        print(f"keys API, {count:,} long polls on one key, {side.name:8} p50 {cuts[49]:6.1f}  p99 {cuts[98]:6.1f}  "
               f"longest {max(delays):6.1f} ms; MiB resident {memory}", flush=True)
 
 

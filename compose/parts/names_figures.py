@@ -84,7 +84,7 @@ def measure(binaries, seconds, long):
             report(servers, questions, seconds)
             if long:
                 ask(house.port, questions, "-n", "10000")
-                print("names, after ten million questions to martlet:")
+                print("DNS, after ten million queries to martlet:")
                 report(servers, questions, seconds)
         finally:
             for _, _, process in servers[1:]:
@@ -102,5 +102,5 @@ def report(servers, questions, seconds):
             found[name].append((rate, lost, latency, (processor(process) - before) / rate / seconds * 1e6))
     for name, _, process in servers:
         rate, lost, latency, cost = sorted(found[name])[1]
-        print(f"names, {name}: {rate:,.0f} answers/s, {cost:.1f} µs of a core for each, {lost} lost, mean "
+        print(f"DNS, {name}: {rate:,.0f} responses/s, {cost:.1f} µs of CPU each, {lost} lost, mean "
               f"{latency:.0f} µs, {resident(process) / 1024:.1f} MiB", flush=True)

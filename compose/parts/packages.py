@@ -1,12 +1,12 @@
-"""Imports Debian's packages into a running cluster, kills members meanwhile, and compares.
+"""Import Debian's package records into a running cluster while killing members, then verify the result.
 
-What must hold in the end:
+At the end:
 - every package reads back byte for byte as it was imported;
-- a watcher that was started before saw every revision exactly once, in order, without a gap, and
-  what it saw last of each key is what is stored.
+- a watcher started before the import saw every revision exactly once, in order and without gaps, and
+  the last value it saw for each key is the stored value.
 
-A package of several versions counts once: the last stanza wins. Run by compose/demo, which starts
-the cluster and says where it is in the environment (see with-cluster).
+A package with several versions counts once: the last stanza wins. Run by compose/demo, which starts
+the cluster and passes its addresses in the environment (see with-cluster).
 """
 
 import argparse
@@ -66,7 +66,7 @@ class Demo:
     def kill(self, number, role):
         pid = self.process(number)
         os.kill(int(pid), signal.SIGKILL)
-        self.say(f"killed m{number} ({role}, process {pid}) with -9; its supervisor restarts it")
+        self.say(f"killed m{number} ({role}, process {pid}) with SIGKILL; its supervisor restarts it")
 
 
 def packages(count):
@@ -74,7 +74,7 @@ def packages(count):
     source = subprocess.run(["apt-cache", "dumpavail"], capture_output=True, check=True).stdout
     if not source.strip():
         source = pathlib.Path("/var/lib/dpkg/status").read_bytes()
-        print("apt has no package lists ('apt-get update' fetches them): taking the installed ones")
+        print("apt has no package lists ('apt-get update' fetches them): using the installed packages")
     found = {}
     for stanza in source.split(b"\n\n"):
         first = stanza.lstrip(b"\n").split(b"\n", 1)[0]
@@ -111,7 +111,7 @@ class Watcher(threading.Thread):
         # The first line says that the watch is in place, and at which revision.
         self.first = json.loads(self.child.stdout.readline())
         if self.first.get("type") != "created":
-            sys.exit(f"demo: the watch did not begin with its creation but with {self.first}")
+            sys.exit(f"demo: expected a 'created' event first on the watch, got {self.first}")
 
     def run(self):
         for line in self.child.stdout:
@@ -132,7 +132,7 @@ class Watcher(threading.Thread):
         if self.revisions and revision < self.revisions[-1]:
             self.faults.append(f"revision {revision} came after {self.revisions[-1]}")
         if event["type"] != "put":
-            self.faults.append(f"saw a {event['type']} of {key!r}; nobody deletes")
+            self.faults.append(f"unexpected {event['type']} event for {key!r}")
         self.pairs.add((key, revision))
         self.latest[key] = unfield(event, "value")
         if not self.revisions or revision != self.revisions[-1]:
@@ -198,11 +198,11 @@ def import_all(demo, wanted):
         code = importer.wait(PATIENCE)
     except subprocess.TimeoutExpired:
         importer.kill()
-        sys.exit(f"demo: the import did not end within {PATIENCE} s")
+        sys.exit(f"demo: the import did not finish within {PATIENCE} s")
     if code != 0:
-        sys.exit(f"demo: the import ended with code {code}")
+        sys.exit(f"demo: the import exited with code {code}")
     if not all(accident.happened for accident in accidents):
-        sys.exit("demo: not every accident happened, so this proves nothing")
+        sys.exit("demo: the import finished without both kills, so the run is invalid")
 
 
 def exported(demo):
@@ -215,9 +215,9 @@ def differences(name, have, wanted):
     lost = [key for key in wanted if key not in have]
     foreign = [key for key in have if key not in wanted]
     other = [key for key in wanted if key in have and have[key] != wanted[key]]
-    for what, keys in (("lacks", lost), ("has besides", foreign), ("has otherwise", other)):
+    for what, keys in (("missing", lost), ("unexpected", foreign), ("different", other)):
         if keys:
-            yield f"{name} {what} {len(keys)} keys, the first is {keys[0]!r}"
+            yield f"{name}: {len(keys)} {what} keys, the first is {keys[0]!r}"
 
 
 def single_reads(demo, wanted):
@@ -227,7 +227,7 @@ def single_reads(demo, wanted):
         for key in chosen:
             line = json.loads(demo.call("store", "get", key.decode(), "--json", host=host))
             if unfield(line, "value") != wanted[key]:
-                yield f"m{number} reads {key!r} otherwise"
+                yield f"m{number} returned a different value for {key!r}"
 
 
 def main():
@@ -237,7 +237,7 @@ def main():
     demo = Demo(os.environ)
     wanted = packages(flags.count)
     size = sum(map(len, wanted.values())) / 1e6
-    demo.say(f"{len(wanted)} packages, {size:.1f} MB, go in through 'martlet store import'")
+    demo.say(f"importing {len(wanted)} packages ({size:.1f} MB) with 'martlet store import'")
     watcher = Watcher(demo)
     watcher.start()
     import_all(demo, wanted)
@@ -254,7 +254,7 @@ def main():
     watcher.child.kill()
     for fault in faults[:20]:
         print("demo:", fault)
-    demo.say("nothing was lost" if not faults else f"{len(faults)} faults")
+    demo.say("nothing was lost" if not faults else f"{len(faults)} errors")
     sys.exit(1 if faults else 0)
 
 

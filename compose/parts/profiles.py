@@ -17,7 +17,7 @@ def watching(*words):
     with subprocess.Popen(["perf", *words, "--", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE,
                           stdout=subprocess.PIPE) as perf:
         if not perf.stdout.readline():
-            raise Failure("perf cannot watch this machine; it takes root, and a kernel with tracepoints")
+            raise Failure("cannot run perf; it needs root and a kernel with tracepoints")
         yield
 
 
@@ -34,7 +34,7 @@ def tell_profile(store, load):
         row = load()
     with open(file) as lines:
         counts = [int(line.split(",")[0]) for line in lines if "sys_enter" in line]
-    print("  system calls for 1,000:", ", ".join(
+    print("  system calls per 1,000 operations:", ", ".join(
         f"{call} {1000 * count / row['ops']:.1f}" for call, count in zip(["all", *CALLS], counts) if count), flush=True)
 
 

@@ -171,7 +171,7 @@ def main() -> int:
     try:
         with serving(flags.address, flags.folder) as process:
             print(f"{flags.address}/{REPOSITORY}:{TAG} {push(flags.address)}", flush=True)
-            raise RegistryError(f"docker-registry ended with code {process.wait()}")
+            raise RegistryError(f"docker-registry exited with code {process.wait()}")
     except KeyboardInterrupt:
         return 0
     except (RegistryError, OSError) as error:

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs stages and sums up their results, for compose/check and compose/soak.
-# The caller sets $stages, the folder of the stages, and $results, the folder for their logs.
+# The caller sets $stages, the directory of the stages, and $results, the directory for their logs.
 #
 # A stage is one program, NN-NAME: exit code 0 is passed, 77 skipped, anything else failed. It may
 # count its own tests with `tally` of stage.sh; a stage that does not counts as one test.
@@ -20,7 +20,7 @@ select_stages() {
     local name file
     for name in "$@"; do
         stage_names | grep -xF -- "$name" >/dev/null ||
-            misuse "there is no stage '$name'. Type 'compose/${0##*/} --help'."
+            misuse "unknown stage '$name'. Run 'compose/${0##*/} --help'."
     done
     selected=()
     for file in "$stages"/*; do
@@ -60,7 +60,7 @@ count_stage() {
     local code=$1 log=$2
     cat "$MARTLET_TALLY"
     if ((code != 0 && code != skipped)); then
-        grep -qE '^failed [1-9]' "$MARTLET_TALLY" || echo "failed 1 it ended with code $code; see '$log'"
+        grep -qE '^failed [1-9]' "$MARTLET_TALLY" || echo "failed 1 exited with code $code; see '$log'"
     elif ! grep -qE '^[a-z]+ [1-9]' "$MARTLET_TALLY"; then
         ((code == 0)) && echo "passed 1" || echo "skipped 1 $(tail -n 1 "$log" | sed 's/^[^ ]* skipped: //')"
     fi
@@ -77,7 +77,7 @@ end_run() {
     local file name counts code=0
     for file in "${selected[@]}"; do
         name=$(stage_name "$file") counts=$MARTLET_RUN/$name.counts
-        [[ -f $counts ]] || echo "failed 1 it did not run" >"$counts"
+        [[ -f $counts ]] || echo "failed 1 did not run" >"$counts"
         sed -nE "s/^(failed|skipped) [0-9]+ ?/\1: $name: /p" "$counts"
         stage_passed "$file" || code=$failed
     done

@@ -25,7 +25,7 @@ repeatable() {
     local seed hash count=0
     while read -r seed hash; do
         [[ $("$simulate" --pace "$2" --seed "$seed" --hash) == "$seed $hash" ]] || {
-            echo "seed $seed gave another trace the second time"
+            echo "seed $seed gave a different trace on the second run"
             echo "replay: martlet-simulate --pace $2 --seed $seed --hash    # not always $hash"
             return 1
         }
@@ -39,7 +39,7 @@ has_hours() {
     local hours=$1 seconds
     shift
     seconds=$(sed -n 's/.* \([0-9]*\) simulated seconds, .*/\1/p' "$@" | awk '{ total += $1 } END { print int(total) }')
-    echo "$((seconds / 3600)) simulated hours; $hours are wanted"
+    echo "$((seconds / 3600)) simulated hours; $hours required"
     ((seconds >= hours * 3600))
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What every stage of compose/check begins with.
+# Helpers that every stage of compose/check sources first.
 
 # shellcheck source-path=SCRIPTDIR source=talk.sh
 source "$(dirname "${BASH_SOURCE[0]}")/talk.sh"
@@ -36,7 +36,7 @@ counted() {
     local code=0 start
     start=$(uptime_now)
     "$@" | tee "$work/output" || code=$?
-    say "that took $(seconds_since "$start")"
+    say "took $(seconds_since "$start")"
     local result word
     for result in ok:passed FAILED:failed skipped:skipped; do
         word=${result%%:*}

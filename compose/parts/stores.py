@@ -89,7 +89,7 @@ class Members:
         row = json.loads(done.stdout or "{}")
         lost_a_member = "--metrics" in words and "syncs_per_1000" not in row
         if not row or row.get("ops") == 0 or lost_a_member:
-            raise Failure(f"{self.name} did not bear the load '{shape}': {done.stderr.strip()}")
+            raise Failure(f"{self.name} failed under the workload '{shape}': {done.stderr.strip()}")
         return row
 
     def papers(self, place):
@@ -111,7 +111,7 @@ class Members:
         used = [seconds_used(self.members)]
         while len(used) < 4 or used[-1] - used[-4] > 0.1 * len(self.members):
             if len(used) > 600:
-                raise Failure(f"{self.name} does not come to rest")
+                raise Failure(f"{self.name} did not become idle")
             time.sleep(1)
             used.append(seconds_used(self.members))
         return used[-1]
@@ -171,7 +171,7 @@ class Members:
         deadline = time.monotonic() + 600
         while not self.reads(self.clients[place]):
             if self.members[place].poll() is not None or time.monotonic() > deadline:
-                raise Failure(f"{self.name} does not come back")
+                raise Failure(f"{self.name} did not recover")
             time.sleep(0.002)
 
     def known_leader(self):
@@ -225,7 +225,7 @@ class Etcd(Members):
         for port in self.metrics:
             while not self.is_healthy(port):
                 if time.monotonic() > deadline:
-                    raise Failure("etcd does not begin")
+                    raise Failure("etcd did not start")
                 time.sleep(0.05)
 
     def ask(self, port, path, **question):
@@ -244,7 +244,7 @@ class Etcd(Members):
     def pairs(self, place, key, end):
         answer = self.ask(self.clients[place], "kv/range", key=spelled(key), range_end=spelled(end))
         if answer is None:
-            raise Failure("etcd does not tell what it holds")
+            raise Failure("cannot read the keys from etcd")
         return {base64.b64decode(pair["key"]): base64.b64decode(pair["value"]) for pair in answer.get("kvs", [])}
 
     def reads(self, port):
@@ -280,7 +280,7 @@ class Cluster(Members):
     def wait(self):
         done = self.martlet("status", "--wait")
         if done.returncode != 0:
-            raise Failure(f"our store does not begin: {done.stderr.decode().strip()}")
+            raise Failure(f"martlet-store did not start: {done.stderr.decode().strip()}")
 
     def start(self, place):
         listing = ",".join(f"m{i}=127.0.0.1:{peer}/127.0.0.1:{client}"
@@ -402,7 +402,7 @@ class Benchmarked:
         found = {name: re.search(pattern, done.stdout) for name, pattern in (
             ("rate", r"Requests/sec:\s+([\d.]+)"), ("p50_ms", r"\b50% in ([\d.]+)"), ("p99_ms", r"\b99% in ([\d.]+)"))}
         if not all(found.values()) or "Error distribution" in done.stdout:
-            raise Failure(f"etcd's own load tester failed: {done.stdout[-500:]}{done.stderr[-500:]}")
+            raise Failure(f"etcd's benchmark tool failed: {done.stdout[-500:]}{done.stderr[-500:]}")
         rate, *latencies = (float(each[1]) for each in found.values())
         return {"ops": count, "errors": 0,
                 "rate": rate, "p50_ms": 1000 * latencies[0], "p99_ms": 1000 * latencies[1],
@@ -444,7 +444,7 @@ class Floor:
         numbers = (words[words.index("--seconds") + 1], 1 if host else 3, connections, depth, *self.sizes[shape])
         done = subprocess.run([self.program, self.folder, *map(str, numbers)], capture_output=True, text=True)
         if done.returncode != 0:
-            raise Failure(f"the floor did not bear the load '{shape}': {done.stderr.strip() or 'no answer came'}")
+            raise Failure(f"the floor failed under the workload '{shape}': {done.stderr.strip() or 'no response'}")
         return json.loads(done.stdout) | {"errors": 0}
 
     def stop(self):

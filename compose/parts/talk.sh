@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# How the scripts of compose/ speak: progress on stderr, results on stdout, one line each.
-# Sourced first by every one of them; sets the repository's root and the ignored folder.
+# Output and process helpers for the scripts of compose/: progress goes to stderr, results to stdout.
+# Every script sources this first. Sets $root (the repository) and $state (the state directory).
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 state=${MARTLET_STATE:-$root/.martlet}
 
-# What the exit codes of these scripts mean; and of a member that must not be started again.
+# The exit codes of these scripts, and that of a member that must not be restarted.
 readonly failed=1 misused=2 skipped=77
 readonly dismissed=4
 
@@ -65,14 +65,14 @@ wait_until() {
     done
 }
 
-# Makes the ignored folder, with words for the two ways in which that fails.
+# Creates the state directory, and checks that it is writable and has enough free space.
 make_state() {
     mkdir -p "$state" 2>/dev/null ||
-        fail "cannot make '$state': no right to write there. Run as the owner of '$root'."
+        fail "cannot create '$state': permission denied. Run as the owner of '$root'."
     [[ -w $state ]] ||
-        fail "cannot write in '$state': it belongs to '$(stat -c %U "$state")'. Run as that user."
+        fail "cannot write to '$state': it belongs to '$(stat -c %U "$state")'. Run as that user."
     local free
     free=$(df --output=avail -k "$state" | tail -n 1)
     ((free >= 512 * 1024)) ||
-        fail "only $((free / 1024)) MB free on the disk of '$state', 512 MB are needed. Free some."
+        fail "only $((free / 1024)) MB free on the disk of '$state'; 512 MB are required."
 }

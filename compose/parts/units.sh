@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The members as units of the user's systemd: the same start and stop as plain processes.
+# Runs the store members as units of the systemd user manager, with the same interface as cluster.sh.
 
 unit_name() { printf 'martlet-store-m%s.service\n' "$1"; }
 
@@ -34,7 +34,7 @@ start_unit() {
         --property=Type=notify --property=WatchdogSec=10s --property=Restart=always \
         --property=RestartSec=500ms --property=RestartPreventExitStatus="2 4" \
         --property=TimeoutStartSec=5min --property=StandardError="append:$place/log" \
-        --no-block -- "${command[@]}" || fail "the user manager refuses member 'm$i'."
+        --no-block -- "${command[@]}" || fail "the systemd user manager cannot start member 'm$i'."
 }
 
 stop_unit() {

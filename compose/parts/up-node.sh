@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The rig node on which compose/up runs units for root. FOLDER is the folder of compose/up.
+# The rig node on which compose/up runs units for root. FOLDER is the state directory of compose/up.
 #
 # The node boots the image, so it has podman, and runs martlet-update and martlet-provision itself.
 # Its scheduler is started by compose/up in this host's network, where the store is.
@@ -22,13 +22,13 @@ start_node() {
     local folder=$1
     if node_rig "$folder" list >/dev/null 2>&1; then
         node_rig "$folder" exec n1 true 2>/dev/null || node_rig "$folder" start n1 || return
-        replace_programs "$folder" || say "the node may still run the old programs; './compose/down' removes it"
+        replace_programs "$folder" || say "the node may still run the old binaries; './compose/down' removes it"
         return 0
     fi
     if [[ ${MARTLET_UP:-} != host ]]; then
         say "starting a node for units; the first time, downloading Debian for it takes a few minutes"
         start_image_node "$folder" 2>"$folder/node.log" && return
-        say "no containers: $(tail -n 1 "$folder/node.log") (see '$folder/node.log')"
+        say "containers are not available: $(tail -n 1 "$folder/node.log") (see '$folder/node.log')"
         node_rig "$folder" down
     fi
     node_rig "$folder" up 1 "$binaries/martlet-scheduler"

@@ -55,7 +55,7 @@ await_vm_cluster() {
             shown=$now shown_at=$SECONDS
         fi
         ((SECONDS - begun < vm_health_limit)) ||
-            fail "the cluster is not healthy after $vm_health_limit s. Type" \
+            fail "the cluster is not healthy after $vm_health_limit s. Run" \
                 "'compose/vm exec n1 martlet provision status' or 'compose/vm console n1'."
         sleep 1
     done
@@ -64,7 +64,7 @@ await_vm_cluster() {
 up_vms() {
     ((EUID == 0)) || { have sudo && sudo -v; } || fail "--vm needs root or sudo, for the image and the network."
     if vms_are_up; then
-        has_own_vms || fail "compose/vm already runs other machines. Type 'compose/vm down' first."
+        has_own_vms || fail "compose/vm already runs other machines. Run 'compose/vm down' first."
     else
         MARTLET_BINARIES=$binaries "$root/compose/image" --fast --version 0.vm >/dev/null
         init_vm_cluster
