@@ -14,7 +14,7 @@ import Wire
         _ backends: [Backend], _ policy: Frontend.Policy = .roundRobin, perInstance: Int = 1_000
     ) -> Balancer {
         var balancer = Balancer(policy, perInstance: perInstance)
-        _ = balancer.offer(backends)
+        _ = balancer.setBackends(backends)
         return balancer
     }
 
@@ -49,15 +49,15 @@ import Wire
         #expect(Self.choices(&balancer, 6).filter { $0 == "b" }.count == 4)
         var equal = Self.balancer(["a", "b", "c"].map { Self.backend($0) }, .leastConnections)
         let choices = (0..<3).compactMap { _ in equal.choose(for: 0, at: .zero) }
-        equal.ended(choices[1].seat)
+        equal.ended(choices[1].backendID)
         #expect(equal.choose(for: 0, at: .zero) == choices[1])
     }
 
     @Test func aCallerStaysWithHisOwn() {
         let all = (0..<10).map { Self.backend("\($0)") }
         var balancer = Self.balancer(all, .consistentHash)
-        var chance = Chance(seed: 1, name: "callers")
-        let callers = (0..<2_000).map { _ in chance.next() }
+        var generator = SeededGenerator(seed: 1, name: "callers")
+        let callers = (0..<2_000).map { _ in generator.next() }
         func choose() -> [String] {
             callers.map { balancer.choose(for: $0, at: .zero)!.backend.address }
         }
@@ -67,7 +67,7 @@ import Wire
             let share = before.count { $0 == "\(name)" }
             #expect((100...320).contains(share), "\(name) has \(share) of 2,000")
         }
-        _ = balancer.offer(Array(all.dropLast()))
+        _ = balancer.setBackends(Array(all.dropLast()))
         for (old, new) in zip(before, choose()) where old != "9" { #expect(old == new) }
     }
 
@@ -86,16 +86,16 @@ import Wire
     @Test func whoFailedIsPassedOverForAWhile() throws {
         var balancer = Self.balancer([Self.backend("a"), Self.backend("b")])
         let first = try Self.choose(&balancer)
-        balancer.failed(first.seat, at: .zero)
-        let second = balancer.choose(for: 0, besides: [first.seat], at: .zero)
+        balancer.failed(first.backendID, at: .zero)
+        let second = balancer.choose(for: 0, besides: [first.backendID], at: .zero)
         #expect(second?.backend.address == "b")
         #expect(Self.choices(&balancer, 3) == "bbb")
         let later = Instant.zero + Balance.Limits.aside
         #expect(Self.choices(&balancer, 2, at: later).contains("a"))
         // Again, and for twice as long.
-        balancer.failed(first.seat, at: later)
+        balancer.failed(first.backendID, at: later)
         #expect(Self.choices(&balancer, 3, at: later + Balance.Limits.aside) == "bbb")
-        balancer.answered(first.seat)
+        balancer.answered(first.backendID)
         #expect(Self.choices(&balancer, 2, at: later).contains("a"))
     }
 
@@ -103,7 +103,7 @@ import Wire
         var balancer = Self.balancer([Self.backend("a"), Self.backend("b")])
         for _ in 0..<2 {
             let choice = try Self.choose(&balancer)
-            balancer.failed(choice.seat, at: .zero)
+            balancer.failed(choice.backendID, at: .zero)
         }
         #expect(Self.choices(&balancer, 2).sorted() == ["a", "b"])
     }
@@ -112,9 +112,9 @@ import Wire
         var anew = Self.backend("a")
         var balancer = Self.balancer([anew, Self.backend("b")])
         let choice = try Self.choose(&balancer)
-        balancer.failed(choice.seat, at: .zero)
+        balancer.failed(choice.backendID, at: .zero)
         anew.since = 1
-        _ = balancer.offer([anew, Self.backend("b")])
+        _ = balancer.setBackends([anew, Self.backend("b")])
         #expect(Self.choices(&balancer, 2).sorted() == ["a", "b"])
     }
 
@@ -127,40 +127,40 @@ import Wire
     @Test func whoLeavesIsNamedWhileSomebodyIsThere() throws {
         var balancer = Self.balancer([Self.backend("a"), Self.backend("b"), Self.backend("c")])
         let choice = try Self.choose(&balancer)
-        #expect(balancer.offer([Self.backend("c")]) == [choice.seat])
-        #expect(balancer.offer([Self.backend("c")]) == [], "told once")
+        #expect(balancer.setBackends([Self.backend("c")]) == [choice.backendID])
+        #expect(balancer.setBackends([Self.backend("c")]) == [], "told once")
         #expect(Self.choices(&balancer, 2) == "cc")
         // He comes back, with his connection.
-        #expect(balancer.offer([Self.backend("a")]).count == 1)
+        #expect(balancer.setBackends([Self.backend("a")]).count == 1)
         #expect(balancer.connections.map(\.open) == [1])
-        balancer.ended(choice.seat)
-        #expect(balancer.offer([]) == [])
+        balancer.ended(choice.backendID)
+        #expect(balancer.setBackends([]) == [])
         #expect(balancer.isEmpty && balancer.choose(for: 0, at: .zero) == nil)
     }
 
     /// Whatever happens in whatever order: counts stay right, and who is chosen is offered.
     @Test func anyHistoryIsFine() {
-        var chance = Chance(seed: 7, name: "histories")
+        var generator = SeededGenerator(seed: 7, name: "histories")
         for policy in Frontend.Policy.allCases {
             var balancer = Balancer(policy)
             var open: [Int] = []
             var offered: [String] = []
             for step in 0..<3_000 {
                 let now = Instant.zero + .milliseconds(UInt64(step) * 20)
-                switch chance.below(10) {
+                switch generator.below(10) {
                 case 0:
-                    offered = (0..<6).map { "\($0)" }.filter { _ in chance.below(2) == 0 }
-                    _ = balancer.offer(offered.map { Self.backend($0) })
+                    offered = (0..<6).map { "\($0)" }.filter { _ in generator.below(2) == 0 }
+                    _ = balancer.setBackends(offered.map { Self.backend($0) })
                 case 1...6:
-                    let choice = balancer.choose(for: chance.next(), at: now)
+                    let choice = balancer.choose(for: generator.next(), at: now)
                     #expect((choice == nil) == offered.isEmpty)
                     guard let choice else { continue }
                     #expect(offered.contains(choice.backend.address))
-                    open.append(choice.seat)
+                    open.append(choice.backendID)
                 default:
                     guard !open.isEmpty else { continue }
-                    let seat = open.remove(at: Int(chance.below(UInt64(open.count))))
-                    if chance.below(3) == 0 {
+                    let seat = open.remove(at: Int(generator.below(UInt64(open.count))))
+                    if generator.below(3) == 0 {
                         balancer.failed(seat, at: now)
                     } else {
                         balancer.ended(seat)

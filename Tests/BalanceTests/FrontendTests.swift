@@ -12,8 +12,8 @@ import Wire
         #expect(route.policy == .leastConnections && route.transport == .tcp)
         #expect(route.isZoneFirst && route.sendsProxyHeader)
         #expect(route.connections == 5 && route.perInstance == 2)
-        #expect(route.patience == .seconds(2) && route.idle == .seconds(600))
-        #expect(route.answer == .seconds(30) && route.drain == .seconds(3_600))
+        #expect(route.connectTimeout == .seconds(2) && route.idle == .seconds(600))
+        #expect(route.responseTimeout == .seconds(30) && route.drain == .seconds(3_600))
     }
 
     @Test func answerIsAnAliasOfResponse() throws {
@@ -44,19 +44,20 @@ import Wire
         }
     }
 
-    private static func wish(_ value: String) -> RouteWish? {
-        RouteWish.of(
+    private static func wish(_ value: String) -> LabelRoute? {
+        LabelRoute.of(
             "web",
             [
                 Instance(service: "web"),
                 Instance(
-                    service: "web", labels: [ServiceLabel(name: RouteWish.label, value: value)]),
-                Instance(service: "web", labels: [ServiceLabel(name: RouteWish.label, value: "9")]),
+                    service: "web", labels: [ServiceLabel(name: LabelRoute.label, value: value)]),
+                Instance(
+                    service: "web", labels: [ServiceLabel(name: LabelRoute.label, value: "9")]),
             ])
     }
 
     @Test func aServiceMayAskForALoopbackAddress() throws {
-        #expect(RouteWish.of("web", [Instance(service: "web")]) == nil)
+        #expect(LabelRoute.of("web", [Instance(service: "web")]) == nil)
         for value in [
             "8080", "127.0.0.1:8080,policy=consistent-hash", "127.1.0.1:80", "[::1]:8080",
         ] {
@@ -80,14 +81,14 @@ import Wire
     }
 
     @Test func nonsenseIsRefusedAndNothingElse() {
-        var chance = Chance(seed: 3, name: "routes")
+        var generator = SeededGenerator(seed: 3, name: "routes")
         let words = [
             "web", "=", ",", "127.0.0.1", ":", "8080", "policy", "idle", "5s", "zone-first", "é",
             "[::1]", "-1", "transport", "udp", "99999999999999999999", "h", "\0",
         ]
         for _ in 0..<20_000 {
-            let text = (0..<chance.below(9)).map { _ in
-                words[Int(chance.below(UInt64(words.count)))]
+            let text = (0..<generator.below(9)).map { _ in
+                words[Int(generator.below(UInt64(words.count)))]
             }.joined()
             if let route = try? Frontend(text) { #expect(!route.address.isEmpty) }
             _ = Self.wish(text)

@@ -9,8 +9,8 @@ import Testing
 
     static func shortcut(
         _ terms: String, _ backends: [Backend] = [backend("10.0.0.1")]
-    ) throws -> Shortcut? {
-        Shortcut(try Frontend(of: "web", terms), backends, zone: nil)
+    ) throws -> KernelRoute? {
+        KernelRoute(try Frontend(of: "web", terms), backends, zone: nil)
     }
 
     /// The lines that follow the table's own.

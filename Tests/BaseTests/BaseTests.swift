@@ -18,10 +18,10 @@ import Testing
 
     /// However long a piece is, and wherever it begins.
     @Test func sumsOfAllLengths() {
-        var chance = Chance(seed: 3, name: "CRC32C")
-        let bytes = (0..<8_000).map { _ in UInt8(chance.below(256)) }
+        var generator = SeededGenerator(seed: 3, name: "CRC32C")
+        let bytes = (0..<8_000).map { _ in UInt8(generator.below(256)) }
         for length in Array(0..<450) + [3_071, 3_072, 3_263, 3_264, 6_150, 7_990] {
-            let start = Int(chance.below(9))
+            let start = Int(generator.below(9))
             let piece = Array(bytes[start..<(start + length)])
             var sum = UInt32.max
             for byte in piece {
@@ -47,20 +47,20 @@ import Testing
 
 @Suite struct ChanceTests {
     @Test func sameSeedAndNameRepeat() {
-        var first = Chance(seed: 7, name: "network")
-        var second = Chance(seed: 7, name: "network")
+        var first = SeededGenerator(seed: 7, name: "network")
+        var second = SeededGenerator(seed: 7, name: "network")
         #expect((0..<100).map { _ in first.next() } == (0..<100).map { _ in second.next() })
     }
 
     @Test func namesAreApart() {
-        var first = Chance(seed: 7, name: "network")
-        var second = Chance(seed: 7, name: "disk")
+        var first = SeededGenerator(seed: 7, name: "network")
+        var second = SeededGenerator(seed: 7, name: "disk")
         #expect(first.next() != second.next())
     }
 
     @Test func belowStaysBelow() {
-        var chance = Chance(seed: 1, name: "below")
-        #expect((0..<1000).allSatisfy { _ in chance.below(3) < 3 })
+        var generator = SeededGenerator(seed: 1, name: "below")
+        #expect((0..<1000).allSatisfy { _ in generator.below(3) < 3 })
     }
 }
 

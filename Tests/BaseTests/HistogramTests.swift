@@ -25,10 +25,10 @@ import Testing
     }
 
     @Test func nothingIsLost() {
-        var chance = Chance(seed: 3, name: "histogram")
+        var generator = SeededGenerator(seed: 3, name: "histogram")
         var values = Histogram()
         for _ in 0..<10_000 {
-            values.observe(Instant.Span(nanoseconds: chance.next() >> chance.below(64)))
+            values.observe(Instant.Span(nanoseconds: generator.next() >> generator.below(64)))
         }
         #expect(values.count == 10_000)
         #expect(values.counts.reduce(0, +) == 10_000)
@@ -38,9 +38,9 @@ import Testing
 
     /// What is read back is off by an eighth at most, from 8 ticks up to the largest bound.
     @Test func theErrorIsBounded() throws {
-        var chance = Chance(seed: 5, name: "error")
+        var generator = SeededGenerator(seed: 5, name: "error")
         for _ in 0..<20_000 {
-            let amount = 8_000 + chance.next() >> (30 + chance.below(20))
+            let amount = 8_000 + generator.next() >> (30 + generator.below(20))
             guard amount <= 32_768_000_000 else { continue }
             var values = Histogram()
             values.observe(Instant.Span(nanoseconds: amount))

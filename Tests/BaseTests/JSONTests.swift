@@ -54,15 +54,15 @@ import Testing
     @Test func fuzz() throws {
         let good = Array(
             #"{"key":"a\u00e9\n","value64":"/w==","n":[1,-2.5e3,true,null],"o":{"p":""}}"#.utf8)
-        var chance = Chance(seed: 1, name: "json")
+        var generator = SeededGenerator(seed: 1, name: "json")
         for _ in 0..<5_000 {
             var bytes = good
-            for _ in 0...chance.below(4) {
-                let at = Int(chance.below(UInt64(bytes.count)))
-                switch chance.below(3) {
-                case 0: bytes[at] = UInt8(chance.below(256))
+            for _ in 0...generator.below(4) {
+                let at = Int(generator.below(UInt64(bytes.count)))
+                switch generator.below(3) {
+                case 0: bytes[at] = UInt8(generator.below(256))
                 case 1: bytes.remove(at: at)
-                default: bytes.insert(good[Int(chance.below(UInt64(good.count)))], at: at)
+                default: bytes.insert(good[Int(generator.below(UInt64(good.count)))], at: at)
                 }
                 if bytes.isEmpty { break }
             }

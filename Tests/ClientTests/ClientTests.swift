@@ -7,7 +7,7 @@ import Wire
 @testable import Client
 
 @Suite struct ClientTests {
-    private let quick = Patience(timeout: .milliseconds(300), attempt: .milliseconds(40))
+    private let quick = CallPolicy(timeout: .milliseconds(300), attempt: .milliseconds(40))
 
     @Test func aCallIsAnswered() throws {
         let bench = Bench(members: 1)
@@ -55,7 +55,7 @@ import Wire
         let bench = Bench()
         bench.members[0].onRequest = { $0.hangUp() }
         bench.members[1].onRequest = { $0.serve() }
-        #expect(bench.put(Patience(mayRepeat: true)).isSuccess)
+        #expect(bench.put(CallPolicy(mayRepeat: true)).isSuccess)
     }
 
     @Test func afterAGoodbyeOnlyWhatWasNotLookedAtIsRepeated() {
@@ -199,7 +199,7 @@ import Wire
     @Test func tooManyCallsAreRefused() {
         let bench = Bench(members: 1)
         var refused = 0
-        var waiting: [Errand] = []
+        var waiting: [RetriedCall] = []
         let client = Client(
             on: bench.loop, [bench.members[0].address], software: "test/1", maximumCalls: 100)
         for _ in 0...100 {
@@ -220,7 +220,7 @@ import Wire
         let path = "/tmp/martlet-client-\(Loop.seed()).sock"
         let client = Client(on: loop, [.unix(path)], software: "test/1", seed: 7)
         var outcome: Result<PutResponse, ClientFailure>?
-        client.put(PutRequest(key: [1]), Patience(rounds: nil)) { outcome = $0 }
+        client.put(PutRequest(key: [1]), CallPolicy(rounds: nil)) { outcome = $0 }
         _ = loop.run(for: .milliseconds(60)) { false }
         let server = FakeMember(on: loop)
         server.onRequest = { $0.serve() }

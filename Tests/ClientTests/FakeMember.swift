@@ -99,11 +99,11 @@ final class Bench {
         #expect(held, "it did not happen within ten seconds")
     }
 
-    func put(_ patience: Patience = .init()) -> Result<PutResponse, ClientFailure> {
+    func put(_ patience: CallPolicy = .init()) -> Result<PutResponse, ClientFailure> {
         client.wait { self.client.put(PutRequest(key: [1], value: [2]), patience, then: $0) }
     }
 
-    func range(_ patience: Patience = .init()) -> Result<RangeResponse, ClientFailure> {
+    func range(_ patience: CallPolicy = .init()) -> Result<RangeResponse, ClientFailure> {
         client.wait { self.client.range(RangeRequest(key: [1]), patience, then: $0) }
     }
 

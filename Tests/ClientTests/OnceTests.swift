@@ -6,7 +6,7 @@ import Wire
 @testable import Client
 
 /// A fake store with sessions, which executes each sequence number once.
-private final class Kitchen {
+private final class FakeSessionStore {
     var done: [Int64: [UInt8]] = [:]
     var session: Int64?
     var opened = 0
@@ -46,9 +46,9 @@ private final class Kitchen {
 }
 
 @Suite struct OnceTests {
-    private func bench(_ count: Int = 2) -> (Bench, Kitchen) {
+    private func bench(_ count: Int = 2) -> (Bench, FakeSessionStore) {
         let bench = Bench(members: count)
-        let kitchen = Kitchen()
+        let kitchen = FakeSessionStore()
         for member in bench.members { member.onRequest = { kitchen.serve($0) } }
         bench.client.writeOnce()
         return (bench, kitchen)
@@ -156,7 +156,7 @@ private final class Kitchen {
 
     @Test func whatMayBeRepeatedNeedsNone() throws {
         let (bench, kitchen) = bench()
-        #expect(try bench.put(Patience(mayRepeat: true)).get().header?.revision == 9)
+        #expect(try bench.put(CallPolicy(mayRepeat: true)).get().header?.revision == 9)
         #expect(kitchen.opened == 0)
     }
 }
@@ -196,7 +196,7 @@ private final class Kitchen {
         bench.members[1].onRequest = { $0.answer(LockResponse(key: [1], token: 7)) }
         let outcome: Result<LockResponse, ClientFailure> = bench.client.wait {
             bench.client.lock(
-                LockRequest(name: [1], lease: 5), Patience(timeout: nil, rounds: nil), then: $0)
+                LockRequest(name: [1], lease: 5), CallPolicy(timeout: nil, rounds: nil), then: $0)
         }
         #expect(try outcome.get().token == 7)
     }
@@ -212,7 +212,7 @@ private final class Kitchen {
         for timeout in [Instant.Span.seconds(30), nil] {
             let outcome: Result<LockResponse, ClientFailure> = bench.client.wait {
                 bench.client.lock(
-                    LockRequest(name: [1], lease: 5), Patience(timeout: timeout), then: $0)
+                    LockRequest(name: [1], lease: 5), CallPolicy(timeout: timeout), then: $0)
             }
             #expect(outcome.isSuccess)
         }

@@ -23,7 +23,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
         var failure: ClientFailure?
         var watch: Watch?
 
-        init(_ bench: Bench, from revision: Int64 = 0, patience: Patience = .init()) {
+        init(_ bench: Bench, from revision: Int64 = 0, patience: CallPolicy = .init()) {
             watch = bench.client.watch(
                 WatchRequest(key: [1], startRevision: revision), patience,
                 onNotice: { [unowned self] in notices.append($0) },
@@ -131,7 +131,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
 
     @Test func aWatchThatNeverBeginsEndsInTime() {
         let bench = Bench(members: 1)
-        let listener = Listener(bench, patience: Patience(timeout: .milliseconds(50)))
+        let listener = Listener(bench, patience: CallPolicy(timeout: .milliseconds(50)))
         bench.run { listener.failure != nil }
         guard case .timedOut = listener.failure else {
             Issue.record("\(String(describing: listener.failure))")
@@ -144,7 +144,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
         bench.members[0].onRequest = {
             $0.part(WatchResponse(header: header(4), created: true))
         }
-        let listener = Listener(bench, patience: Patience(timeout: .milliseconds(50)))
+        let listener = Listener(bench, patience: CallPolicy(timeout: .milliseconds(50)))
         _ = bench.loop.run(for: .milliseconds(150)) { false }
         bench.members[0].requests[0].part(events(5))
         bench.run { listener.seen == [5] }
@@ -154,7 +154,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
 
 @Suite struct ScanTests {
     private func scan(
-        _ bench: Bench, _ request: RangeRequest, _ patience: Patience = .init()
+        _ bench: Bench, _ request: RangeRequest, _ patience: CallPolicy = .init()
     ) -> (keys: [UInt8], end: Result<RangeResponse, ClientFailure>) {
         var keys: [UInt8] = []
         let end: Result<RangeResponse, ClientFailure> = bench.client.wait { then in
@@ -192,7 +192,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
             request.part(RangeResponse(header: header(7), kvs: pairs(2)))
             request.answer(RangeResponse(header: header(7), count: 1))
         }
-        let patience = Patience(timeout: .milliseconds(400), attempt: .milliseconds(20))
+        let patience = CallPolicy(timeout: .milliseconds(400), attempt: .milliseconds(20))
         let (keys, end) = scan(bench, RangeRequest(key: [1], rangeEnd: [9]), patience)
         #expect(keys == [1, 2])
         #expect(end.isSuccess)
@@ -263,7 +263,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
     private let socket = Address.unix("/run/x")
 
     private func endpoints(_ addresses: [Address]) -> Endpoints {
-        Endpoints(addresses, chance: Chance(seed: 1, name: "test"))
+        Endpoints(addresses, generator: SeededGenerator(seed: 1, name: "test"))
     }
 
     @Test func theNearestComesFirst() {
@@ -320,15 +320,15 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
     }
 
     @Test func pausesDoubleUpToALimitAndDiffer() {
-        var chance = Chance(seed: 1, name: "test")
+        var generator = SeededGenerator(seed: 1, name: "test")
         for failures in 0..<40 {
-            let pause = Endpoints.pause(after: failures, &chance)
+            let pause = Endpoints.pause(after: failures, &generator)
             let whole = min(
                 Limits.longestPause.nanoseconds,
                 Limits.shortestPause.nanoseconds << UInt64(min(failures, 20)))
             #expect(pause.nanoseconds >= whole / 2 && pause.nanoseconds <= whole)
         }
-        let pauses = Set((0..<10).map { _ in Endpoints.pause(after: 9, &chance) })
+        let pauses = Set((0..<10).map { _ in Endpoints.pause(after: 9, &generator) })
         #expect(pauses.count > 5)
     }
 }

@@ -17,18 +17,18 @@ import Testing
 
     @Test func aSeedMakesTheSameWorldAgain() {
         let report = ClusterSimulation.run(options(4))
-        #expect(report.tally.accidents > 0 && report.tally.assignments > 0)
+        #expect(report.counters.faults > 0 && report.counters.assignments > 0)
         #expect(ClusterSimulation.run(options(4)) == report)
     }
 
     /// Whoever judges must see what is wrong. Some mistakes need a long time to show.
-    @Test(arguments: Planted.allCases) func mistakesAreFound(_ planted: Planted) {
+    @Test(arguments: InjectedBug.allCases) func mistakesAreFound(_ planted: InjectedBug) {
         let seed = (1...60 as ClosedRange<UInt64>).first { seed in
             var options = options(seed)
             options.duration = .seconds(120)
-            options.planted = planted
+            options.injectedBug = planted
             guard ClusterSimulation.run(options).violation != nil else { return false }
-            options.planted = nil
+            options.injectedBug = nil
             return ClusterSimulation.run(options).violation == nil
         }
         #expect(seed != nil)

@@ -10,8 +10,8 @@ import Testing
 /// `martlet cert` from the authority to a call that is made with what came of it.
 @Suite struct CertificateTests {
     /// A stage with an empty folder, which goes with everything in it.
-    private func inFolder(_ body: (Stage, String) throws -> Void) throws {
-        let stage = Stage()
+    private func inFolder(_ body: (CommandHarness, String) throws -> Void) throws {
+        let stage = CommandHarness()
         let folder = stage.folder + "/pki"
         defer {
             for name in files(folder) { unlink("\(folder)/\(name)") }
@@ -39,7 +39,7 @@ import Testing
         return facts.st_mode & 0o777
     }
 
-    private func run(_ stage: Stage, _ line: String) -> Int32 {
+    private func run(_ stage: CommandHarness, _ line: String) -> Int32 {
         stage.run(Shell.words(line), atHost: false)
     }
 
@@ -140,7 +140,7 @@ import Testing
             let text = try Descriptor.readAll(path: "\(folder)/ca.crl")
             let lists = try RevocationList.all(pem: text.span)
             for name in ["alice", "bob"] {
-                let found = try PaperFolder.certificates("\(folder)/client-\(name).crt")
+                let found = try CADirectory.certificates("\(folder)/client-\(name).crt")
                 #expect(lists[0].revokes(found[0]))
             }
         }
@@ -149,16 +149,16 @@ import Testing
     // MARK: Calls
 
     /// The fake store's door with what `martlet cert` has made.
-    private func secure(_ stage: Stage, _ folder: String) throws {
+    private func secure(_ stage: CommandHarness, _ folder: String) throws {
         #expect(run(stage, "cert ca \(folder)") == 0)
         #expect(run(stage, "cert member m1 --dir \(folder) --address 127.0.0.1") == 0)
         #expect(run(stage, "cert client alice --dir \(folder)") == 0)
-        let chain = try PaperFolder.certificates("\(folder)/member-m1.crt")
-        let authorities = try PaperFolder.certificates("\(folder)/ca.crt")
+        let chain = try CADirectory.certificates("\(folder)/member-m1.crt")
+        let authorities = try CADirectory.certificates("\(folder)/ca.crt")
         let text = try Descriptor.readAll(path: "\(folder)/member-m1.key")
         let key = try PrivateKey(pem: text.span)
-        let papers = try Papers(chain: chain, key: key)
-        let context = try Context(papers: papers, authorities: authorities)
+        let papers = try CertifiedKey(chain: chain, key: key)
+        let context = try TLSContext(certifiedKey: papers, authorities: authorities)
         stage.store.server.security = Security(Keyring(context), expecting: .user)
     }
 

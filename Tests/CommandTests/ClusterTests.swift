@@ -6,7 +6,7 @@ import Testing
 
 /// `martlet cluster init`, and the config file that it writes.
 @Suite struct ClusterTests {
-    private let stage = Stage()
+    private let stage = CommandHarness()
     private var folder: String { stage.folder + "/cluster" }
 
     private func initialize(_ more: [String] = [], in name: String = "cluster") -> Int32 {

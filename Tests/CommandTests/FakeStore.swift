@@ -20,14 +20,14 @@ final class FakeStore {
     ]
     var leader: UInt64 = 0xA
     /// The responses to successive member watches.
-    var rosters: [MemberListResponse] = []
+    var memberLists: [MemberListResponse] = []
     var alarms: [Alarm] = []
     /// What is refused, and how: looked at first.
     var refusal: ((Wire.Method, [UInt8]) -> WireError?)?
     private(set) var puts: [PutRequest] = []
     /// Callers that stand in line, oldest first.
-    private var standing: [(ask: Ask, key: [UInt8])] = []
-    private var observers: [Ask] = []
+    private var standing: [(ask: Call, key: [UInt8])] = []
+    private var observers: [Call] = []
     private var once: [Int64: [UInt8]] = [:]
     /// So many answers to ONCE get lost with their connections.
     var dropsOnce = 0
@@ -81,12 +81,12 @@ final class FakeStore {
                 connection.fail(stream, method, WireError(code: .cancelled))
             }
             connection.onFrame = { [unowned self] connection, header, body in
-                handle(Ask(connection: connection, header: header, body: body.array))
+                handle(Call(connection: connection, header: header, body: body.array))
             }
         }
     }
 
-    private struct Ask {
+    private struct Call {
         var connection: Connection
         var header: FrameHeader
         var body: [UInt8]
@@ -109,7 +109,7 @@ final class FakeStore {
         ResponseHeader(clusterID: cluster, memberID: 0xA, revision: revision, raftTerm: 3)
     }
 
-    private func handle(_ ask: Ask) {
+    private func handle(_ ask: Call) {
         if let error = refusal?(ask.header.method, ask.body) {
             ask.connection.fail(ask.header.stream, ask.header.method, error)
             return
@@ -149,7 +149,7 @@ final class FakeStore {
 
     // MARK: Keys
 
-    private func put(_ ask: Ask) {
+    private func put(_ ask: Call) {
         let request: PutRequest = ask.read()
         puts.append(request)
         let answer = put(request)
@@ -192,7 +192,7 @@ final class FakeStore {
         return end == [0] || candidate.lexicographicallyPrecedes(end)
     }
 
-    private func range(_ ask: Ask) {
+    private func range(_ ask: Call) {
         let request: RangeRequest = ask.read()
         guard request.revision <= revision else {
             let message = "revision \(request.revision) is not written yet"
@@ -264,7 +264,7 @@ final class FakeStore {
         return TxnResponse(header: head, succeeded: holds, responses: responses)
     }
 
-    private func compact(_ ask: Ask) {
+    private func compact(_ ask: Call) {
         let request: CompactRequest = ask.read()
         guard request.revision <= revision else {
             return ask.fail(.futureRevision, "revision \(request.revision) is not written yet")
@@ -311,7 +311,7 @@ final class FakeStore {
 
     // MARK: The tree
 
-    private func tree(_ ask: Ask) {
+    private func tree(_ ask: Call) {
         let request: TreeRequest = ask.read()
         guard var answer = tree?(request) else { return ask.fail(.unknownMethod, "no tree") }
         if request.chunked {
@@ -321,7 +321,7 @@ final class FakeStore {
         ask.send(.response, answer)
     }
 
-    private func watchTree(_ ask: Ask) {
+    private func watchTree(_ ask: Call) {
         ask.send(.stream, TreeResponse(index: 3, created: true))
         for event in treeEvents {
             ask.send(event.failure == nil ? .stream : .response, event)
@@ -330,7 +330,7 @@ final class FakeStore {
 
     // MARK: Watches
 
-    private func watch(_ ask: Ask) {
+    private func watch(_ ask: Call) {
         let request: WatchRequest = ask.read()
         guard request.startRevision == 0 || request.startRevision >= compacted else {
             return ask.fail(.compacted, "it was compacted", revision: compacted)
@@ -369,7 +369,7 @@ final class FakeStore {
 
     // MARK: Leases and members
 
-    private func lease(_ ask: Ask) {
+    private func lease(_ ask: Call) {
         switch ask.header.method {
         case .leaseGrant:
             let request: LeaseGrantRequest = ask.read()
@@ -401,7 +401,7 @@ final class FakeStore {
 
     // MARK: Locks and sessions
 
-    private func coordinate(_ ask: Ask) {
+    private func coordinate(_ ask: Call) {
         switch ask.header.method {
         case .lock:
             let request: LockRequest = ask.read()
@@ -416,7 +416,7 @@ final class FakeStore {
     }
 
     private func stand(
-        _ ask: Ask, _ name: [UInt8], _ lease: Int64, _ value: [UInt8], mayWait: Bool
+        _ ask: Call, _ name: [UInt8], _ lease: Int64, _ value: [UInt8], mayWait: Bool
     ) {
         let key = name + Array("/\(String(lease, radix: 16))".utf8)
         let isFree = line(name).isEmpty || line(name).first?.key == key
@@ -475,7 +475,7 @@ final class FakeStore {
     func isFree(_ name: String) -> Bool { line(Array(name.utf8)).isEmpty }
 
     private func cancelled(_ connection: Connection, _ stream: UInt32) -> Wire.Method {
-        let isAsked = { (ask: Ask) in
+        let isAsked = { (ask: Call) in
             ask.connection === connection && ask.header.stream == stream
         }
         let method = (standing.map(\.ask) + observers).first(where: isAsked)?.header.method
@@ -486,7 +486,7 @@ final class FakeStore {
         return method ?? .watch
     }
 
-    private func session(_ ask: Ask) {
+    private func session(_ ask: Call) {
         switch ask.header.method {
         case .sessionOpen:
             let request: SessionOpenRequest = ask.read()
@@ -512,9 +512,9 @@ final class FakeStore {
         }
     }
 
-    private func noLease(_ ask: Ask) { ask.fail(.leaseNotFound, "there is no such lease") }
+    private func noLease(_ ask: Call) { ask.fail(.leaseNotFound, "there is no such lease") }
 
-    private func cluster(_ ask: Ask) {
+    private func cluster(_ ask: Call) {
         switch ask.header.method {
         case .status: ask.send(.response, status)
         case .metrics:
@@ -553,8 +553,8 @@ final class FakeStore {
         case .memberList: ask.send(.response, list)
         case .memberWatch:
             // One answer for each connection, so that whoever follows has to come again.
-            ask.send(.stream, rosters.isEmpty ? list : rosters.removeFirst())
-            if !rosters.isEmpty { ask.connection.close() }
+            ask.send(.stream, memberLists.isEmpty ? list : memberLists.removeFirst())
+            if !memberLists.isEmpty { ask.connection.close() }
         case .memberAdd:
             let request: MemberAddRequest = ask.read()
             members.append(

@@ -32,8 +32,10 @@ import Testing
         #expect(try parse("list-machines") is MachineListVerb)
         let logs = try #require(
             try parse("--host logs unit --json logs -f logs") as? UnitJournalVerb)
-        #expect(logs.reach.host == "logs" && logs.reach.json && logs.follow && logs.unit == "logs")
-        let stage = Stage()
+        #expect(
+            logs.globalOptions.host == "logs" && logs.globalOptions.json && logs.follow
+                && logs.unit == "logs")
+        let stage = CommandHarness()
         #expect(stage.run("store put del logs") == 0)
         #expect(stage.run("store get del") == 0 && stage.out == "logs\n")
         #expect(stage.run("store del del") == 0)
@@ -41,7 +43,7 @@ import Testing
     }
 
     @Test func aSynonymHasOurHelp() {
-        let stage = Stage()
+        let stage = CommandHarness()
         for words in [["logs", "--help"], ["help", "logs"]] {
             #expect(stage.run(words, atHost: false) == 0)
             #expect(stage.out.contains("USAGE: martlet unit journal "))
@@ -58,7 +60,7 @@ import Testing
         ("put a 1", "store put"), ("start web", "unit start"), ("member list", "store member"),
     ])
     func aDifferentCommandPointsToOurs(line: String, ours: String) {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run(line) == 2)
         #expect(stage.out.isEmpty && stage.err.hasPrefix("martlet: unknown command 'martlet "))
         #expect(stage.err.contains("'martlet \(ours)'"))
@@ -67,11 +69,11 @@ import Testing
     @Test func everyHintIsReachableAndNamesCommandsThatExist() throws {
         for (commands, advice) in FamiliarCommands.hints {
             for command in commands {
-                let error = #expect(throws: Complaint.self) { try parse(command) }
-                #expect(error == .misused("unknown command 'martlet \(command)'. \(advice)"))
+                let error = #expect(throws: CommandError.self) { try parse(command) }
+                #expect(error == .usage("unknown command 'martlet \(command)'. \(advice)"))
             }
             for quoted in advice.split(separator: "'") where quoted.hasPrefix("martlet ") {
-                _ = try Vocabulary.check(Shell.words(String(quoted.dropFirst(8))))
+                _ = try CommandLookup.check(Shell.words(String(quoted.dropFirst(8))))
             }
         }
     }
@@ -94,7 +96,7 @@ import Testing
         }
         #expect(separate("-n5 -x5 -- -n5") == ["-n", "5", "-x5", "--", "-n5"])
         #expect(try parse("unit status -n0 web") is UnitStatusVerb)
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("unit journal -nx web") == 2)
         #expect(stage.err.contains("'x' is invalid"))
     }

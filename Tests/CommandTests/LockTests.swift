@@ -8,13 +8,13 @@ import Wire
 
 /// `lock` and `elect` with the commands they run.
 @Suite struct LockTests {
-    private func stage() -> Stage {
-        let stage = Stage()
+    private func stage() -> CommandHarness {
+        let stage = CommandHarness()
         stage.environment = ["MARTLET_HOST": stage.store.address.description, "GREETING": "hi"]
         return stage
     }
 
-    private func run(_ stage: Stage, _ line: String) -> Int32 {
+    private func run(_ stage: CommandHarness, _ line: String) -> Int32 {
         stage.run(Shell.words(line), atHost: false)
     }
 

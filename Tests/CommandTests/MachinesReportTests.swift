@@ -6,17 +6,18 @@ import Wire
 @testable import Command
 
 struct MachinesReportTests {
-    private func book() -> UnitBook {
-        var book = UnitBook()
+    private func book() -> SchedulerState {
+        var book = SchedulerState()
         func note(_ prefix: [UInt8], _ path: String, _ record: some WireMessage) {
-            book.note(prefix + Array(path.utf8), record.encoded)
+            book.apply(prefix + Array(path.utf8), record.encoded)
         }
         note(SystemKeys.machines, "m1", MachineRecord(id: "1", address: "10.0.0.1"))
-        note(SystemKeys.marks, "m2", MachineMark(cordoned: true))
+        note(SystemKeys.machineMarks, "m2", MachineMark(cordoned: true))
         note(SystemKeys.units, "web.service", UnitWish(text: "[Service]\n", target: .launched))
         note(SystemKeys.units, "big.service", UnitWish(text: "[Service]\n", target: .launched))
-        note(SystemKeys.verdicts, "big.service", Verdict(reason: "no machine has 9.0 GB free"))
-        book.note(
+        note(
+            SystemKeys.pendingReasons, "big.service", Verdict(reason: "no machine has 9.0 GB free"))
+        book.apply(
             SystemKeys.report(of: "web.service", by: "m1"),
             UnitReport(active: "active", sub: "running").encoded)
         return book

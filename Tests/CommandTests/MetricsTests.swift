@@ -57,7 +57,7 @@ import Testing
             (0.5, "500 ms"), (2, "2.00 s"), (1234, "1,234 s"),
         ] as [(Double?, String)]) func durations(seconds: Double?, text: String)
     {
-        #expect(Spelling.duration(seconds) == text)
+        #expect(Formatting.duration(seconds) == text)
     }
 
     @Test func garbageIsLeftOut() {

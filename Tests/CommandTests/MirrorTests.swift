@@ -11,7 +11,7 @@ import Wire
 @Suite struct MirrorTests {
     /// A source on a stage, and a target beside it.
     final class Pair {
-        let stage = Stage()
+        let stage = CommandHarness()
         let target: FakeStore
         private var alarm: Timer?
 
@@ -214,7 +214,7 @@ import Wire
     }
 
     @Test func misuse() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store mirror") == 2)
         #expect(stage.run("store mirror --to nowhere") == 2)
         #expect(stage.err.contains("invalid address 'nowhere' in --to"))
@@ -223,7 +223,7 @@ import Wire
 
 @Suite struct CheckTests {
     @Test func perfPassesAndLeavesNothingBehind() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.write("own", "1")
         #expect(stage.run("store check perf --duration 100ms --yes") == 0)
         #expect(stage.out.contains("PASS    throughput") && stage.out.hasSuffix("\nPASS\n"))
@@ -235,7 +235,7 @@ import Wire
     }
 
     @Test func theyAskFirst() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store check perf") == 2)
         #expect(stage.run("store check datascale") == 2)
         #expect(stage.err.contains("will not put 10,000 keys"))
@@ -243,7 +243,7 @@ import Wire
     }
 
     @Test func aStoreThatFailsFails() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.refusal = { method, _ in
             method == .put ? WireError(code: .noSpace, message: "the disk is full") : nil
         }
@@ -254,7 +254,7 @@ import Wire
 
     /// A put counts from when it was due, so a stall shows.
     @Test func aStoreThatStallsFails() {
-        let stage = Stage()
+        let stage = CommandHarness()
         var held: [() -> Void] = []
         stage.store.hold = { if held.count < 50 { held.append($0) } else { $0() } }
         let timer = Timer(on: stage.loop) { _ in
@@ -268,7 +268,7 @@ import Wire
     }
 
     @Test func interruptedItCleansUp() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.onWrite = {
             if stage.store.puts.count == 5 { stage.loop.nextTurn { stage.interrupt() } }
         }
@@ -278,7 +278,7 @@ import Wire
     }
 
     @Test func datascaleJudgesMemory() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store check datascale --yes") == 0)
         #expect(stage.out.contains("PASS    leader's memory") && stage.store.contents == [])
         stage.store.onWrite = { stage.store.residentBytes = 900_000_000 }
@@ -297,7 +297,7 @@ import Wire
     }
 
     @Test func setGetListDelete() {
-        let stage = Stage()
+        let stage = CommandHarness()
         var asked: [TreeRequest] = []
         stage.store.tree = { request in
             asked.append(request)
@@ -354,7 +354,7 @@ import Wire
     }
 
     @Test func failuresAreToldInWords() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.tree = { _ in
             TreeResponse(
                 index: 9,
@@ -367,7 +367,7 @@ import Wire
     }
 
     @Test func watching() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.treeEvents = [
             TreeResponse(action: .set, node: node("/a", "1", 4)),
             TreeResponse(action: .delete, node: node("/d", nil, 5)),
@@ -400,7 +400,7 @@ import Wire
                 + "updatedir watch member user role auth",
         ]
         for (tool, words) in verbs {
-            let rows = EtcdVerbs.tools.first { $0.name == tool }?.rows ?? []
+            let rows = EtcdEquivalents.tools.first { $0.name == tool }?.rows ?? []
             for verb in words.split(separator: " ") {
                 #expect(rows.contains { $0.old.split(separator: " ").first == verb }, "\(verb)")
             }
@@ -408,20 +408,20 @@ import Wire
     }
 
     @Test func whatItNamesIsThere() {
-        for row in EtcdVerbs.tools.flatMap(\.rows) {
+        for row in EtcdEquivalents.tools.flatMap(\.rows) {
             let words = row.new.split(separator: ",")[0].split(separator: " ").map(String.init)
             guard words.starts(with: ["martlet", "store"]) else { continue }
             let path = words.dropFirst().prefix { $0.first?.isLetter == true }
                 .prefix { !["or", "tells"].contains($0) }
             guard Self.planned.isDisjoint(with: path) else { continue }
             #expect(throws: Never.self, "\(row.new)") {
-                try Vocabulary.check(Array(path) + ["--help"])
+                try CommandLookup.check(Array(path) + ["--help"])
             }
         }
     }
 
     @Test func theManualShowsIt() throws {
-        let page = try #require(try Manual.pages().first { $0.name == "martlet-store.1" })
+        let page = try #require(try ManPages.pages().first { $0.name == "martlet-store.1" })
         #expect(page.text.contains(".SH FROM ETCD\n"))
         #expect(page.text.contains("\\fBmake\\-mirror\\fR\nmartlet store mirror"))
     }

@@ -4,8 +4,8 @@ import Testing
 
 /// `martlet provision` on a directory tree. Tests/Rig/provision.py covers a running machine.
 @Suite struct ProvisionTests {
-    private let stage = Stage()
-    private let root = Folders.make()
+    private let stage = CommandHarness()
+    private let root = TemporaryDirectories.make()
     private let files = FileManager.default
 
     private func run(_ verb: String, _ body: String, _ more: String...) -> Int32 {
@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test func linksStayInsideTheRoot() throws {
-        let outside = Folders.make()
+        let outside = TemporaryDirectories.make()
         try "old".write(toFile: outside + "/c", atomically: false, encoding: .utf8)
         for (name, target) in [
             ("absolute", outside), ("relative", "../../.." + outside), ("c", outside + "/c"),
@@ -92,7 +92,7 @@ import Testing
     }
 
     @Test func unitsAreNotEnabledThroughALink() throws {
-        let outside = Folders.make()
+        let outside = TemporaryDirectories.make()
         try files.createSymbolicLink(atPath: root + "/etc", withDestinationPath: outside)
         #expect(run("apply", "coreos: {units: [{name: a.service, enable: true}]}") == 1)
         #expect(stage.err.contains("is a symbolic link"))

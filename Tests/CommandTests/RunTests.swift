@@ -8,7 +8,7 @@ import Wire
 
 @Suite struct WatchRunTests {
     @Test func itPrintsWhatHappened() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 1")
         stage.run("store put a 2")
         stage.run("store delete a")
@@ -28,7 +28,7 @@ import Wire
     }
 
     @Test func itGoesOnAfterALostConnection() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 1")
         var interruptions = 0
         stage.onLine = { line in
@@ -42,7 +42,7 @@ import Wire
     }
 
     @Test func progressIsPrinted() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 1")
         stage.run("store watch a --revision 2 --limit 1 --progress --json")
         #expect(stage.out.contains("\n{\"revision\":2,\"type\":\"put\""))
@@ -56,7 +56,7 @@ import Wire
     }
 
     @Test func whatWasCompactedCannotBeWatched() {
-        let stage = Stage()
+        let stage = CommandHarness()
         for value in 1...4 { stage.run("store put a \(value)") }
         stage.run("store compact 4 --yes")
         #expect(stage.run("store watch a --revision 2") == 1)
@@ -70,7 +70,7 @@ import Wire
     }
 
     @Test func interruptionIsAGoodEnd() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.onLine = { _ in stage.loop.nextTurn { stage.interrupt() } }
         #expect(stage.run("store watch a") == 0)
     }
@@ -82,14 +82,14 @@ import Wire
     }
 
     @Test func whatIsExportedCanBeImported() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 'x \u{1F426}'")
         stage.run("store put Af8= /w== --base64")
         #expect(stage.run("store export --all") == 0)
         let exported = stage.out
         #expect(exported.contains("{\"key64\":\"Af8=\",\"value64\":\"/w==\"}\n"))
         #expect(stage.err == "martlet: exported 2 keys at revision 3\n")
-        let other = Stage()
+        let other = CommandHarness()
         #expect(other.run("store import --json", input: exported) == 0)
         #expect(other.out == "{\"imported\":2,\"lines\":2}\n")
         other.run("store export --all")
@@ -97,7 +97,7 @@ import Wire
     }
 
     @Test func anExportToAFileHasItsNameOnlyWhenItIsWhole() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 1")
         let path = "\(stage.folder)/out"
         #expect(stage.run("store export --all --file \(path)") == 0)
@@ -111,14 +111,14 @@ import Wire
     }
 
     @Test func manyAreUnderWayAtOnceAndAllArrive() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store import --in-flight 64 --json", input: lines(5000)) == 0)
         #expect(stage.out == "{\"imported\":5000,\"lines\":5000}\n")
         #expect(stage.store.revision == 5001)
     }
 
     @Test func aKeyThatComesTwiceKeepsItsLastValue() {
-        let stage = Stage()
+        let stage = CommandHarness()
         var turn = 0
         // The first put fails in a way that sends it again later.
         stage.store.refusal = { method, _ in
@@ -133,7 +133,7 @@ import Wire
     }
 
     @Test func aBadLineIsNamedAndTheRestCanBeGoneOnWith() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let bad = lines(3) + "{\"key\":7}\n" + lines(1)
         #expect(stage.run("store import", input: bad) == 1)
         #expect(
@@ -161,7 +161,7 @@ import Wire
         ),
     ])
     func eachMistakeHasItsWords(line: String, words: String) {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store import", input: line) == 1)
         #expect(
             stage.err == """
@@ -172,7 +172,7 @@ import Wire
     }
 
     @Test func whatTheStoreRefusesIsNamed() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.refusal = { method, body in
             guard method == .put, body.contains(UInt8(ascii: "2")) else { return nil }
             return WireError(code: .valueTooLarge, message: "the value is too large")
@@ -183,7 +183,7 @@ import Wire
     }
 
     @Test func emptyLinesAndLinesWithoutEndAreTaken() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let text =
             "\n\n{\"key\":\"a\",\"value\":\"1\"}\r\n\n{\"key\":\"b\",\"value\":\"2\",\"x\":[1]}"
         #expect(stage.run("store import --json", input: text) == 0)
@@ -191,22 +191,22 @@ import Wire
     }
 
     @Test func nothingIsNothing() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store import --json") == 0)
         #expect(stage.out == "{\"imported\":0,\"lines\":0}\n")
     }
 
     @Test func barsTellHowFarItIs() {
-        let known = Bar("import", done: 30, total: 60, keys: 1234, milliseconds: 2000)
+        let known = ProgressBar("import", done: 30, total: 60, keys: 1234, milliseconds: 2000)
         #expect(known.text == "import  [##########..........]  50 %  1,234 keys, 617/s")
-        let unknown = Bar("import", done: 30, total: nil, keys: 1, milliseconds: 0)
+        let unknown = ProgressBar("import", done: 30, total: nil, keys: 1, milliseconds: 0)
         #expect(unknown.text == "import  1 key, 0/s")
     }
 }
 
 @Suite struct TerminalTests {
-    private func asking(_ answer: String) -> Stage {
-        let stage = Stage()
+    private func asking(_ answer: String) -> CommandHarness {
+        let stage = CommandHarness()
         stage.errIsTerminal = true
         stage.inputIsTerminal = true
         stage.run("store put a 1")
@@ -236,7 +236,7 @@ import Wire
     }
 
     @Test func coloursAreOnlyForTerminals() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.members.removeLast()
         stage.run("status")
         #expect(!stage.out.contains("\u{1B}"))
@@ -249,7 +249,7 @@ import Wire
     }
 
     @Test func aReaderThatWentAwayEndsItQuietly() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store put a 1")
         stage.brokenPipe = true
         #expect(stage.run("store range --all") == 1)
@@ -257,7 +257,7 @@ import Wire
     }
 
     @Test func theBarIsDrawnAndWipedOnATerminal() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let terminal = Terminal(
             out: .init(isTerminal: false) { _ in nil },
             err: .init(isTerminal: true) { bytes in
@@ -267,14 +267,14 @@ import Wire
         var drawn: [String] = []
         stage.onLine = { drawn.append($0) }
         terminal.show(bar: "0123456789abcdef")
-        terminal.say("done")
+        terminal.printError("done")
         #expect(drawn == ["\r\u{1B}[K012345678", "\r\u{1B}[K", "done\n"])
     }
 }
 
 @Suite struct HostTests {
     @Test func theEnvironmentSaysWhereTheClusterIs() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.environment = ["MARTLET_HOST": "unix:/nowhere/x, \(stage.store.address)"]
         #expect(stage.run(["store", "put", "a", "1"], atHost: false) == 0)
         stage.environment = ["MARTLET_HOST": "nowhere"]
@@ -284,14 +284,14 @@ import Wire
     }
 
     @Test func hostMayStandBeforeTheNoun() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run(stage.host + ["store", "put", "a", "1"], atHost: false) == 0)
         #expect(stage.run(["store"] + stage.host + ["get", "a"], atHost: false) == 0)
         #expect(stage.run(["store", "get", "--json", "a"] + stage.host, atHost: false) == 0)
     }
 
     @Test func nobodyThereIsSaidAtOnce() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let words = ["store", "put", "a", "1", "--host", "unix:/nowhere/s,unix:/nowhere/t"]
         #expect(stage.run(words, atHost: false) == 1)
         #expect(
@@ -306,7 +306,7 @@ import Wire
     }
 
     @Test func tooManyHostsAreRefused() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let list = (1...65).map { "h:\($0)" }.joined(separator: ",")
         #expect(stage.run(["status", "--host", list], atHost: false) == 2)
     }
@@ -314,14 +314,16 @@ import Wire
 
 @Suite struct LeaseRunTests {
     @Test func itIsKeptAliveUntilItIsInterrupted() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store lease grant 2")
         stage.onPrint = { _ in
             guard stage.out.count(where: \.isNewline) == 2 else { return }
             _ = Timer.once(on: stage.loop, after: .milliseconds(1)) { stage.interrupt() }
         }
         #expect(stage.run("store lease keep-alive 10") == 0)
-        #expect(stage.out == String(repeating: "lease 0000000000000010 renewed with TTL 2s\n", count: 2))
+        #expect(
+            stage.out == String(repeating: "lease 0000000000000010 renewed with TTL 2s\n", count: 2)
+        )
     }
 }
 

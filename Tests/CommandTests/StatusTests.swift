@@ -5,7 +5,7 @@ import Wire
 
 /// The unit counts of `martlet status`.
 @Suite struct StatusTests {
-    private let stage = Stage()
+    private let stage = CommandHarness()
 
     init() {
         stage.store.members.removeLast()
@@ -17,11 +17,11 @@ import Wire
         let name = Array(unit.utf8)
         stage.store.set(SystemKeys.units + name, UnitWish(target: .launched).encoded)
         if let reason {
-            stage.store.set(SystemKeys.verdicts + name, Verdict(reason: reason).encoded)
+            stage.store.set(SystemKeys.pendingReasons + name, Verdict(reason: reason).encoded)
         }
         guard let state else { return }
         stage.store.set(
-            SystemKeys.work + Array("m1/\(unit)".utf8), Assignment(target: .running).encoded)
+            SystemKeys.assignments + Array("m1/\(unit)".utf8), Assignment(target: .running).encoded)
         stage.store.set(SystemKeys.report(of: unit, by: "m1"), UnitReport(active: state).encoded)
     }
 

@@ -15,7 +15,7 @@ import Testing
     ])
     func anAliasPrintsTheSame(old: String, new: String) {
         let outputs = [old, new].map { line in
-            let stage = Stage()
+            let stage = CommandHarness()
             stage.run("store role add reader")
             #expect(stage.run(line + " --json") == 0, "\(stage.err)")
             return stage.out.replacing(stage.store.address.description, with: "HOST")
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func theMaintenanceRightKeepsItsNameInJSON() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.run("store role add reader")
         stage.run("store role grant reader --right maintenance")
         #expect(stage.out.contains("maintenance"))
@@ -33,18 +33,18 @@ import Testing
     }
 
     @Test func everyIsAnAliasOfInterval() {
-        #expect(Stage().run("store top --once --every 1ms") == 0)
+        #expect(CommandHarness().run("store top --once --every 1ms") == 0)
     }
 
     @Test func onceIsAnAliasOfExactlyOnce() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.dropsOnce = 1
         #expect(stage.run("store put greeting hello --once") == 0)
         #expect(stage.store.revision == 2)
     }
 
     @Test func recordingIsAnAliasOfDumpRecording() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store recording \(stage.folder)/out") == 0)
         #expect(stage.contents("out") == "MARTREC1")
     }
@@ -54,7 +54,7 @@ import Testing
         ("top", "--every"), ("put", "--once"),
     ])
     func helpOmitsAliases(command: String, alias: String) {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run(Shell.words("store \(command) --help"), atHost: false) == 0)
         #expect(!stage.out.contains(alias))
     }

@@ -100,7 +100,7 @@ import Wire
     }
 
     @Test func onceAndAsJSON() {
-        let stage = Stage()
+        let stage = CommandHarness()
         #expect(stage.run("store top --once --interval 1ms --json") == 0)
         #expect(stage.out.hasPrefix("{\"seconds\":"))
         #expect(stage.out.split(separator: "\n").count == 1)
@@ -110,7 +110,7 @@ import Wire
 
     /// On a terminal it draws over the screen until 'q' is typed.
     @Test func untilQ() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.outIsTerminal = true
         var typed: [UInt8] = [UInt8(ascii: "x")]
         stage.keyboard = .init(

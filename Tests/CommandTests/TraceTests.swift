@@ -6,7 +6,7 @@ import Wire
 @testable import Command
 
 @Suite struct TraceTests {
-    let stage = Stage()
+    let stage = CommandHarness()
 
     private func offer(_ machine: String, _ address: Address, _ condition: ServiceCondition) {
         guard case .host(let host, let port) = address else { return }

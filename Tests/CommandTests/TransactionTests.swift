@@ -17,7 +17,7 @@ import Wire
     @Test func blocksMayCutLinesAnywhere() throws {
         let text = Array("one\ntwo\r\n\nfour".utf8)
         for size in 1...text.count {
-            var lines = Lines()
+            var lines = LineSplitter()
             var found: [String] = []
             for start in stride(from: 0, to: text.count, by: size) {
                 lines.add(Array(text[start..<min(start + size, text.count)]))
@@ -34,11 +34,11 @@ import Wire
     }
 
     @Test func aLineHasALimit() throws {
-        var lines = Lines()
+        var lines = LineSplitter()
         lines.add([UInt8](repeating: 0x20, count: Limits.importLine))
         #expect(try lines.next() == nil)
         lines.add([0x20])
-        #expect(throws: Complaint.self) { try lines.next() }
+        #expect(throws: CommandError.self) { try lines.next() }
     }
 }
 
@@ -113,21 +113,21 @@ import Wire
             Array("version(\"k\") = 0\n\nput k \"v\\x41\" --lease f\n\nrange a b --limit 3\n".utf8),
             Array(#"{"compare":[{"target":"mod","key":"a","number":1}],"success":[]}"#.utf8),
         ]
-        var chance = Chance(seed: 2, name: "txn")
+        var generator = SeededGenerator(seed: 2, name: "txn")
         for round in 0..<300 {
             var bytes = good[round % 2]
-            for _ in 0...chance.below(3) {
-                let at = Int(chance.below(UInt64(bytes.count)))
-                if chance.below(2) == 0 {
-                    bytes[at] = UInt8(chance.below(256))
+            for _ in 0...generator.below(3) {
+                let at = Int(generator.below(UInt64(bytes.count)))
+                if generator.below(2) == 0 {
+                    bytes[at] = UInt8(generator.below(256))
                 } else {
                     bytes.remove(at: at)
                 }
             }
-            do throws(Complaint) {
+            do throws(CommandError) {
                 _ = try Transaction.parse(bytes)
             } catch {
-                #expect(!error.message.isEmpty && error.kind == .misused)
+                #expect(!error.message.isEmpty && error.kind == .usage)
                 #expect(!error.message.contains("\n"))
             }
         }

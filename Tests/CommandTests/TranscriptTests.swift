@@ -9,7 +9,9 @@ import Wire
 /// of standard error after `!`, then the exit code when it is not 0.
 @Suite struct TranscriptTests {
     /// `name` is the golden file; each line is a command, with its input after ` < `.
-    private func check(_ name: String, on stage: Stage = Stage(), _ lines: [String]) {
+    private func check(
+        _ name: String, on stage: CommandHarness = CommandHarness(), _ lines: [String]
+    ) {
         var transcript = ""
         for line in lines {
             let parts = line.split(separator: " < ", maxSplits: 1).map(String.init)
@@ -54,7 +56,7 @@ import Wire
     }
 
     @Test func slowOperations() {
-        let stage = Stage()
+        let stage = CommandHarness()
         check("slow-none.txt", on: stage, ["store slow", "store slow --json"])
         stage.store.slow.operations = [
             SlowOperationInfo(
@@ -67,9 +69,10 @@ import Wire
     }
 
     @Test func recordings() {
-        let stage = Stage()
+        let stage = CommandHarness()
         let line = "store dump-recording \(stage.folder)/out"
-        check("recording.txt", on: stage, [line, line + " --json", "store dump-recording /no/where"])
+        check(
+            "recording.txt", on: stage, [line, line + " --json", "store dump-recording /no/where"])
         #expect(stage.contents("out") == "MARTREC1")
         stage.store.isRecordingDamaged = true
         check("recording-damaged.txt", on: stage, [line])
@@ -141,7 +144,7 @@ import Wire
 
     /// Asked for on a terminal, and taken from the environment.
     @Test func passwordsAreAskedFor() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.inputIsTerminal = true
         stage.errIsTerminal = true
         #expect(stage.run("store auth status --user root", input: "secret\n") == 0)
@@ -175,7 +178,7 @@ import Wire
     }
 
     @Test func followedMembers() {
-        let stage = Stage()
+        let stage = CommandHarness()
         func list(
             _ index: UInt64, _ term: UInt64, _ leader: UInt64, _ members: MemberInfo...
         ) -> MemberListResponse {
@@ -196,9 +199,9 @@ import Wire
             list(7, 1, 0xB, a, b), list(9, 3, 0xB, a, voter), list(12, 3, 0xB, moved, voter),
             list(14, 3, 0xB, voter),
         ]
-        stage.store.rosters = story
+        stage.store.memberLists = story
         check("member-watch.txt", on: stage, ["store member watch --limit 6"])
-        stage.store.rosters = story
+        stage.store.memberLists = story
         check(
             "member-watch-json.txt", on: stage,
             ["store member watch --limit 6 --json", "store member watch --limit 0"])
@@ -220,7 +223,7 @@ import Wire
     }
 
     @Test func version() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.members.removeLast()
         check(
             "version.txt", on: stage,
@@ -231,13 +234,13 @@ import Wire
     }
 
     @Test func status() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.members.removeLast()
         check("status.txt", on: stage, ["status", "status --json", "status --wait"])
     }
 
     @Test func upkeep() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.members.removeLast()
         stage.store.alarms = [
             Alarm(
@@ -258,7 +261,7 @@ import Wire
     }
 
     @Test func statusWhenAMemberIsSilent() {
-        let stage = Stage()
+        let stage = CommandHarness()
         stage.store.members[1].clientAddresses = ["unix:/nowhere/b.sock"]
         check("status-limps.txt", on: stage, ["status", "status --json"])
         stage.store.leader = 0

@@ -7,7 +7,7 @@ import Testing
 
 /// Renamed flags of `unit`, `machine`, `token` and `top` keep their old names as hidden aliases.
 @Suite struct UnitFlagAliasTests {
-    private let stage = Stage()
+    private let stage = CommandHarness()
 
     @Test(arguments: [
         ("unit update", "--resume", "--proceed"), ("unit import", "--output-dir", "--into"),

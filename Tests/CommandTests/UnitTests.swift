@@ -10,8 +10,8 @@ import Wire
 @Suite struct UnitTests {
     private static let web = "[Service]\nExecStart=/bin/true\n"
 
-    private func stage() -> Stage {
-        let stage = Stage()
+    private func stage() -> CommandHarness {
+        let stage = CommandHarness()
         for (name, id, zone) in [("m1", "1a2b3c4d5e", "north"), ("m2", "1a2b9999", "south")] {
             let record = MachineRecord(
                 id: id, address: "10.0.0.1", labels: [MachineLabel(name: "zone", value: zone)],
@@ -26,7 +26,7 @@ import Wire
                 SystemKeys.units + Array(name.utf8),
                 UnitWish(text: Self.web, target: .launched).encoded)
             stage.put(
-                SystemKeys.work + Array("\(machine)/\(name)".utf8),
+                SystemKeys.assignments + Array("\(machine)/\(name)".utf8),
                 Assignment(text: Self.web, target: .running).encoded)
             stage.put(
                 SystemKeys.report(of: name, by: machine),
@@ -36,11 +36,11 @@ import Wire
         stage.put(
             SystemKeys.units + Array(late.utf8),
             UnitWish(text: Self.web, target: .launched).encoded)
-        stage.put(SystemKeys.verdicts + Array(late.utf8), Verdict(reason: "no room").encoded)
+        stage.put(SystemKeys.pendingReasons + Array(late.utf8), Verdict(reason: "no room").encoded)
         return stage
     }
 
-    private func units(_ stage: Stage, _ line: String) -> [String] {
+    private func units(_ stage: CommandHarness, _ line: String) -> [String] {
         #expect(stage.run(line + " --json") == 0, "\(stage.err)")
         let list = try? JSON(parsing: Array(stage.out.utf8))
         return (list?.items ?? []).compactMap { $0["unit"]?.text }
@@ -117,7 +117,7 @@ import Wire
         #expect(stage.run("unit start late web") == 1)
         #expect(stage.err.contains("'late.service' is pending: no room"))
         #expect(stage.run("unit start web") == 0)
-        stage.put(SystemKeys.verdicts + Array("late.service".utf8), nil)
+        stage.put(SystemKeys.pendingReasons + Array("late.service".utf8), nil)
         // It comes up when the first of both was counted.
         var isShown = false
         stage.onLine = { line in
@@ -155,7 +155,8 @@ import Wire
             SystemKeys.units + Array("shop@.service".utf8),
             UnitWish(text: text, target: .launched).encoded)
         stage.put(
-            SystemKeys.verdicts + Array("shop@1.service".utf8), Verdict(reason: "no room").encoded)
+            SystemKeys.pendingReasons + Array("shop@1.service".utf8),
+            Verdict(reason: "no room").encoded)
         #expect(stage.run("unit why shop@1") == 0)
         #expect(stage.out.contains("    m1: eligible\n    m2: not matching"), "\(stage.out)")
         #expect(stage.run("unit why shop@.service") == 0)
@@ -191,18 +192,18 @@ import Wire
     }
 
     @Test func everyVerbOfFleetHasItsPlace() {
-        let words = FleetVerbs.tools[0].rows.map(\.old)
+        let words = FleetEquivalents.tools[0].rows.map(\.old)
         #expect(words.count == Set(words).count && words.contains("list-unit-files"))
-        for row in FleetVerbs.tools.flatMap(\.rows) where row.new.hasPrefix("martlet ") {
+        for row in FleetEquivalents.tools.flatMap(\.rows) where row.new.hasPrefix("martlet ") {
             let words = row.new.split(separator: ",")[0].split(separator: " ").dropFirst()
             #expect(throws: Never.self, "\(row)") {
-                try Vocabulary.check(words.map(String.init) + ["--help"])
+                try CommandLookup.check(words.map(String.init) + ["--help"])
             }
         }
     }
 }
 
-extension Stage {
+extension CommandHarness {
     /// What others have written there; nil: it is gone.
     fileprivate func put(_ key: [UInt8], _ value: [UInt8]?) { store.set(key, value) }
 }

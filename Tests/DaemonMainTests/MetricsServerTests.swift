@@ -69,7 +69,7 @@ private final class Scraper {
 
     @Test(arguments: [false, true]) func respondsOnceAndCloses(isDeferred: Bool) throws {
         try withLoop { loop in
-            let server = try MetricsPage(on: loop, anyPort) { request, respond in
+            let server = try MetricsServer(on: loop, anyPort) { request, respond in
                 let send = { respond(EndpointResponse(200, "you asked for \(request.path)")) }
                 if isDeferred { loop.nextTurn(send) } else { send() }
             }
@@ -101,7 +101,7 @@ private final class Scraper {
 
     @Test(arguments: invalid) func rejectsInvalidRequests(request: String, status: Int) throws {
         try withLoop { loop in
-            let server = try MetricsPage(on: loop, anyPort) { _, _ in Issue.record("served") }
+            let server = try MetricsServer(on: loop, anyPort) { _, _ in Issue.record("served") }
             let client = try Scraper.connected(to: server.address, on: loop)
             client.send(request)
             #expect(loop.run(for: .seconds(10)) { client.isOver })
@@ -112,7 +112,8 @@ private final class Scraper {
 
     @Test func slowClientsAndHandlersTimeOut() throws {
         try withLoop { loop in
-            let server = try MetricsPage(on: loop, anyPort, timeout: .milliseconds(10)) { _, _ in }
+            let server = try MetricsServer(on: loop, anyPort, timeout: .milliseconds(10)) { _, _ in
+            }
             let slow = try Scraper.connected(to: server.address, on: loop)
             slow.send("GET / HT")
             let waiting = try Scraper.connected(to: server.address, on: loop)
@@ -127,7 +128,7 @@ private final class Scraper {
     @Test func limitsConnections() throws {
         try withLoop { loop in
             let limit = Limits.metricsConnections
-            let server = try MetricsPage(on: loop, anyPort) { _, respond in
+            let server = try MetricsServer(on: loop, anyPort) { _, respond in
                 respond(EndpointResponse(200, ""))
             }
             let clients = try (0..<limit + 3).map { _ in
@@ -148,9 +149,9 @@ private final class Scraper {
 
     @Test func failsIfTheAddressIsInUse() throws {
         try withLoop { loop in
-            let server = try MetricsPage(on: loop, anyPort) { _, _ in }
+            let server = try MetricsServer(on: loop, anyPort) { _, _ in }
             #expect(throws: LoopFailure.self) {
-                _ = try MetricsPage(on: loop, server.address) { _, _ in }
+                _ = try MetricsServer(on: loop, server.address) { _, _ in }
             }
         }
     }

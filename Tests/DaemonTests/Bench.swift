@@ -5,7 +5,7 @@ import Glibc
 import Testing
 
 /// A datagram socket that stands in for systemd's or the journal's.
-final class Mailbox {
+final class DatagramReceiver {
     let path: String
     private let descriptor: Int32
 
@@ -42,7 +42,7 @@ final class Mailbox {
 }
 
 /// A pipe that captures what is written to it.
-final class Paper {
+final class CapturePipe {
     let near: Int32
     private let far: Int32
 

@@ -108,15 +108,15 @@ struct ConfigFileTests {
 
     /// Good files with bytes changed: read or refused with lines that exist, and never a trap.
     @Test(arguments: 0..<8) func noBytesAreTooMuchForIt(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "config")
+        var generator = SeededGenerator(seed: seed, name: "config")
         let good = Array("# c\ndata = /x\nname = \"a # b\\\\\" # d\npeer = é\npeer = 2\n".utf8)
         let spice = Array("=#\"\\\n\r\t \u{0}a\u{FFFD}".utf8) + [0xFF, 0xC3]
         for _ in 0..<1_000 {
             var bytes = good
-            for _ in 0...chance.below(5) {
-                let at = Int(chance.below(UInt64(bytes.count)))
-                let byte = spice[Int(chance.below(UInt64(spice.count)))]
-                switch chance.below(3) {
+            for _ in 0...generator.below(5) {
+                let at = Int(generator.below(UInt64(bytes.count)))
+                let byte = spice[Int(generator.below(UInt64(spice.count)))]
+                switch generator.below(3) {
                 case 0: bytes[at] = byte
                 case 1: bytes.insert(byte, at: at)
                 default: if bytes.count > 1 { bytes.remove(at: at) }

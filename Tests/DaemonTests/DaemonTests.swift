@@ -6,7 +6,7 @@ import Testing
 
 struct NotifyTests {
     @Test(arguments: [true, false]) func systemdHearsHowWeAre(abstract: Bool) {
-        let mailbox = Mailbox(abstract: abstract)
+        let mailbox = DatagramReceiver(abstract: abstract)
         let notify = Notify(Environment(["NOTIFY_SOCKET": mailbox.path]))
         #expect(notify.isWanted)
         notify.ready("serving on :4001")
@@ -23,7 +23,7 @@ struct NotifyTests {
     }
 
     @Test func aLongStatusIsCut() throws {
-        let mailbox = Mailbox()
+        let mailbox = DatagramReceiver()
         let notify = Notify(Environment(["NOTIFY_SOCKET": mailbox.path]))
         notify.status(String(repeating: "é", count: 5_000))
         let text = try #require(mailbox.text)
@@ -38,7 +38,7 @@ struct NotifyTests {
     }
 
     @Test func aSocketThatIsGoneIsNoMatter() {
-        var mailbox: Mailbox? = Mailbox()
+        var mailbox: DatagramReceiver? = DatagramReceiver()
         let notify = Notify(Environment(["NOTIFY_SOCKET": mailbox!.path]))
         mailbox = nil
         notify.ready("x")
@@ -48,13 +48,14 @@ struct NotifyTests {
 struct WatchdogTests {
     @Test func itIsFedTwiceAsOftenAsAskedWhileAllIsWell() throws {
         try withLoop { loop in
-            let mailbox = Mailbox()
+            let mailbox = DatagramReceiver()
             let notify = Notify(Environment(["NOTIFY_SOCKET": mailbox.path]))
             var isWell = true
             let watchdog = try #require(
                 Watchdog(
-                    on: loop, notify, Environment(["WATCHDOG_USEC": "4000"]), isWell: { isWell }))
-            #expect(watchdog.beat == .milliseconds(2))
+                    on: loop, notify, Environment(["WATCHDOG_USEC": "4000"]), isHealthy: { isWell })
+            )
+            #expect(watchdog.interval == .milliseconds(2))
             #expect(mailbox.text == "WATCHDOG=1")
             #expect(loop.run(for: .seconds(10)) { mailbox.next() != nil })
             isWell = false
@@ -147,12 +148,12 @@ struct ActivationTests {
     @Test func theFirstOrderIsCarriedOutAndTheSecondForces() throws {
         try withLoop { loop in
             var story: [String] = []
-            let order = try StopOrder(
+            let order = try ShutdownSignals(
                 on: loop, orderly: { story.append("orderly") }, forced: { story.append("forced") })
-            #expect(!order.wasGiven)
+            #expect(!order.wasReceived)
             kill(getpid(), SIGTERM)
             #expect(loop.run(for: .seconds(10)) { story == ["orderly"] })
-            #expect(order.wasGiven)
+            #expect(order.wasReceived)
             kill(getpid(), SIGINT)
             #expect(loop.run(for: .seconds(10)) { story == ["orderly", "forced"] })
             order.close()
@@ -186,7 +187,7 @@ struct ProcessFactsTests {
 struct FileMarkTests {
     @Test func itChangesWithTheFile() throws {
         let path = "/tmp/martlet-mark-\(getpid())-\(Loop.seed())"
-        #expect(FileMark(of: path) == nil)
+        #expect(FileStamp(of: path) == nil)
         func write(_ text: String, to path: String) throws {
             let file = try #require(fopen(path, "w"))
             fputs(text, file)
@@ -195,16 +196,16 @@ struct FileMarkTests {
         try write("one", to: path)
         defer { unlink(path) }
         chmod(path, 0o640)
-        let first = FileMark(of: path)
-        #expect(first == FileMark(of: path) && first?.mode == 0o640)
+        let first = FileStamp(of: path)
+        #expect(first == FileStamp(of: path) && first?.mode == 0o640)
         try write("three", to: path)
-        let second = FileMark(of: path)
+        let second = FileStamp(of: path)
         #expect(second != first)
         // Another in its place, however alike.
         try write("three", to: path + ".new")
         chmod(path + ".new", 0o640)
         rename(path + ".new", path)
-        #expect(FileMark(of: path) != second)
+        #expect(FileStamp(of: path) != second)
         #expect(try SmallFile.read(path, limit: 5) == Array("three".utf8))
         #expect(throws: SmallFile.Fault.self) { try SmallFile.read(path, limit: 4) }
         #expect(throws: SmallFile.Fault.self) { try SmallFile.read(path + "x", limit: 4) }

@@ -29,8 +29,8 @@ private func parse(_ bytes: [UInt8]) -> [String: String]? {
 
 struct LogTests {
     @Test func theJournalGetsFields() throws {
-        let mailbox = Mailbox()
-        let paper = Paper()
+        let mailbox = DatagramReceiver()
+        let paper = CapturePipe()
         let log = Log(
             program: "martlet-test", descriptor: paper.near,
             Environment(["JOURNAL_STREAM": Log.identity(of: paper.near)]), journal: mailbox.path)
@@ -55,7 +55,7 @@ struct LogTests {
     }
 
     @Test func aTerminalOrAFileGetsALine() {
-        let paper = Paper()
+        let paper = CapturePipe()
         for stream in ["", "1:2"] {
             let log = Log(
                 program: "martlet-test", descriptor: paper.near,
@@ -69,7 +69,7 @@ struct LogTests {
     }
 
     @Test func whatTheJournalDoesNotTakeGoesToTheStream() {
-        let paper = Paper()
+        let paper = CapturePipe()
         let log = Log(
             program: "p", descriptor: paper.near,
             Environment(["JOURNAL_STREAM": Log.identity(of: paper.near)]),
@@ -80,9 +80,9 @@ struct LogTests {
 
     @Test func whatIsLostIsCounted() throws {
         // A full socket: nobody reads, and the sender does not wait.
-        var mailbox: Mailbox? = Mailbox()
+        var mailbox: DatagramReceiver? = DatagramReceiver()
         let path = mailbox!.path
-        let paper = Paper()
+        let paper = CapturePipe()
         let identity = Log.identity(of: paper.near)
         let log = Log(
             program: "p", descriptor: paper.near, Environment(["JOURNAL_STREAM": identity]),
@@ -101,7 +101,7 @@ struct LogTests {
     }
 
     @Test func levelsAreKeptAndRead() {
-        let paper = Paper()
+        let paper = CapturePipe()
         let log = Log(
             program: "p", level: .warning, descriptor: paper.near, Environment([:]))
         var made = false
@@ -132,11 +132,11 @@ struct LogTests {
     }
 
     @Test func noTextBreaksAnEntry() throws {
-        var chance = Chance(seed: 3, name: "log")
+        var generator = SeededGenerator(seed: 3, name: "log")
         let alphabet = Array("ab=\n\u{0}\u{1B}\u{7F}é\"\\\u{2028}".unicodeScalars)
         func word() -> String {
-            (0..<chance.below(12)).reduce(into: "") { text, _ in
-                text.unicodeScalars.append(alphabet[Int(chance.below(UInt64(alphabet.count)))])
+            (0..<generator.below(12)).reduce(into: "") { text, _ in
+                text.unicodeScalars.append(alphabet[Int(generator.below(UInt64(alphabet.count)))])
             }
         }
         for _ in 0..<2_000 {

@@ -318,9 +318,9 @@ extension MVCC {
     @Test(.enabled(if: getenv(Self.variable) == nil))
     func killedAtAnyMoment() throws {
         let scratch = Scratch()
-        var chance = Chance(seed: 11, name: "kill")
+        var generator = SeededGenerator(seed: 11, name: "kill")
         for _ in 0..<6 {
-            let told = try run(scratch.path, patience: Int32(chance.below(60)))
+            let told = try run(scratch.path, patience: Int32(generator.below(60)))
             let counting = try Counting(Engine(scratch.path, mapBytes: 256 << 20))
             #expect(counting.state.mark.index >= told)
             #expect(counting.state.mark.index % 40 == 0)

@@ -14,8 +14,8 @@ import WAL
     /// Opens and claims, and says why not.
     func refusal(
         _ identity: WAL.Identity? = nil, path: String? = nil, reserve: UInt64 = 0
-    ) -> DirectoryRefusal? {
-        do throws(DirectoryRefusal) {
+    ) -> DataDirectoryError? {
+        do throws(DataDirectoryError) {
             try DataDirectory(path ?? self.path, reserve: reserve).claim(identity ?? mine)
             return nil
         } catch {
@@ -75,19 +75,19 @@ import WAL
         #expect(birth == 7)
         #expect(try directory.birth(orElse: 10) == birth)
         Scratch.write(path + "/birth", Array("?".utf8))
-        #expect(throws: DirectoryRefusal.self) { try directory.birth(orElse: 1) }
+        #expect(throws: DataDirectoryError.self) { try directory.birth(orElse: 1) }
     }
 
     @Test func damagedIdentity() {
         #expect(refusal() == nil)
         let whole = Scratch.read(path + "/identity")
-        var chance = Chance(seed: 1, name: "identity")
+        var generator = SeededGenerator(seed: 1, name: "identity")
         for _ in 0..<300 {
             var bytes = whole
-            if chance.below(2) == 0 {
-                bytes.removeLast(1 + Int(chance.below(UInt64(bytes.count))))
+            if generator.below(2) == 0 {
+                bytes.removeLast(1 + Int(generator.below(UInt64(bytes.count))))
             } else {
-                bytes[Int(chance.below(UInt64(bytes.count)))] ^= 1 << UInt8(chance.below(8))
+                bytes[Int(generator.below(UInt64(bytes.count)))] ^= 1 << UInt8(generator.below(8))
             }
             Scratch.write(path + "/identity", bytes)
             switch refusal() {
@@ -102,7 +102,7 @@ import WAL
         let directory = try DataDirectory(path, reserve: 0)
         let slots = directory.slotsPath
         unlink(slots)
-        #expect(throws: DirectoryRefusal.self) { try DualSlots(slots, identity: mine) }
+        #expect(throws: DataDirectoryError.self) { try DualSlots(slots, identity: mine) }
         #expect(Scratch.names(path) == ["identity", "lock", "log"])
     }
 
@@ -163,7 +163,7 @@ import WAL
 
     @Test func wrongOwner() {
         #expect(
-            throws: DirectoryRefusal.wrongOwner(path: "/d", owner: 5, expected: 6)
+            throws: DataDirectoryError.wrongOwner(path: "/d", owner: 5, expected: 6)
         ) { try DataDirectory.checkAccess("/d", owner: 5, mode: 0o700, user: 6) }
     }
 

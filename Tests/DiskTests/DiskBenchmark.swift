@@ -21,7 +21,7 @@ import WAL
     @Test(arguments: [1, 16, 256])
     func groupCommit(records: Int) throws {
         let size = Self.isLarge ? WAL.Limits.segmentBytes : 1 << 20
-        let files = try SegmentFiles(scratch.path, segmentBytes: size)
+        let files = try WALSegmentFiles(scratch.path, segmentBytes: size)
         while try files.spares.prefill() {}
         var wal = WAL(identity: .init(cluster: 1, member: 1), segmentBytes: size)
         let payload = [UInt8](repeating: 7, count: 300)

@@ -16,7 +16,7 @@ import WAL
         Scratch.write(path, DualSlots.initial(mine))
     }
 
-    func open() throws(DirectoryRefusal) -> DualSlots {
+    func open() throws(DataDirectoryError) -> DualSlots {
         try DualSlots(path, identity: mine, calls: faults.calls)
     }
 
@@ -44,14 +44,14 @@ import WAL
 
     /// A crash during a save leaves any of its sectors: the old or the new content, no third.
     @Test func tornSaves() throws {
-        var chance = Chance(seed: 5, name: "torn")
+        var generator = SeededGenerator(seed: 5, name: "torn")
         for number in UInt64(1)...200 {
             let before = Scratch.read(path)
             let old = try open().content
             try open().save(content(number))
             let after = Scratch.read(path)
             var torn = before
-            for sector in 0..<torn.count / 512 where chance.below(2) == 0 {
+            for sector in 0..<torn.count / 512 where generator.below(2) == 0 {
                 let range = sector * 512..<(sector + 1) * 512
                 torn.replaceSubrange(range, with: after[range])
             }
@@ -75,15 +75,15 @@ import WAL
     @Test func allBadIsRefused() throws {
         Scratch.change(path) { for block in 0..<4 { $0[block * 4096 + 50] ^= 4 } }
         #expect(
-            throws: DirectoryRefusal.lostPromises(
+            throws: DataDirectoryError.lostHardState(
                 path: path, what: "no copy of the member's term and vote has a valid checksum")
         ) { try open() }
         Scratch.write(path, [])
-        #expect(throws: DirectoryRefusal.self) { try open() }
+        #expect(throws: DataDirectoryError.self) { try open() }
     }
 
     @Test func anotherMembersSlotsAreRefused() {
-        #expect(throws: DirectoryRefusal.self) {
+        #expect(throws: DataDirectoryError.self) {
             try DualSlots(path, identity: WAL.Identity(cluster: 3, member: 8))
         }
     }
@@ -95,7 +95,7 @@ import WAL
             bytes.replaceSubrange(76..<80, with: withUnsafeBytes(of: checksum) { Array($0) })
         }
         #expect(
-            throws: DirectoryRefusal.newerFormat(path: path, found: 9, known: Disk.Limits.format)
+            throws: DataDirectoryError.newerFormat(path: path, found: 9, known: Disk.Limits.format)
         ) { try open() }
     }
 

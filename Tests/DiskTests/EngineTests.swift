@@ -58,16 +58,16 @@ import Testing
     }
 
     /// Keys that share long beginnings, of lengths around those where labels end.
-    static func key(_ chance: inout Chance) -> [UInt8] {
+    static func key(_ generator: inout SeededGenerator) -> [UInt8] {
         let lengths = [1, 2, 8, 499, 500, 501, 502, 999, 1000, 1001, 1500, 1501, 4096]
-        let length = lengths[Int(chance.below(UInt64(lengths.count)))]
-        var key = [UInt8](repeating: UInt8(chance.below(2)) * 255, count: length)
-        for _ in 0..<chance.below(3) {
+        let length = lengths[Int(generator.below(UInt64(lengths.count)))]
+        var key = [UInt8](repeating: UInt8(generator.below(2)) * 255, count: length)
+        for _ in 0..<generator.below(3) {
             let places = [
                 0, min(1, length - 1), length - 1, length / 2, min(499, length - 1),
                 min(500, length - 1),
             ]
-            key[places[Int(chance.below(6))]] = UInt8(chance.below(4)) * 85
+            key[places[Int(generator.below(6))]] = UInt8(generator.below(4)) * 85
         }
         return key
     }
@@ -75,29 +75,29 @@ import Testing
     /// The same changes to both, then the same questions to both.
     @Test(arguments: UInt64(1)...4)
     func equalToTablesInMemory(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "engine")
+        var generator = SeededGenerator(seed: seed, name: "engine")
         let engine = try open()
         let model = MemoryTables()
         let view = try engine.tables()
         for _ in 0..<4 {
             try engine.transact { writer in
-                for _ in 0..<80 { Self.change(&chance, writer, model) }
-                Self.compare(&chance, writer, model)
+                for _ in 0..<80 { Self.change(&generator, writer, model) }
+                Self.compare(&generator, writer, model)
             }
             try view.renew()
-            Self.compare(&chance, view, model)
+            Self.compare(&generator, view, model)
         }
     }
 
     /// Events are in blocks, whichever way they come and go, and beside those of an earlier program.
     @Test(arguments: UInt64(1)...6)
     func sheetsEqualTablesInMemory(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "sheets")
+        var generator = SeededGenerator(seed: seed, name: "sheets")
         let engine = try open()
         let model = MemoryTables()
         let events = engine.databases[.events]
         let earlier = try engine.environment.begin(writing: true)
-        for number in 0..<chance.below(3) * 20 {
+        for number in 0..<generator.below(3) * 20 {
             let (key, value) = (Self.event(number), Array("earlier".utf8))
             earlier.put(events, key.span, value.span)
             model.put(.events, key.span, value.span)
@@ -107,18 +107,18 @@ import Testing
         view.isVerifying = true
         for _ in 0..<12 {
             try engine.transact { writer in
-                for _ in 0..<chance.below(30) { Self.changeEvents(&chance, writer, model) }
-                if chance.below(2) == 0 { Self.compareEvents(&chance, writer, model) }
+                for _ in 0..<generator.below(30) { Self.changeEvents(&generator, writer, model) }
+                if generator.below(2) == 0 { Self.compareEvents(&generator, writer, model) }
             }
             try view.renew()
-            Self.compareEvents(&chance, view, model)
+            Self.compareEvents(&generator, view, model)
         }
         #expect(view.damage == 0)
         try engine.transact { writer in
             for key in Self.scan(model, .events).map({ $0[0] }) { writer.delete(.events, key.span) }
         }
         let reading = try engine.environment.begin(writing: false)
-        let sheets = try #require(engine.databases.sheets)
+        let sheets = try #require(engine.databases.blocks)
         #expect(reading.count(of: sheets) == 0 && reading.count(of: events) == 0)
     }
 
@@ -132,7 +132,7 @@ import Testing
         }
         let reading = try engine.environment.begin(writing: false)
         let first = Self.event(0)
-        let bytes = reading.get(try #require(engine.databases.sheets), first.span) {
+        let bytes = reading.get(try #require(engine.databases.blocks), first.span) {
             $0?.count ?? 0
         }
         #expect(LongValue.pages(bytes + reading.trailer, of: 4096) == pages)
@@ -140,12 +140,13 @@ import Testing
     }
 
     @Test func aSheetOfAnythingCanBeRead() {
-        var chance = Chance(seed: 1, name: "any sheet")
+        var generator = SeededGenerator(seed: 1, name: "any sheet")
         for _ in 0..<20_000 {
-            var bytes = (0..<chance.below(60)).map { _ in UInt8(chance.below(1 + chance.below(256)))
+            var bytes = (0..<generator.below(60)).map { _ in
+                UInt8(generator.below(1 + generator.below(256)))
             }
-            if chance.below(2) == 0 { bytes.append(little: UInt32(chance.below(9))) }
-            let sheet = Sheet(bytes.span)
+            if generator.below(2) == 0 { bytes.append(little: UInt32(generator.below(9))) }
+            let sheet = EventBlock(bytes.span)
             #expect(4 * sheet.count <= bytes.count)
             for index in 0..<sheet.count {
                 #expect(sheet.key(index).count + sheet.stored(index).count <= bytes.count)
@@ -161,15 +162,15 @@ import Testing
 
     /// Adds some at the end or anywhere, or removes some from the beginning or anywhere.
     private static func changeEvents(
-        _ chance: inout Chance, _ writer: LMDBWriter, _ model: MemoryTables
+        _ generator: inout SeededGenerator, _ writer: LMDBWriter, _ model: MemoryTables
     ) {
         let count = model.count(.events)
         let last =
             scan(model, .events, descending: true, limit: 1).first.map { number(of: $0[0]) } ?? 0
-        switch chance.below(6) {
+        switch generator.below(6) {
         case 0:
-            let from = chance.below(2) == 0 ? [] : event(chance.below(last + 2))
-            let limit = Int(chance.below(UInt64(count + 9)))
+            let from = generator.below(2) == 0 ? [] : event(generator.below(last + 2))
+            let limit = Int(generator.below(UInt64(count + 9)))
             for key in scan(model, .events, from: from, limit: limit).map({ $0[0] }) {
                 writer.delete(.events, key.span)
                 model.delete(.events, key.span)
@@ -177,40 +178,40 @@ import Testing
             let missing = event(last + 1)
             writer.delete(.events, missing.span)
         case 1:
-            let from = event(chance.below(2) == 0 ? 0 : chance.below(last + 2))
-            let to = event(chance.below(last + 3))
-            guard chance.below(4) > 0 else {
+            let from = event(generator.below(2) == 0 ? 0 : generator.below(last + 2))
+            let to = event(generator.below(last + 3))
+            guard generator.below(4) > 0 else {
                 writer.delete(.events, from: from.span, to: nil)
                 return model.delete(.events, from: from.span, to: nil)
             }
             writer.delete(.events, from: from.span, to: to.span)
             model.delete(.events, from: from.span, to: to.span)
         default:
-            var number = chance.below(3) == 0 ? chance.below(last + 2) : last + 1
-            for _ in 0..<chance.below(20) {
-                let size = [3, 300, 3_000, 70_000][Int(chance.below(25) / 8)]
+            var number = generator.below(3) == 0 ? generator.below(last + 2) : last + 1
+            for _ in 0..<generator.below(20) {
+                let size = [3, 300, 3_000, 70_000][Int(generator.below(25) / 8)]
                 let (key, value) = (
                     event(number), [UInt8](repeating: UInt8(number & 255), count: size)
                 )
                 writer.put(.events, key.span, value.span)
                 model.put(.events, key.span, value.span)
-                number += 1 + chance.below(3)
+                number += 1 + generator.below(3)
             }
         }
     }
 
     private static func compareEvents(
-        _ chance: inout Chance, _ tables: some Tables, _ model: MemoryTables
+        _ generator: inout SeededGenerator, _ tables: some Tables, _ model: MemoryTables
     ) {
         let all = scan(model, .events)
         #expect(scan(tables, .events) == all)
         #expect(scan(tables, .events, descending: true) == all.reversed())
         let end = (all.last.map { number(of: $0[0]) } ?? 0) + 2
         for _ in 0..<10 {
-            let (from, to) = (event(chance.below(end)), event(chance.below(end)))
+            let (from, to) = (event(generator.below(end)), event(generator.below(end)))
             #expect(get(tables, .events, from) == get(model, .events, from))
             for descending in [false, true] {
-                let limit = chance.below(2) == 0 ? 3 : Int.max
+                let limit = generator.below(2) == 0 ? 3 : Int.max
                 #expect(
                     scan(tables, .events, from: from, to: to, descending: descending, limit: limit)
                         == scan(
@@ -220,28 +221,33 @@ import Testing
         }
     }
 
-    static func change(_ chance: inout Chance, _ writer: LMDBWriter, _ model: MemoryTables) {
-        let key = key(&chance)
-        if chance.below(5) < 2 {
+    static func change(
+        _ generator: inout SeededGenerator, _ writer: LMDBWriter, _ model: MemoryTables
+    ) {
+        let key = key(&generator)
+        if generator.below(5) < 2 {
             let found = scan(model, .current, from: key, limit: 1).first?[0] ?? key
             writer.delete(.current, found.span)
             model.delete(.current, found.span)
         } else {
-            let value = [UInt8](repeating: UInt8(chance.below(256)), count: Int(chance.below(50)))
+            let value = [UInt8](
+                repeating: UInt8(generator.below(256)), count: Int(generator.below(50)))
             writer.put(.current, key.span, value.span)
             model.put(.current, key.span, value.span)
         }
     }
 
-    static func compare(_ chance: inout Chance, _ tables: some Tables, _ model: MemoryTables) {
+    static func compare(
+        _ generator: inout SeededGenerator, _ tables: some Tables, _ model: MemoryTables
+    ) {
         #expect(scan(tables, .current) == scan(model, .current))
         for _ in 0..<15 {
-            let key = key(&chance)
+            let key = key(&generator)
             #expect(get(tables, .current, key) == get(model, .current, key))
-            let to: [UInt8]? = chance.below(4) == 0 ? nil : Self.key(&chance)
-            let limit = chance.below(2) == 0 ? 3 : Int.max
+            let to: [UInt8]? = generator.below(4) == 0 ? nil : Self.key(&generator)
+            let limit = generator.below(2) == 0 ? 3 : Int.max
             for descending in [false, true] {
-                let from = chance.below(5) == 0 ? [] : key
+                let from = generator.below(5) == 0 ? [] : key
                 let found = scan(
                     tables, .current, from: from, to: to, descending: descending, limit: limit)
                 let expected = scan(

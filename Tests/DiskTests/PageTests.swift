@@ -13,8 +13,8 @@ import Testing
     private func open() throws -> Engine { try Engine(scratch.path, mapBytes: ScrubTests.map) }
 
     /// Some hundred changes: short and long values, long keys, deletions, over and over.
-    private static func change(_ engine: Engine, _ chance: inout Chance) throws {
-        var picked = chance
+    private static func change(_ engine: Engine, _ generator: inout SeededGenerator) throws {
+        var picked = generator
         try engine.transact { writer in
             for _ in 0..<picked.below(300) + 1 {
                 let table = Table.allCases[Int(picked.below(4))]
@@ -31,19 +31,19 @@ import Testing
                 }
             }
         }
-        chance = picked
+        generator = picked
     }
 
     @Test(arguments: UInt64(1)...6) func whatIsWrittenIsAccepted(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "pages")
+        var generator = SeededGenerator(seed: seed, name: "pages")
         var engine = try open()
         #expect(try StatePages(file).faults == [])
         for round in 0..<40 {
             // A view that stays keeps old pages from being used again for a while.
             let view = round % 3 == 0 ? try engine.tables() : nil
-            try Self.change(engine, &chance)
-            if round % 7 == 0 { try Self.change(engine, &chance) }
-            for reach in [StatePages.Reach.all, .branches, .allIfSmall] {
+            try Self.change(engine, &generator)
+            if round % 7 == 0 { try Self.change(engine, &generator) }
+            for reach in [StatePages.Scope.all, .branches, .allIfSmall] {
                 let faults = try StatePages(file, reach).faults
                 #expect(faults.isEmpty, "round \(round): \(faults)")
             }
@@ -86,17 +86,17 @@ import Testing
 
     /// A page of each kind, each damaged in each of its structures.
     @Test(arguments: UInt64(1)...4) func damageIsFound(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "page damage")
+        var generator = SeededGenerator(seed: seed, name: "page damage")
         let wanted: [[[[UInt8]]]]
         do {
             let engine = try open()
-            for _ in 0..<8 { try Self.change(engine, &chance) }
+            for _ in 0..<8 { try Self.change(engine, &generator) }
             wanted = try contents(engine)
         }
         let whole = Scratch.read(file)
         var found = 0
         for _ in 0..<40 {
-            Scratch.change(file) { Self.damage(&$0, &chance) }
+            Scratch.change(file) { Self.damage(&$0, &generator) }
             if try !StatePages(file).faults.isEmpty {
                 found += 1
             } else {
@@ -107,24 +107,24 @@ import Testing
         #expect(found > 5)
     }
 
-    private static func damage(_ bytes: inout [UInt8], _ chance: inout Chance) {
+    private static func damage(_ bytes: inout [UInt8], _ generator: inout SeededGenerator) {
         let pages = UInt64(bytes.count / 4096)
-        let page = Int(chance.below(pages)) * 4096
-        switch chance.below(7) {
-        case 0: bytes[page + Int(chance.below(64))] ^= 1 << UInt8(chance.below(8))
-        case 1: bytes[page + Int(chance.below(4096))] = UInt8(chance.below(256))
+        let page = Int(generator.below(pages)) * 4096
+        switch generator.below(7) {
+        case 0: bytes[page + Int(generator.below(64))] ^= 1 << UInt8(generator.below(8))
+        case 1: bytes[page + Int(generator.below(4096))] = UInt8(generator.below(256))
         case 2:
-            let sector = page + Int(chance.below(8)) * 512
+            let sector = page + Int(generator.below(8)) * 512
             for place in sector..<sector + 512 { bytes[place] = 0 }
         case 3:
-            let other = Int(chance.below(pages)) * 4096
+            let other = Int(generator.below(pages)) * 4096
             for place in 0..<4096 { bytes.swapAt(page + place, other + place) }
         case 4: bytes.removeLast(bytes.count - page)
         case 5:
             // A node's size, flags, or child.
             let offset = Int(bytes.span.little(UInt16.self, at: page + 16)) % 4080
-            bytes[page + offset + Int(chance.below(8))] ^= 1 << UInt8(chance.below(8))
-        default: bytes[page + 8 + Int(chance.below(40))] = UInt8(chance.below(256))
+            bytes[page + offset + Int(generator.below(8))] ^= 1 << UInt8(generator.below(8))
+        default: bytes[page + 8 + Int(generator.below(40))] = UInt8(generator.below(256))
         }
     }
 
@@ -137,8 +137,8 @@ import Testing
 
     @Test func aRunningEngineSeesDamageBeforeItReads() throws {
         let engine = try open()
-        var chance = Chance(seed: 9, name: "live")
-        for _ in 0..<4 { try Self.change(engine, &chance) }
+        var generator = SeededGenerator(seed: 9, name: "live")
+        for _ in 0..<4 { try Self.change(engine, &generator) }
         #expect(try scrub(engine) == "")
         // A leaf or branch in the middle of the file, and what it points to.
         var found = 0
@@ -211,14 +211,14 @@ import Testing
 
     @Test func aLifeSaysHowItEnded() throws {
         let directory = try directory()
-        #expect(try LifeFile(directory).before == .unknown)
-        let second = try LifeFile(directory)
-        #expect(second.before == .cut)
-        second.end()
-        let third = try LifeFile(directory)
-        #expect(third.before == .orderly)
-        let word = LifeFile.word(for: 11)
-        #expect(pwrite(third.descriptors.life, word, word.count, 0) == LifeFile.wordBytes)
-        #expect(try LifeFile(directory).before == .signal(11))
+        #expect(try ExitStatusFile(directory).previousExit == .unknown)
+        let second = try ExitStatusFile(directory)
+        #expect(second.previousExit == .killed)
+        second.recordCleanExit()
+        let third = try ExitStatusFile(directory)
+        #expect(third.previousExit == .clean)
+        let word = ExitStatusFile.status(for: 11)
+        #expect(pwrite(third.descriptors.life, word, word.count, 0) == ExitStatusFile.statusBytes)
+        #expect(try ExitStatusFile(directory).previousExit == .signal(11))
     }
 }

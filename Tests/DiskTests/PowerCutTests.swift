@@ -16,19 +16,19 @@ import Testing
     static let map = 256 << 20
 
     /// A progress log in the recorded directory, so that it is ordered with the other writes.
-    struct Diary {
+    struct ProgressLog {
         let file: Int32
 
         init(_ folder: String) {
             file = open(folder + "/diary", O_WRONLY | O_CREAT | O_APPEND, 0o600)
         }
 
-        func tell(_ line: String) { _ = write(file, line + "\n", line.utf8.count + 1) }
+        func append(_ line: String) { _ = write(file, line + "\n", line.utf8.count + 1) }
 
         /// Logs the start and end of an operation that makes this state durable.
         func during<R>(_ state: MVCC, _ body: () throws -> R) rethrows -> R {
-            tell(PowerCutTests.words(state))
-            defer { tell("done") }
+            append(PowerCutTests.words(state))
+            defer { append("done") }
             return try body()
         }
     }
@@ -38,7 +38,7 @@ import Testing
     @Test(.enabled(if: getenv(Self.variable) != nil))
     func child() throws {
         let path = String(cString: getenv(Self.variable))
-        let diary = Diary(path)
+        let diary = ProgressLog(path)
         try diary.during(MVCC(tables: MemoryTables())) {
             _ = try Engine(path, mapBytes: Self.map)
         }
@@ -50,7 +50,7 @@ import Testing
         try Self.checkpoints(5, Self.install(Incoming(), in: path, diary), diary)
     }
 
-    private static func checkpoints(_ count: Int, _ engine: Engine, _ diary: Diary) throws {
+    private static func checkpoints(_ count: Int, _ engine: Engine, _ diary: ProgressLog) throws {
         var counting = try Counting(engine)
         for number in 0..<count {
             counting.padding = [0, 30, 3000, 9000][number % 4]
@@ -98,7 +98,7 @@ import Testing
 
     /// Takes it in, with a start in the middle.
     private static func install(
-        _ incoming: Incoming, in path: String, _ diary: Diary
+        _ incoming: Incoming, in path: String, _ diary: ProgressLog
     ) throws -> Engine {
         try incoming.add(
             to: StateRestore(path, of: incoming.identity, mapBytes: map), upTo: 2)
@@ -125,12 +125,12 @@ import Testing
     func everyCutLeavesAWholeCheckpoint() throws {
         let records = try recorded()
         let incoming = try Incoming()
-        var chance = Chance(seed: 5, name: "power")
+        var generator = SeededGenerator(seed: 5, name: "power")
         var (expected, cuts, diary) = (Expected(), 0, UInt64(0))
         var disk = RecordedDisk(folder: try #require(records.first?.file))
         for record in records {
-            if case .make("diary", let file) = record.deed { diary = file }
-            if record.file == diary, case .write(_, let bytes) = record.deed {
+            if case .make("diary", let file) = record.operation { diary = file }
+            if record.file == diary, case .write(_, let bytes) = record.operation {
                 expected.hear(String(decoding: bytes.dropLast(), as: UTF8.self))
                 continue
             }
@@ -140,7 +140,7 @@ import Testing
             for _ in 0..<(disk.isNaming ? 12 : 2) {
                 cuts += 1
                 let place = "cut \(cuts), after the record at \(record.place)"
-                try check(disk.cut(&chance), expected, incoming, place)
+                try check(disk.cut(&generator), expected, incoming, place)
             }
         }
         #expect(cuts > 500)

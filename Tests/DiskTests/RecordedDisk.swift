@@ -3,7 +3,7 @@ import Foundation
 
 /// What Tests/Torture/recorder.c wrote down: everything that a process did to the files of a folder.
 struct DiskRecord {
-    enum Deed {
+    enum FileOperation {
         case write(offset: Int, bytes: [UInt8])
         case resize(Int)
         /// Makes the writes before this log position durable, for the whole file or for a range.
@@ -17,7 +17,7 @@ struct DiskRecord {
     var place: Int
     /// The number of the file, or of the folder whose names change.
     var file: UInt64
-    var deed: Deed
+    var operation: FileOperation
 
     static func read(_ path: String) throws -> [DiskRecord] {
         let log = Scratch.read(path)
@@ -45,7 +45,7 @@ struct DiskRecord {
             return Array(log[next - count..<next])
         }
         let names = lengths.map { String(decoding: take($0), as: UTF8.self) }
-        let deed: Deed
+        let deed: FileOperation
         switch kind {
         case 1:
             if zeros & 1 == 0 { _ = take(max(0, min(length, size - offset))) }
@@ -62,7 +62,7 @@ struct DiskRecord {
         case 6: deed = .rename(name: names[0], to: names[1], file: words[5])
         default: preconditionFailure("the recorder writes six kinds, not \(kind)")
         }
-        return (DiskRecord(place: place, file: words[0], deed: deed), next)
+        return (DiskRecord(place: place, file: words[0], operation: deed), next)
     }
 }
 
@@ -103,7 +103,7 @@ struct RecordedDisk {
     init(folder: UInt64) { self.folder = folder }
 
     mutating func perform(_ record: DiskRecord) {
-        switch record.deed {
+        switch record.operation {
         case .write(let offset, let bytes):
             files[record.file, default: File()].pending.append(
                 Write(place: record.place, offset: offset, bytes: bytes[...]))
@@ -140,7 +140,7 @@ struct RecordedDisk {
     }
 
     private static func apply(_ change: DiskRecord, to names: inout [String: UInt64]) {
-        switch change.deed {
+        switch change.operation {
         case .make(let name, let file): names[name] = file
         case .remove(let name): names[name] = nil
         case .rename(let old, let new, let file):
@@ -168,21 +168,21 @@ struct RecordedDisk {
     var isNaming: Bool { !pendingNames.isEmpty }
 
     /// What is found when power fails now.
-    func cut(_ chance: inout Chance) -> [(name: String, bytes: [UInt8])] {
+    func cut(_ generator: inout SeededGenerator) -> [(name: String, bytes: [UInt8])] {
         var names = names
-        for change in pendingNames.prefix(Int(chance.below(UInt64(pendingNames.count + 1)))) {
+        for change in pendingNames.prefix(Int(generator.below(UInt64(pendingNames.count + 1)))) {
             RecordedDisk.apply(change, to: &names)
         }
-        let sector = chance.below(2) == 0 ? 512 : RecordedDisk.page
+        let sector = generator.below(2) == 0 ? 512 : RecordedDisk.page
         // In a hundred of the sectors that were written to.
-        let lost = chance.below(5) * 25
+        let lost = generator.below(5) * 25
         return names.sorted { $0.key < $1.key }.map { name, number in
-            (name, RecordedDisk.cut(files[number] ?? File(), sector, lost: lost, &chance))
+            (name, RecordedDisk.cut(files[number] ?? File(), sector, lost: lost, &generator))
         }
     }
 
     private static func cut(
-        _ file: File, _ sector: Int, lost: UInt64, _ chance: inout Chance
+        _ file: File, _ sector: Int, lost: UInt64, _ generator: inout SeededGenerator
     ) -> [UInt8] {
         guard let last = file.pending.last else { return file.durable }
         var bytes = file.durable
@@ -192,11 +192,11 @@ struct RecordedDisk {
             for number in write.offset / sector...(write.range.upperBound - 1) / sector {
                 let limit =
                     newest[number]
-                    ?? (chance.below(100) < lost
+                    ?? (generator.below(100) < lost
                         ? -1
-                        : chance.below(4) > 0
+                        : generator.below(4) > 0
                             ? last.place
-                            : file.pending[Int(chance.below(UInt64(file.pending.count)))].place)
+                            : file.pending[Int(generator.below(UInt64(file.pending.count)))].place)
                 newest[number] = limit
                 let place = number * sector..<(number + 1) * sector
                 if write.place <= limit { put(write.part(place)!, into: &bytes) }
@@ -204,8 +204,8 @@ struct RecordedDisk {
         }
         let sizes = file.pending.map { max($0.range.upperBound, file.durable.count) }
         grow(&bytes, to: sizes.max()!)
-        guard chance.below(3) == 0 else { return bytes }
-        let size = ([file.durable.count] + sizes)[Int(chance.below(UInt64(sizes.count + 1)))]
+        guard generator.below(3) == 0 else { return bytes }
+        let size = ([file.durable.count] + sizes)[Int(generator.below(UInt64(sizes.count + 1)))]
         return Array(bytes.prefix(size))
     }
 }

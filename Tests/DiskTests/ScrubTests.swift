@@ -182,7 +182,7 @@ import WAL
         let path = scratch.path + "/log"
         mkdir(path, 0o700)
         let identity = WAL.Identity(cluster: 1, member: 2)
-        let files = try SegmentFiles(path, segmentBytes: 65_536)
+        let files = try WALSegmentFiles(path, segmentBytes: 65_536)
         var wal = WAL(identity: identity, segmentBytes: 65_536)
         for index in UInt64(1)...40 {
             var writes: [WAL.Write] = []
@@ -218,19 +218,19 @@ import WAL
     }
 
     @Test(arguments: UInt64(1)...20) func aFlippedBitInAGroupIsFound(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "scrub")
+        var generator = SeededGenerator(seed: seed, name: "scrub")
         let (scrub, wal, path) = try log()
-        let segment = wal.segments[Int(chance.below(2))]
-        let place = 4096 + Int(chance.below(50_000))
-        Scratch.change("\(path)/\(SegmentFiles.name(segment))") {
-            $0[place] ^= 1 << UInt8(chance.below(8))
+        let segment = wal.segments[Int(generator.below(2))]
+        let place = 4096 + Int(generator.below(50_000))
+        Scratch.change("\(path)/\(WALSegmentFiles.name(segment))") {
+            $0[place] ^= 1 << UInt8(generator.below(8))
         }
         #expect(try check(scrub, wal).damaged == 1)
     }
 
     @Test func aSegmentThatWasDroppedIsNotDamaged() throws {
         let (scrub, wal, path) = try log()
-        unlink("\(path)/\(SegmentFiles.name(1))")
+        unlink("\(path)/\(WALSegmentFiles.name(1))")
         #expect(try check(scrub, wal).damaged == 0)
     }
 }

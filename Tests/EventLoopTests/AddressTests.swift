@@ -35,11 +35,13 @@ struct AddressTests {
     }
 
     @Test func noBytesAreTooMuchForIt() {
-        var chance = Chance(seed: 7, name: "addresses")
+        var generator = SeededGenerator(seed: 7, name: "addresses")
         let alphabet = Array("[]:/%.unix0129 ab\u{0}é".utf8)
         for _ in 0..<20_000 {
-            let count = Int(chance.below(24))
-            let bytes = (0..<count).map { _ in alphabet[Int(chance.below(UInt64(alphabet.count)))] }
+            let count = Int(generator.below(24))
+            let bytes = (0..<count).map { _ in
+                alphabet[Int(generator.below(UInt64(alphabet.count)))]
+            }
             let text = String(decoding: bytes, as: UTF8.self)
             guard let address = try? Address(text) else { continue }
             #expect(try! Address(address.description) == address)

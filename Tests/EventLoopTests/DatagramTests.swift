@@ -96,9 +96,9 @@ struct DatagramTests {
             #expect(Datagrams.fits(socket) && server.address == name.address)
             #expect(try ask(loop, name, ["early", "late"]) == ["early", "late"])
             server.close()
-            let door = try Door.reserve(.host("127.0.0.1", port: 0))
+            let door = try DescriptorListener.reserve(.host("127.0.0.1", port: 0))
             #expect(!Datagrams.fits(door))
-            try Door.adopt(on: loop, descriptor: door) { _ in }.close()
+            try DescriptorListener.adopt(on: loop, descriptor: door) { _ in }.close()
         }
     }
 

@@ -69,10 +69,10 @@ struct StreamTests {
     /// the turn, and some at once.
     @Test(arguments: 1...6) func framesOfAnySizeSurvive(seed: UInt64) throws {
         try withLoop { loop in
-            var chance = Chance(seed: seed, name: "frames")
+            var generator = SeededGenerator(seed: seed, name: "frames")
             let (left, right) = try Stream.pair(on: loop)
             let sizes = [1, 100, 5_000, 65_000, 70_000, 300_000, 2_000_000, 12, 900_000, 3]
-                .shuffled(using: &chance)
+                .shuffled(using: &generator)
             var got: [Int] = []
             right.onRead = { bytes in
                 var used = 0
@@ -93,7 +93,7 @@ struct StreamTests {
                 var head: [UInt8] = []
                 head.append(little: UInt32(size))
                 let body = [UInt8](repeating: UInt8(truncatingIfNeeded: size), count: size)
-                if chance.below(3) == 0 {
+                if generator.below(3) == 0 {
                     left.send { $0 += head + body }
                 } else {
                     left.send(head.span, body.span)

@@ -43,7 +43,7 @@ import Testing
     }
 
     @Test func saysWhyThereIsNothing() throws {
-        let door = try Door.open(on: loop, .host("127.0.0.1", port: 0)) { _ in }
+        let door = try DescriptorListener.open(on: loop, .host("127.0.0.1", port: 0)) { _ in }
         let silent = door.address
         #expect(
             try fetch("http://\(silent)/", limit: .milliseconds(50))

@@ -29,26 +29,28 @@ enum FleetProperty {
     private static func checkFile(_ text: String) {
         var faults: [UnitFault] = []
         let file = UnitFile(text)
-        _ = Demand(file, of: name, &faults)
+        _ = UnitSpec(file, of: name, &faults)
         precondition(faults.count <= UnitFiles.Limits.faults, "too many faults are told")
-        guard file.faults.isEmpty, let once = try? UnitOptions.text(UnitOptions.json(of: text))
+        guard file.faults.isEmpty,
+            let once = try? FleetUnitOptions.text(FleetUnitOptions.json(of: text))
         else { return }
         precondition(UnitFile(once).faults.isEmpty, "what was written cannot be read")
         precondition(
             UnitFile(once).settings.count == file.settings.count, "a setting was lost or made")
         precondition(
-            (try? UnitOptions.text(UnitOptions.json(of: once))) == once, "it says something else")
+            (try? FleetUnitOptions.text(FleetUnitOptions.json(of: once))) == once,
+            "it says something else")
     }
 
     private static let name = try! UnitName("shop:web@1.service")
     private static let text = "[Service]\nExecStart=/bin/true\n"
 
     private static let book = {
-        var book = UnitBook()
+        var book = SchedulerState()
         let wish = UnitWish(text: text, target: .launched)
-        book.note(SystemKeys.units + Array("web.service".utf8), wish.encoded)
+        book.apply(SystemKeys.units + Array("web.service".utf8), wish.encoded)
         let record = MachineRecord(id: "1", address: "10.0.0.1")
-        book.note(SystemKeys.machines + Array("m1".utf8), record.encoded)
+        book.apply(SystemKeys.machines + Array("m1".utf8), record.encoded)
         return book
     }()
 }

@@ -8,22 +8,22 @@ import Wire
 /// fleet's API, row by row of its manual.
 @Suite struct FleetPlans {
     @Test func unitsAreListedWithWhereTheyAre() {
-        let book = House.book()
-        let page = House.ask(book, "GET", "/fleet/v1/units")
+        let book = Fixture.book()
+        let page = Fixture.ask(book, "GET", "/fleet/v1/units")
         #expect(page.status == 200)
         let units = page.json?["units"]?.items ?? []
         #expect(
             units.compactMap { $0["name"]?.text } == [
                 "idle.service", "web.service", "worker@.service",
             ])
-        #expect(units[1]["machineID"]?.text == House.id1)
+        #expect(units[1]["machineID"]?.text == Fixture.id1)
         #expect(units[1]["desiredState"]?.text == "launched")
         #expect(units[1]["currentState"]?.text == "launched")
         #expect(
             units[1]["options"]
-                == .array([House.option("Service", "ExecStart", "/usr/bin/web --quick")]))
+                == .array([Fixture.option("Service", "ExecStart", "/usr/bin/web --quick")]))
         #expect(units[0]["currentState"]?.text == "inactive" && units[0]["machineID"] == nil)
-        #expect(House.ask(book, "GET", "/v1-alpha/units") == page)
+        #expect(Fixture.ask(book, "GET", "/v1-alpha/units") == page)
     }
 
     @Test(arguments: [
@@ -41,7 +41,7 @@ import Wire
         ("GET", "/fleet/v1/units?nextPageToken=MgABAA==", 400),
     ])
     func statuses(_ method: String, _ target: String, _ status: Int) {
-        let answer = House.ask(House.book(), method, target)
+        let answer = Fixture.ask(Fixture.book(), method, target)
         #expect(answer.status == status)
         guard status >= 400 else { return }
         #expect(answer.json?["error"]?["code"] == .integer(Int64(status)))
@@ -86,21 +86,21 @@ import Wire
         ),
     ])
     func putting(_ name: String, _ body: String, _ status: Int) {
-        let option = House.option("Service", "ExecStart", "/usr/bin/other").line
-        let same = House.option("Service", "ExecStart", "/usr/bin/web --quick").line
+        let option = Fixture.option("Service", "ExecStart", "/usr/bin/other").line
+        let same = Fixture.option("Service", "ExecStart", "/usr/bin/web --quick").line
         let text = body.replacing("OPTION", with: option).replacing("SAME", with: same)
-        let answer = House.ask(House.book(), "PUT", "/fleet/v1/units/\(name)", text)
+        let answer = Fixture.ask(Fixture.book(), "PUT", "/fleet/v1/units/\(name)", text)
         #expect(answer.status == status)
     }
 
     @Test func aPutKeepsWhatItDoesNotSpeakOf() throws {
-        let plan = House.plan(
-            House.book(), "PUT", "/fleet/v1/units/web.service", #"{"desiredState":"loaded"}"#)
+        let plan = Fixture.plan(
+            Fixture.book(), "PUT", "/fleet/v1/units/web.service", #"{"desiredState":"loaded"}"#)
         guard case .write(let changes, _) = plan, let value = changes[0].value else {
             throw Missing()
         }
         let wish = try UnitWish(decoding: value.span)
-        #expect(wish.text == House.web && wish.target == .loaded && wish.restarts == 7)
+        #expect(wish.text == Fixture.web && wish.target == .loaded && wish.restarts == 7)
         #expect(changes[0].key == SystemKeys.units + Array("web.service".utf8))
     }
 
@@ -108,18 +108,18 @@ import Wire
         let request = FleetRequest(
             method: "PUT", target: "/fleet/v1/units/web.service", contentType: "text/plain",
             body: Array(#"{"desiredState":"loaded"}"#.utf8))
-        #expect(House.answer(FleetPlan(request, House.book())).status == 415)
+        #expect(Fixture.answer(FleetPlan(request, Fixture.book())).status == 415)
     }
 
     @Test func longListsComeInPages() {
-        var book = House.book()
-        for number in 1...197 { House.note(&book, unit: "u\(number).service", House.web) }
+        var book = Fixture.book()
+        for number in 1...197 { Fixture.note(&book, unit: "u\(number).service", Fixture.web) }
         var names: [String] = []
         var sizes: [Int] = []
         var token: String?
         repeat {
             let query = token.map { "?nextPageToken=\($0)" } ?? ""
-            let page = House.ask(book, "GET", "/fleet/v1/units\(query)")
+            let page = Fixture.ask(book, "GET", "/fleet/v1/units\(query)")
             let units = page.json?["units"]?.items ?? []
             names += units.compactMap { $0["name"]?.text }
             sizes.append(units.count)
@@ -130,35 +130,35 @@ import Wire
     }
 
     @Test func statesAreFiltered() {
-        let book = House.book()
+        let book = Fixture.book()
         func names(_ query: String) -> [String] {
-            let page = House.ask(book, "GET", "/fleet/v1/state\(query)")
+            let page = Fixture.ask(book, "GET", "/fleet/v1/state\(query)")
             return (page.json?["states"]?.items ?? []).map {
                 "\($0["name"]?.text ?? "") \($0["machineID"]?.text?.prefix(2) ?? "")"
             }
         }
         #expect(names("") == ["log.service 11", "log.service 22", "web.service 11"])
-        #expect(names("?machineID=\(House.id2)") == ["log.service 22"])
+        #expect(names("?machineID=\(Fixture.id2)") == ["log.service 22"])
         #expect(names("?unitName=web.service") == ["web.service 11"])
-        #expect(names("?unitName=web.service&machineID=\(House.id2)") == [])
-        let web = House.ask(book, "GET", "/fleet/v1/state/web.service").json
+        #expect(names("?unitName=web.service&machineID=\(Fixture.id2)") == [])
+        let web = Fixture.ask(book, "GET", "/fleet/v1/state/web.service").json
         #expect(web?["systemdActiveState"]?.text == "active")
         #expect(web?["systemdSubState"]?.text == "running")
         #expect(web?["systemdLoadState"]?.text == "loaded")
     }
 
     @Test func metadataIsChanged() {
-        var book = House.book()
+        var book = Fixture.book()
         func metadata(_ body: String) -> String {
-            let plan = House.plan(book, "PATCH", "/fleet/v1/machines", body)
+            let plan = Fixture.plan(book, "PATCH", "/fleet/v1/machines", body)
             if case .write(let changes, _) = plan {
-                for change in changes { book.note(change.key, change.value) }
+                for change in changes { book.apply(change.key, change.value) }
             }
             let now = book.entity(machine: "m1")?["metadata"]?.line ?? ""
-            return "\(House.answer(plan).status) \(now)"
+            return "\(Fixture.answer(plan).status) \(now)"
         }
         func change(_ verb: String, _ name: String, _ value: String = "") -> String {
-            #"[{"op":"\#(verb)","path":"/\#(House.id1)/metadata/\#(name)"\#(value)}]"#
+            #"[{"op":"\#(verb)","path":"/\#(Fixture.id1)/metadata/\#(name)"\#(value)}]"#
         }
         let added = metadata(change("add", "disk", #","value":"ssd""#))
         #expect(added == #"204 {"zone":"north","disk":"ssd"}"#)
@@ -177,13 +177,13 @@ import Wire
     }
 
     @Test func aStoreThatIsAwayIsNamed() {
-        let answer = FleetAnswer.unavailable("no leader")
+        let answer = FleetResponse.unavailable("no leader")
         #expect(answer.status == 503)
         #expect(answer.json?["error"]?["message"]?.text?.contains("no leader") == true)
     }
 
     @Test func metricsCountUnits() {
-        let text = House.ask(House.book(), "GET", "/metrics").text ?? ""
+        let text = Fixture.ask(Fixture.book(), "GET", "/metrics").text ?? ""
         #expect(text.contains("martlet_scheduler_machines 2\n"))
         #expect(text.contains("\nmartlet_scheduler_units_waiting 0\n"))
         #expect(text.contains("# TYPE martlet_scheduler_units gauge\n"))
@@ -192,19 +192,19 @@ import Wire
 
     /// The fuzzer's property, on bytes near to what is sound; Tests/Fuzz goes further.
     @Test func strangersBreakNothing() {
-        var chance = Chance(seed: 1, name: "fleet")
+        var generator = SeededGenerator(seed: 1, name: "fleet")
         let seeds = [
             "1/fleet/v1/units/web.service\n" + #"{"desiredState":"loaded","options":[OPTION]}"#,
             "2/fleet/v1/machines\n" + #"[{"op":"add","path":"/m1/metadata/disk","value":"ssd"}]"#,
             "0/fleet/v1/state?unitName=a&machineID=b",
             "[Service]\nExecStart=/bin/a \\\n b\n[X]\nA=1",
         ].map {
-            $0.replacing("OPTION", with: House.option("Service", "ExecStart", "/bin/b").line)
+            $0.replacing("OPTION", with: Fixture.option("Service", "ExecStart", "/bin/b").line)
         }
         for _ in 0..<2_000 {
-            var bytes = Array(seeds[Int(chance.below(4))].utf8)
-            for _ in 0..<chance.below(4) {
-                bytes[Int(chance.below(UInt64(bytes.count)))] = UInt8(chance.below(256))
+            var bytes = Array(seeds[Int(generator.below(4))].utf8)
+            for _ in 0..<generator.below(4) {
+                bytes[Int(generator.below(UInt64(bytes.count)))] = UInt8(generator.below(256))
             }
             FleetProperty.check(bytes)
         }
@@ -214,33 +214,33 @@ import Wire
 private struct Missing: Error {}
 
 /// Two machines, a unit on one of them, one on both, one nowhere, and a template.
-private enum House {
+private enum Fixture {
     static let id1 = String(repeating: "1", count: 32)
     static let id2 = String(repeating: "2", count: 32)
     static let web = "[Service]\nExecStart=/usr/bin/web --quick\n"
 
     static func note(
-        _ book: inout UnitBook, unit: String, _ text: String, _ target: UnitTarget = .inactive
+        _ book: inout SchedulerState, unit: String, _ text: String, _ target: UnitTarget = .inactive
     ) {
         let wish = UnitWish(text: text, target: target, restarts: 7)
-        book.note(SystemKeys.units + Array(unit.utf8), wish.encoded)
+        book.apply(SystemKeys.units + Array(unit.utf8), wish.encoded)
     }
 
-    static func book() -> UnitBook {
-        var book = UnitBook()
+    static func book() -> SchedulerState {
+        var book = SchedulerState()
         for (name, id) in [("m1", id1), ("m2", id2)] {
             let labels = name == "m1" ? [MachineLabel(name: "zone", value: "north")] : []
             let record = MachineRecord(id: id, address: "10.0.0.1", labels: labels)
-            book.note(SystemKeys.machines + Array(name.utf8), record.encoded)
+            book.apply(SystemKeys.machines + Array(name.utf8), record.encoded)
         }
         note(&book, unit: "web.service", web, .launched)
         note(&book, unit: "idle.service", web)
         note(&book, unit: "worker@.service", web)
         for (unit, machine) in [("web", "m1"), ("log", "m1"), ("log", "m2")] {
-            book.note(
-                SystemKeys.work + Array("\(machine)/\(unit).service".utf8),
+            book.apply(
+                SystemKeys.assignments + Array("\(machine)/\(unit).service".utf8),
                 Assignment(text: web, target: .running).encoded)
-            book.note(
+            book.apply(
                 SystemKeys.report(of: "\(unit).service", by: machine),
                 UnitReport(active: "active", sub: "running", hash: 5).encoded)
         }
@@ -255,7 +255,7 @@ private enum House {
     }
 
     static func plan(
-        _ book: UnitBook, _ method: String, _ target: String, _ body: String = ""
+        _ book: SchedulerState, _ method: String, _ target: String, _ body: String = ""
     ) -> FleetPlan {
         FleetPlan(
             FleetRequest(
@@ -263,15 +263,15 @@ private enum House {
                 body: Array(body.utf8)), book)
     }
 
-    static func answer(_ plan: FleetPlan) -> FleetAnswer {
+    static func answer(_ plan: FleetPlan) -> FleetResponse {
         switch plan {
         case .answer(let answer), .write(_, then: let answer): answer
         }
     }
 
     static func ask(
-        _ book: UnitBook, _ method: String, _ target: String, _ body: String = ""
-    ) -> FleetAnswer {
+        _ book: SchedulerState, _ method: String, _ target: String, _ body: String = ""
+    ) -> FleetResponse {
         answer(plan(book, method, target, body))
     }
 }

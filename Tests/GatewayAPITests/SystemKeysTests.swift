@@ -94,14 +94,14 @@ import Wire
 
     /// Bytes that are nearly requests.
     @Test func fuzz() {
-        var chance = Chance(seed: 5, name: "gateway")
+        var generator = SeededGenerator(seed: 5, name: "gateway")
         let seeds = Self.words.flatMap { Self.requests(Base64.encode($0), "AA==") }
         for _ in 0..<20_000 {
-            let (path, body) = seeds[Int(chance.next() % UInt64(seeds.count))]
+            let (path, body) = seeds[Int(generator.next() % UInt64(seeds.count))]
             var bytes = Array(body.utf8)
-            for _ in 0..<chance.next() % 4 {
-                let place = Int(chance.next() % UInt64(bytes.count))
-                bytes[place] = UInt8(truncatingIfNeeded: chance.next())
+            for _ in 0..<generator.next() % 4 {
+                let place = Int(generator.next() % UInt64(bytes.count))
+                bytes[place] = UInt8(truncatingIfNeeded: generator.next())
             }
             let plan = GatewayPlan("POST", "/v3/\(path)", bytes)
             #expect(Self.isOutside(plan))

@@ -4,17 +4,17 @@ import HTTP
 import Testing
 
 /// A server and its clients on one loop.
-private final class House {
+private final class TestServer {
     let loop = Loop()
     var server: Server?
     var address = Address.unix("")
 
     init(
-        connections: Int = 100, patience: Instant.Span = HTTP.Limits.patience,
+        connections: Int = 100, patience: Instant.Span = HTTP.Limits.timeout,
         _ handler: @escaping (Exchange) -> Void
     ) throws {
         let server = Server(
-            on: loop, connections: connections, patience: patience, handler: handler)
+            on: loop, connections: connections, timeout: patience, handler: handler)
         address = try server.open(.host("127.0.0.1", port: 0), number: 7)
         self.server = server
     }
@@ -70,11 +70,12 @@ private final class Caller {
 @Suite struct ServerTests {
     static func echo(_ exchange: Exchange) {
         let words = "\(exchange.method) \(exchange.target) \(exchange.header("X-Word") ?? "-") "
-        exchange.answer(200, [("X-Door", "\(exchange.door)")], Array(words.utf8) + exchange.body)
+        exchange.answer(
+            200, [("X-Door", "\(exchange.listenerNumber)")], Array(words.utf8) + exchange.body)
     }
 
     @Test func aRequestIsAnswered() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let answer = try house.answer(
             "PUT /a%2Fb?c=d HTTP/1.1\r\nHost: x\r\nX-Word: hey\r\nContent-Length: 4\r\n"
                 + "Connection: close\r\n\r\nbody")
@@ -84,7 +85,7 @@ private final class Caller {
     }
 
     @Test func severalFollowOnOneConnection() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let one = "GET /1 HTTP/1.1\r\nHost: x\r\n\r\n"
         let answer = try house.answer(
             one + one + "GET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
@@ -94,7 +95,7 @@ private final class Caller {
 
     @Test func anAnswerMayComeLater() throws {
         var held: [Exchange] = []
-        let house = try House { held.append($0) }
+        let house = try TestServer { held.append($0) }
         let caller = try house.call("GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
         house.turn { held.count == 1 }
         #expect(caller.bytes.isEmpty)
@@ -105,7 +106,7 @@ private final class Caller {
 
     @Test func aBodyMayComeBitByBit() throws {
         var held: Exchange?
-        let house = try House {
+        let house = try TestServer {
             held = $0
             $0.begin(200, [])
         }
@@ -122,9 +123,9 @@ private final class Caller {
     @Test func whoLeavesIsNoticed() throws {
         var held: [Exchange] = []
         var left = 0
-        let house = try House { exchange in
+        let house = try TestServer { exchange in
             held.append(exchange)
-            exchange.onLeft { left += 1 }
+            exchange.onDisconnect { left += 1 }
         }
         let callers = try (0..<3).map { _ in try house.call("GET / HTTP/1.1\r\nHost: x\r\n\r\n") }
         house.turn { held.count == 3 }
@@ -136,8 +137,8 @@ private final class Caller {
     }
 
     @Test func aDoorMayHaveALimit() throws {
-        let house = try House { $0.answer(200, [], Array("door \($0.door)".utf8)) }
-        let socket = try Door.reserve(.host("127.0.0.1", port: 0))
+        let house = try TestServer { $0.answer(200, [], Array("door \($0.listenerNumber)".utf8)) }
+        let socket = try DescriptorListener.reserve(.host("127.0.0.1", port: 0))
         house.address = try #require(
             try house.server?.adopt(descriptor: socket, number: 9, limit: 2))
         let words = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
@@ -152,14 +153,14 @@ private final class Caller {
             house.turn { next.hasEnded || !next.text.isEmpty }
             return next.text.contains("door 9")
         }
-        house.server?.close(doors: 9)
+        house.server?.close(listeners: 9)
         let late = try house.call(words)
         house.turn { late.hasEnded }
         #expect(late.text.isEmpty)
     }
 
     @Test func aLongBodyIsRefused() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let size = HTTP.Limits.body + 1
         let answer = try house.answer(
             "PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: \(size)\r\n\r\n"
@@ -185,7 +186,7 @@ private final class Caller {
     ])
     func badRequestsAreRefused(_ request: String) throws {
         var asked = 0
-        let house = try House { exchange in
+        let house = try TestServer { exchange in
             asked += 1
             Self.echo(exchange)
         }
@@ -196,7 +197,7 @@ private final class Caller {
     }
 
     @Test func manyHeadersAreRefused() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let headers = String(repeating: "X: y\r\n", count: HTTP.Limits.headers)
         let answer = try house.answer("GET / HTTP/1.1\r\nHost: x\r\n\(headers)\r\n")
         #expect(answer.hasPrefix("HTTP/1.1 431 "))
@@ -204,14 +205,14 @@ private final class Caller {
 
     /// Browsers and curl send it as it is, and etcd takes it.
     @Test func aTargetMayHoldAnyLetters() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let answer = try house.answer(
             "GET /é/日 HTTP/1.1\r\nHost: x\r\nX-Word: ü\r\nConnection: close\r\n\r\n")
         #expect(answer.hasSuffix("GET /é/日 ü "))
     }
 
     @Test func aBodyMayComeInChunks() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let caller = try house.call(
             "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n"
                 + "Connection: close\r\n\r\n")
@@ -222,7 +223,7 @@ private final class Caller {
     }
 
     @Test func aRequestMayComeByteByByte() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let request = "PUT /é HTTP/1.1\r\nHost: x\r\nX-Word: hey\r\nContent-Length: 4\r\n\r\nbody"
         let caller = try house.call("")
         house.turn { caller.stream != nil }
@@ -236,7 +237,7 @@ private final class Caller {
     /// What is asked beforehand is heard when the answer before it was given.
     @Test func answersKeepTheirOrder() throws {
         var held: [Exchange] = []
-        let house = try House { held.append($0) }
+        let house = try TestServer { held.append($0) }
         let caller = try house.call(
             "GET /1 HTTP/1.1\r\nHost: x\r\n\r\nGET /2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
         )
@@ -249,7 +250,7 @@ private final class Caller {
     }
 
     @Test func oldCallersAreAnswered() throws {
-        let house = try House {
+        let house = try TestServer {
             $0.begin(200, [])
             $0.send(Array("all".utf8))
             $0.end()
@@ -259,7 +260,7 @@ private final class Caller {
     }
 
     @Test func aHeadHasNoBody() throws {
-        let house = try House(Self.echo)
+        let house = try TestServer(Self.echo)
         let answer = try house.answer("HEAD / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
         #expect(answer.contains("Content-Length: 9\r\n") && answer.hasSuffix("\r\n\r\n"))
     }
@@ -267,19 +268,19 @@ private final class Caller {
     /// He has shut his side, and still reads.
     @Test func whoSaysNothingMoreIsAnswered() throws {
         var held: Exchange?
-        let house = try House { held = $0 }
+        let house = try TestServer { held = $0 }
         let caller = try house.call("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
         house.turn { held != nil }
         caller.stream?.finish()
         house.loop.poll()
         held?.answer(200, [], Array(repeating: 1, count: 1 << 20))
-        house.turn { house.server?.callers == 0 }
+        house.turn { house.server?.connectionCount == 0 }
     }
 
     /// A connection that is silent, and one that has begun to ask.
     @Test(arguments: ["", "GET / HTTP/1.1\r\nHost"])
     func whoTakesTooLongIsHungUpOn(_ words: String) throws {
-        let house = try House(patience: .milliseconds(40), Self.echo)
+        let house = try TestServer(patience: .milliseconds(40), Self.echo)
         let caller = try house.call(words)
         house.turn { caller.hasEnded }
         #expect(caller.bytes.isEmpty)
@@ -291,7 +292,7 @@ private final class Caller {
         "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n",
     ])
     func whoNeverStopsAskingIsHungUpOn(_ words: String) throws {
-        let house = try House(patience: .milliseconds(40), Self.echo)
+        let house = try TestServer(patience: .milliseconds(40), Self.echo)
         let caller = try house.call(words)
         house.turn {
             caller.say("x")
@@ -301,20 +302,20 @@ private final class Caller {
     }
 
     @Test func whoDoesNotReadIsHungUpOn() throws {
-        let house = try House(patience: .milliseconds(40)) {
+        let house = try TestServer(patience: .milliseconds(40)) {
             $0.answer(200, [], [UInt8](repeating: 1, count: 64 << 20))
         }
         let caller = try house.call("")
         house.turn { caller.stream != nil }
         caller.stream?.pauseReading()
         caller.say("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
-        house.turn { house.server?.callers == 1 }
-        house.turn { house.server?.callers == 0 }
+        house.turn { house.server?.connectionCount == 1 }
+        house.turn { house.server?.connectionCount == 0 }
         #expect(caller.bytes.isEmpty)
     }
 
     @Test func oneTooManyIsHungUpOn() throws {
-        let house = try House(connections: 1, Self.echo)
+        let house = try TestServer(connections: 1, Self.echo)
         let first = try house.call("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
         house.turn { !first.bytes.isEmpty }
         let second = try house.call("GET / HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -324,7 +325,7 @@ private final class Caller {
 
     @Test func twoLengthsAreNeverTwoRequests() throws {
         var targets: [String] = []
-        let house = try House { exchange in
+        let house = try TestServer { exchange in
             targets.append(exchange.target)
             Self.echo(exchange)
         }
@@ -347,7 +348,7 @@ extension String {
 /// Any bytes at all, in any parts: whatever is not a request is refused, and nothing stops.
 @Suite struct RequestFuzz {
     @Test(arguments: 1...4 as ClosedRange<UInt64>) func anythingIsAnswered(_ seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "requests")
+        var generator = SeededGenerator(seed: seed, name: "requests")
         let pieces = [
             "GET", "PUT", " ", "/", "/v2/keys/a", " HTTP/1.1\r\n", "Host: x\r\n", "\r\n", "\r",
             "\n",
@@ -356,16 +357,16 @@ extension String {
             "abc", "Connection: close\r\n", "Upgrade: h2c\r\nConnection: Upgrade\r\n", ":", "\0",
             "Expect: 100-continue\r\n", "CONNECT x:1", "Content-Length: 99999999999999999999\r\n",
         ]
-        let house = try House(patience: .milliseconds(20), ServerTests.echo)
+        let house = try TestServer(patience: .milliseconds(20), ServerTests.echo)
         for _ in 0..<200 {
-            let known = chance.below(2) == 0 ? "PUT /a HTTP/1.1\r\nHost: x\r\n" : ""
-            let words = (0..<chance.below(12)).map { _ in
-                pieces[Int(chance.below(UInt64(pieces.count)))]
+            let known = generator.below(2) == 0 ? "PUT /a HTTP/1.1\r\nHost: x\r\n" : ""
+            let words = (0..<generator.below(12)).map { _ in
+                pieces[Int(generator.below(UInt64(pieces.count)))]
             }
             let caller = try house.call(known + words.joined())
             house.turn { caller.stream != nil }
             caller.stream?.finish()
         }
-        house.turn { house.server?.callers == 0 }
+        house.turn { house.server?.connectionCount == 0 }
     }
 }

@@ -1,16 +1,16 @@
 /// What decides over data for good says what must be so, on entry, on return and in between: at least
 /// two assertions for each function, on in release, too.
 enum AssertionRule {
-    static let rooms = ["Raft", "WAL", "Store"]
+    static let targets = ["Raft", "WAL", "Store"]
     static let wanted = 2
 
-    static func complaints(_ files: [SourceFile], rooms: [String] = rooms) -> [String] {
-        rooms.compactMap { room in
-            let mine = files.filter { $0.isSwift && $0.room == room }
+    static func violations(_ files: [SourceFile], targets: [String] = targets) -> [String] {
+        targets.compactMap { target in
+            let mine = files.filter { $0.isSwift && $0.targetName == target }
             let functions = mine.reduce(0) { $0 + self.functions(in: $1) }
             let assertions = mine.reduce(0) { $0 + self.assertions(in: $1) }
             guard assertions < wanted * functions else { return nil }
-            return "Sources/\(room): \(assertions) assertions in \(functions) functions, and "
+            return "Sources/\(target): \(assertions) assertions in \(functions) functions, and "
                 + "\(wanted * functions) are wanted"
         }
     }

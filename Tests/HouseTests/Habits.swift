@@ -2,26 +2,26 @@ import Foundation
 
 /// Tests wait for events; they never sleep.
 enum SleepRule {
-    static func complaints(_ files: [SourceFile]) -> [String] {
+    static func violations(_ files: [SourceFile]) -> [String] {
         let call = #/\b(?:u|nano|clock_nano)?sleep\s*\(|\bTask\.sleep\b|\bThread\.sleep\b/#
             .wordBoundaryKind(.simple)
         let command = #/^\s*sleep\s+[0-9.]/#
         return files.flatMap { file in
             file.lines(of: file.code)
                 .filter { $0.text.contains(call) || !file.isSwift && $0.text.contains(command) }
-                .map { file.complaint($0.number, "a test sleeps; wait for the event instead") }
+                .map { file.violation($0.number, "a test sleeps; wait for the event instead") }
         }
     }
 }
 
 /// A page that names tests names only those that are there.
 enum ScenarioRule {
-    static func complaints(_ page: SourceFile, tests: [SourceFile]) -> [String] {
+    static func violations(_ page: SourceFile, tests: [SourceFile]) -> [String] {
         page.lines(of: page.text).filter { $0.text.hasPrefix("// |") }.flatMap { line in
             line.text.matches(of: #/`(\w+)\.(\w+)`/#).compactMap { name in
                 isThere(String(name.1), String(name.2), in: tests)
                     ? nil
-                    : page.complaint(line.number, "there is no test '\(name.1).\(name.2)'")
+                    : page.violation(line.number, "there is no test '\(name.1).\(name.2)'")
             }
         }
     }
@@ -47,14 +47,14 @@ enum IterationRule {
         "min", "max",
     ]
 
-    static func complaints(_ files: [SourceFile]) -> [String] {
+    static func violations(_ files: [SourceFile]) -> [String] {
         let swift = files.filter(\.isSwift)
-        return Set(swift.map(\.room)).sorted().flatMap { room in
-            let mine = swift.filter { $0.room == room }
+        return Set(swift.map(\.targetName)).sorted().flatMap { target in
+            let mine = swift.filter { $0.targetName == target }
             let shared = Set(mine.flatMap { unordered(in: $0.code, privately: false) })
                 .subtracting(mine.flatMap { ordered(in: $0.code) })
             return mine.flatMap { file in
-                complaints(file, names: shared.union(unordered(in: file.code, privately: true)))
+                violations(file, names: shared.union(unordered(in: file.code, privately: true)))
             }
         }
     }
@@ -73,11 +73,11 @@ enum IterationRule {
         }
     }
 
-    static func complaints(_ file: SourceFile, names: Set<String>) -> [String] {
+    static func violations(_ file: SourceFile, names: Set<String>) -> [String] {
         guard !names.isEmpty else { return [] }
         return file.lines(of: file.code).filter { mentions($0.text, names) }.flatMap { line in
             subjects(line.text).filter(names.contains).map { name in
-                file.complaint(line.number, "'\(name)' is iterated, in an order that nobody chose")
+                file.violation(line.number, "'\(name)' is iterated, in an order that nobody chose")
             }
         }
     }
@@ -130,7 +130,7 @@ enum ServiceRule {
     /// Units without a program of ours; examples start whatever they like.
     static let companions: Set = ["martlet-drain", "martlet-update-fallback"]
 
-    static func complaints(units: [SourceFile], programs: [String]) -> [String] {
+    static func violations(units: [SourceFile], programs: [String]) -> [String] {
         let services = units.filter {
             $0.path.hasSuffix(".service") && !$0.path.contains("/examples/")
                 && !companions.contains(program(of: $0.name))
@@ -140,7 +140,7 @@ enum ServiceRule {
             let name = program(of: unit.name)
             return
                 (programs.contains(name)
-                ? [] : [unit.complaint(1, "there is no program '\(name)'")])
+                ? [] : [unit.violation(1, "there is no program '\(name)'")])
                 + startComplaints(unit, name)
         }
         return orphans
@@ -159,7 +159,7 @@ enum ServiceRule {
             }
             let started = found.1.split(separator: "/").last.map(String.init)
             return started == name
-                ? nil : unit.complaint(line.number, "it starts '\(found.1)', not '\(name)'")
+                ? nil : unit.violation(line.number, "it starts '\(found.1)', not '\(name)'")
         }
     }
 }
@@ -171,7 +171,7 @@ enum TopLevelRule {
         "LICENSE", "CHANGELOG.md", ".ci", ".gitignore", ".swift-format", ".git",
     ]
 
-    static func complaints(_ names: [String], ignored: Set<String>) -> [String] {
+    static func violations(_ names: [String], ignored: Set<String>) -> [String] {
         names.filter { !permitted.contains($0) && !ignored.contains($0) }
             .map { "'\($0)' does not belong at the top of the repository" }
     }
@@ -193,11 +193,11 @@ enum WordRule {
         ("language mo", "del"), ("co-auth", "ored-by"), ("generated w", "ith "),
     ].map { $0.0 + $0.1 }
 
-    static func complaints(_ files: [SourceFile]) -> [String] {
+    static func violations(_ files: [SourceFile]) -> [String] {
         files.flatMap { file in
             file.lines(of: file.text.lowercased()).flatMap { line in
                 words.filter { line.text.contains($0) }.map {
-                    file.complaint(line.number, "'\($0)' tells of the desk, not of the work")
+                    file.violation(line.number, "'\($0)' tells of the desk, not of the work")
                 }
             }
         }

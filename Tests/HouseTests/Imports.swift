@@ -61,19 +61,23 @@ enum ImportRule {
         }
     }
 
-    static func complaints(_ files: [SourceFile], manifest: Manifest) -> [String] {
+    static func violations(_ files: [SourceFile], manifest: Manifest) -> [String] {
         files.filter(\.isSwift).flatMap { file -> [String] in
-            guard let target = manifest.targets.first(where: { $0.name == file.room }) else {
-                return [file.complaint(1, "the target '\(file.room)' is not in Package.swift")]
+            guard let target = manifest.targets.first(where: { $0.name == file.targetName }) else {
+                return [
+                    file.violation(1, "the target '\(file.targetName)' is not in Package.swift")
+                ]
             }
             let system = Layers.pure.contains(target.name) ? [] : Layers.system
             let allowed = system.union(target.imports + [target.name])
             return imports(in: file).filter { !allowed.contains($0.module) }
-                .map { file.complaint($0.line, "'\(file.room)' may not import '\($0.module)'") }
+                .map {
+                    file.violation($0.line, "'\(file.targetName)' may not import '\($0.module)'")
+                }
         }
     }
 
-    static func complaints(_ manifest: Manifest) -> [String] {
+    static func violations(_ manifest: Manifest) -> [String] {
         manifest.targets.flatMap { target -> [String] in
             guard let rank = Layers.ranks[target.group] else {
                 return ["Package.swift: the group '\(target.group)' is not known"]
@@ -89,17 +93,17 @@ enum ImportRule {
     }
 }
 
-/// The front door of a room says how to picture it, what it imports and what never comes in.
-enum FrontDoorRule {
-    static func complaints(_ files: [SourceFile]) -> [String] {
+/// The main file of a library explains it, and says what it imports and what it never does.
+enum MainFileRule {
+    static func violations(_ files: [SourceFile]) -> [String] {
         let swift = files.filter { $0.isSwift && $0.path.hasPrefix("Sources/") }
-        let rooms = Set(swift.map(\.room)).filter { $0.first?.isUppercase == true }.sorted()
-        return rooms.flatMap { room -> [String] in
-            let path = "\(room)/\(room).swift"
-            guard let door = swift.first(where: { $0.path.hasSuffix("/" + path) }) else {
-                return ["\(path): the room has no front door"]
+        let targets = Set(swift.map(\.targetName)).filter { $0.first?.isUppercase == true }.sorted()
+        return targets.flatMap { target -> [String] in
+            let path = "\(target)/\(target).swift"
+            guard let main = swift.first(where: { $0.path.hasSuffix("/" + path) }) else {
+                return ["\(path): the target has no main file"]
             }
-            let comment = openingComment(of: door.text)
+            let comment = openingComment(of: main.text)
             return ["Imports:", "Never:"].filter { !comment.contains($0) }
                 .map { "\(path):1: the opening comment does not say '\($0)'" }
         }

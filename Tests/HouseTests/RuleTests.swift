@@ -27,7 +27,7 @@ import Testing
             ("// import Glibc", 0), ("let important = 1", 0),
         ] as [(String, Int)])
     func imports(text: String, count: Int) {
-        let found = ImportRule.complaints(
+        let found = ImportRule.violations(
             [file("Sources/store/Raft/Raft.swift", text)], manifest: Manifest(Tree.package))
         #expect(found.count == count)
     }
@@ -45,12 +45,12 @@ import Testing
                 "def works(folder):\n    pass\ndef unused(folder):\n    pass\ntests = [works]"),
         ]
         let page = file("Tests/ATests/Scenarios.swift", "// | pain | `\(name)` |\n/// `C.d`")
-        #expect(ScenarioRule.complaints(page, tests: tests).count == count)
+        #expect(ScenarioRule.violations(page, tests: tests).count == count)
     }
 
     @Test func targetsOutsideTheManifest() {
         let strange = [file("Sources/base/Helpers/Helpers.swift", "")]
-        #expect(ImportRule.complaints(strange, manifest: Manifest(Tree.package)).count == 1)
+        #expect(ImportRule.violations(strange, manifest: Manifest(Tree.package)).count == 1)
     }
 
     @Test func manifests() {
@@ -65,18 +65,18 @@ import Testing
         #expect(manifest.targets.map(\.name) == ["Raft", "martlet", "Catalog", "Base"])
         #expect(manifest.targets[1].imports == ["Raft", "ArgumentParser"])
         #expect(manifest.programs == ["martlet"])
-        #expect(ImportRule.complaints(manifest).count == 3)
+        #expect(ImportRule.violations(manifest).count == 3)
     }
 
-    @Test func frontDoors() {
-        let good = "/// A room.\n///\n/// Imports: nothing. Never: files.\nstruct A {}"
-        #expect(FrontDoorRule.complaints([file("Sources/base/A/A.swift", good)]).isEmpty)
-        #expect(FrontDoorRule.complaints([file("Sources/base/A/B.swift", good)]).count == 1)
+    @Test func mainFiles() {
+        let good = "/// A target.\n///\n/// Imports: nothing. Never: files.\nstruct A {}"
+        #expect(MainFileRule.violations([file("Sources/base/A/A.swift", good)]).isEmpty)
+        #expect(MainFileRule.violations([file("Sources/base/A/B.swift", good)]).count == 1)
         #expect(
-            FrontDoorRule.complaints([file("Sources/base/A/A.swift", "/// A room.")]).count == 2)
+            MainFileRule.violations([file("Sources/base/A/A.swift", "/// A target.")]).count == 2)
         let late = "import B\n" + good
-        #expect(FrontDoorRule.complaints([file("Sources/base/A/A.swift", late)]).count == 2)
-        #expect(FrontDoorRule.complaints([file("Sources/cli/martlet/main.swift", "")]).isEmpty)
+        #expect(MainFileRule.violations([file("Sources/base/A/A.swift", late)]).count == 2)
+        #expect(MainFileRule.violations([file("Sources/cli/martlet/main.swift", "")]).isEmpty)
     }
 
     @Test(
@@ -86,7 +86,7 @@ import Testing
             ("a.py", "time.sleep(1)", 1), ("a.sh", "    sleep 0.5", 1), ("a.sh", "echo sleep", 0),
         ] as [(String, String, Int)])
     func sleeps(name: String, text: String, count: Int) {
-        #expect(SleepRule.complaints([file("Tests/T/" + name, text)]).count == count)
+        #expect(SleepRule.violations([file("Tests/T/" + name, text)]).count == count)
     }
 
     @Test(
@@ -103,14 +103,14 @@ import Testing
             ("var seen: Set<Int>\nfor x in seen.list {", 0),
         ] as [(String, Int)])
     func iteration(text: String, count: Int) {
-        #expect(IterationRule.complaints([file("Sources/store/Raft/A.swift", text)]).count == count)
+        #expect(IterationRule.violations([file("Sources/store/Raft/A.swift", text)]).count == count)
     }
 
     @Test func iterationAcrossFilesOfARoom() {
         let declaration = file("Sources/store/Raft/A.swift", "var seen: Set<Int>")
         let use = file("Sources/store/Raft/B.swift", "for x in seen {")
         let elsewhere = file("Sources/store/MVCC/B.swift", "for x in seen {")
-        #expect(IterationRule.complaints([declaration, use, elsewhere]).count == 1)
+        #expect(IterationRule.violations([declaration, use, elsewhere]).count == 1)
     }
 
     @Test(
@@ -130,33 +130,33 @@ import Testing
         let check = "private func checkInvariants() {\n    preconditionFailure()\n}"
         let good = file("Sources/store/Raft/A.swift", function + "\n" + check)
         #expect(AssertionRule.assertions(in: good) == 3)
-        #expect(AssertionRule.complaints([good], rooms: ["Raft"]) == [])
+        #expect(AssertionRule.violations([good], targets: ["Raft"]) == [])
         let bad = file(
             "Sources/store/Raft/A.swift", "func a() {\n    b()\n    checkInvariants()\n}")
-        #expect(AssertionRule.complaints([bad], rooms: ["Raft"]).count == 1)
+        #expect(AssertionRule.violations([bad], targets: ["Raft"]).count == 1)
     }
 
     @Test func services() {
         let good = file("services/martlet-store@.service", "ExecStart=/usr/bin/martlet-store --x")
         #expect(
-            ServiceRule.complaints(units: [good], programs: ["martlet-store", "martlet"]) == [])
-        #expect(ServiceRule.complaints(units: [good], programs: []).count == 1)
-        #expect(ServiceRule.complaints(units: [], programs: ["martlet-store"]).count == 1)
+            ServiceRule.violations(units: [good], programs: ["martlet-store", "martlet"]) == [])
+        #expect(ServiceRule.violations(units: [good], programs: []).count == 1)
+        #expect(ServiceRule.violations(units: [], programs: ["martlet-store"]).count == 1)
         let wrong = file("services/martlet-store.service", "ExecStart=/usr/bin/other")
-        #expect(ServiceRule.complaints(units: [wrong], programs: ["martlet-store"]).count == 1)
+        #expect(ServiceRule.violations(units: [wrong], programs: ["martlet-store"]).count == 1)
     }
 
     @Test func topLevel() {
         let ignored = TopLevelRule.ignored(file(".gitignore", ".build/\n/.martlet/\n"))
         let names = ["Sources", ".build", ".martlet", "Makefile"]
-        #expect(TopLevelRule.complaints(names, ignored: ignored).count == 1)
+        #expect(TopLevelRule.violations(names, ignored: ignored).count == 1)
     }
 
     @Test func words() {
         let told = WordRule.words.map {
             file("Sources/base/A/A.swift", "seen at " + $0.uppercased())
         }
-        #expect(WordRule.complaints(told).count == WordRule.words.count)
-        #expect(WordRule.complaints([file("Sources/base/A/A.swift", "a plain line")]).isEmpty)
+        #expect(WordRule.violations(told).count == WordRule.words.count)
+        #expect(WordRule.violations([file("Sources/base/A/A.swift", "a plain line")]).isEmpty)
     }
 }

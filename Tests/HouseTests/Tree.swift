@@ -14,7 +14,7 @@ struct SourceFile {
         code = path.hasSuffix(".swift") ? Blanking.code(of: text) : text
     }
 
-    var room: String {
+    var targetName: String {
         let parts = path.split(separator: "/")
         let depth = parts.first == "Sources" ? 2 : 1
         return parts.count > depth + 1 ? String(parts[depth]) : ""
@@ -28,7 +28,7 @@ struct SourceFile {
             .map { ($0.offset + 1, $0.element) }
     }
 
-    func complaint(_ line: Int, _ words: String) -> String { "\(path):\(line): \(words)" }
+    func violation(_ line: Int, _ words: String) -> String { "\(path):\(line): \(words)" }
 }
 
 /// The repository these tests belong to.

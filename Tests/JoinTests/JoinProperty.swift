@@ -30,7 +30,7 @@ private func requestComplaint(_ bytes: [UInt8]) -> String? {
     let grants = WorkerAccess(of: "w1", work: [], requests: [request], held: own).grants
     let isHarmless = grants.allSatisfy { grant in
         grant.rangeEnd.isEmpty && grant.key.split(separator: 0x2F).contains(Array("w1".utf8)[...])
-            && [SystemKeys.reports, SystemKeys.services, SystemKeys.calls].contains {
+            && [SystemKeys.reports, SystemKeys.services, SystemKeys.tickets].contains {
                 grant.key.starts(with: $0)
             }
     }

@@ -88,13 +88,13 @@ import Wire
         #expect(throws: Tenant.Fault.tooLong(limit: KeysAPI.Limits.tenant)) {
             try Tenant(text: String(repeating: "x", count: KeysAPI.Limits.tenant + 1))
         }
-        var chance = Chance(seed: 4, name: "tenants")
+        var generator = SeededGenerator(seed: 4, name: "tenants")
         let words = [
             "name ", "root ", "read ", "write ", "service ", "/a", "/..", "/", "\n", " ", "é", "x",
         ]
         for _ in 0..<20_000 {
-            let text = (0..<chance.below(12)).map { _ in
-                words[Int(chance.below(UInt64(words.count)))]
+            let text = (0..<generator.below(12)).map { _ in
+                words[Int(generator.below(UInt64(words.count)))]
             }.joined()
             guard let tenant = try? Tenant(text: text) else { continue }
             #expect(try Tenant(text: tenant.text) == tenant, "\(text)")

@@ -74,18 +74,18 @@ import Testing
 
     @Test(arguments: 0..<8)
     func agreesWithAList(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "watchers")
+        var generator = SeededGenerator(seed: seed, name: "watchers")
         var watchers = Watchers()
         var list: [(WatcherID, KeyRange)] = []
-        func key() -> [UInt8] { (0...chance.below(3)).map { _ in UInt8(chance.below(4)) } }
+        func key() -> [UInt8] { (0...generator.below(3)).map { _ in UInt8(generator.below(4)) } }
         for _ in 0..<1500 {
-            if chance.below(3) == 0, !list.isEmpty {
-                let gone = list.remove(at: Int(chance.below(UInt64(list.count))))
+            if generator.below(3) == 0, !list.isEmpty {
+                let gone = list.remove(at: Int(generator.below(UInt64(list.count))))
                 watchers.remove(gone.0)
             } else {
                 let ends = [key(), key()].sorted(by: precedes)
                 let extents: [KeyRange.Extent] = [.single, .toEnd, .below(ends[1])]
-                let range = KeyRange(lower: ends[0], extent: extents[Int(chance.below(3))])
+                let range = KeyRange(lower: ends[0], extent: extents[Int(generator.below(3))])
                 list.append((try watchers.add(range), range))
             }
             let key = key()
@@ -95,11 +95,11 @@ import Testing
     }
 
     @Test func manyOfOneKeyEndInAnyOrder() throws {
-        var chance = Chance(seed: 1, name: "ends")
+        var generator = SeededGenerator(seed: 1, name: "ends")
         var watchers = Watchers()
         var left = try (0..<300).map { _ in try watchers.add(.single(bytes("b"))) }
         while !left.isEmpty {
-            watchers.remove(left.remove(at: Int(chance.below(UInt64(left.count)))))
+            watchers.remove(left.remove(at: Int(generator.below(UInt64(left.count)))))
             #expect(match(watchers, "b") == left)
         }
         #expect(watchers.count == 0)

@@ -76,10 +76,10 @@ import Testing
 
     @Test func isListedByPages() throws {
         var store = MVCC(tables: MemoryTables())
-        var chance = Chance(seed: 3, name: "pages")
+        var generator = SeededGenerator(seed: 3, name: "pages")
         var all: Set<LeaseID> = []
         for _ in 0..<500 {
-            let id = LeaseID(rawValue: Int64(1 + chance.below(10_000)))
+            let id = LeaseID(rawValue: Int64(1 + generator.below(10_000)))
             if all.insert(id).inserted { try store.grant(id, ttl: 5) }
         }
         var listed: [LeaseID] = []
@@ -145,17 +145,17 @@ import Testing
     /// Random grants, renewals and ends against a sorted list.
     @Test(arguments: 0..<6)
     func expiresInOrder(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "leases")
+        var generator = SeededGenerator(seed: seed, name: "leases")
         var store = MVCC(tables: MemoryTables())
         var expiry: [LeaseID: Instant] = [:]
         for step in 0..<600 {
             store.begin(clusterTime: Instant(nanoseconds: UInt64(step) * 1_000_000_000))
-            let id = LeaseID(rawValue: Int64(1 + chance.below(80)))
-            let ttl = Int64(1 + chance.below(50))
+            let id = LeaseID(rawValue: Int64(1 + generator.below(80)))
+            let ttl = Int64(1 + generator.below(50))
             if expiry[id] == nil {
                 try store.grant(id, ttl: ttl)
                 expiry[id] = store.clusterTime + .seconds(UInt64(ttl))
-            } else if chance.below(2) == 0 {
+            } else if generator.below(2) == 0 {
                 let ttl = try store.keepAlive(id)
                 expiry[id] = store.clusterTime + .seconds(UInt64(ttl))
             } else {

@@ -19,8 +19,8 @@ import Testing
     static func keys(_ order: Order) -> [[UInt8]] {
         let keys = (0..<UInt64(keys)).map { key($0) }
         guard order == .random else { return keys }
-        var chance = Chance(seed: 1, name: "benchmark")
-        return keys.shuffled(using: &chance)
+        var generator = SeededGenerator(seed: 1, name: "benchmark")
+        return keys.shuffled(using: &generator)
     }
 
     enum Order { case ascending, random }

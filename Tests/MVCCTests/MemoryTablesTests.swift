@@ -5,13 +5,13 @@ import Testing
 @Suite struct MemoryTablesTests {
     @Test(arguments: 0..<4)
     func agreesWithAList(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "tables")
+        var generator = SeededGenerator(seed: seed, name: "tables")
         let tables = MemoryTables()
         var list: [[UInt8]: [UInt8]] = [:]
-        func key() -> [UInt8] { bytes(String(chance.below(seed == 0 ? 30 : 2000))) }
+        func key() -> [UInt8] { bytes(String(generator.below(seed == 0 ? 30 : 2000))) }
         for step in 0..<4000 {
             let (key, value) = (key(), bytes("\(step)"))
-            if chance.below(3) == 0 {
+            if generator.below(3) == 0 {
                 tables.delete(.current, key.span)
                 list[key] = nil
             } else {
@@ -19,12 +19,15 @@ import Testing
                 list[key] = value
             }
             #expect(tables.get(.current, key.span) { $0?.array } == list[key])
-            if step % 97 == 0 { scan(tables, list, &chance) }
+            if step % 97 == 0 { scan(tables, list, &generator) }
         }
     }
 
-    func scan(_ tables: MemoryTables, _ list: [[UInt8]: [UInt8]], _ chance: inout Chance) {
-        let ends = [bytes("\(chance.below(99))"), bytes("\(chance.below(99))")].sorted(by: precedes)
+    func scan(
+        _ tables: MemoryTables, _ list: [[UInt8]: [UInt8]], _ generator: inout SeededGenerator
+    ) {
+        let ends = [bytes("\(generator.below(99))"), bytes("\(generator.below(99))")].sorted(
+            by: precedes)
         let range = KeyRange(lower: ends[0], extent: .below(ends[1]))
         for descending in [false, true] {
             var keys: [[UInt8]] = []

@@ -15,7 +15,7 @@ import Testing
 }
 
 private struct Run {
-    var chance: Chance
+    var generator: SeededGenerator
     var model = Model()
     var store: MVCC
     /// Applies the same and never makes a checkpoint.
@@ -30,7 +30,7 @@ private struct Run {
     let keys: UInt64
 
     init(seed: UInt64) {
-        chance = Chance(seed: seed, name: "model")
+        generator = SeededGenerator(seed: seed, name: "model")
         keys = [4, 12, 60, 400][Int(seed % 4)]
         store = MVCC(tables: tables)
         twin = MVCC(tables: MemoryTables())
@@ -39,7 +39,7 @@ private struct Run {
 
     mutating func step() throws {
         index += 1
-        switch chance.below(100) {
+        switch generator.below(100) {
         case 0..<40: try put()
         case 40..<50: try delete()
         case 50..<68: try transact()
@@ -62,14 +62,14 @@ private struct Run {
     // Draws.
 
     mutating func key() -> [UInt8] {
-        let number = chance.below(keys)
+        let number = generator.below(keys)
         return bytes((number % 3 == 0 ? "long/and/shared/prefix/" : "") + String(number))
     }
 
-    mutating func value() -> [UInt8] { bytes("value \(chance.below(1000))") }
+    mutating func value() -> [UInt8] { bytes("value \(generator.below(1000))") }
 
     mutating func range() -> KeyRange {
-        switch chance.below(5) {
+        switch generator.below(5) {
         case 0: return .all
         case 1: return KeyRange(lower: key(), extent: .toEnd)
         case 2: return .single(key())
@@ -82,18 +82,18 @@ private struct Run {
     }
 
     mutating func lease() -> LeaseID {
-        guard chance.below(3) == 0 else { return .none }
-        return LeaseID(rawValue: Int64(chance.below(6)))
+        guard generator.below(3) == 0 else { return .none }
+        return LeaseID(rawValue: Int64(generator.below(6)))
     }
 
     mutating func draw() -> Transaction.Put {
         var put = Transaction.Put(key: key(), value: value(), lease: lease())
-        if chance.below(4) == 0 { put.options.insert(.previous) }
-        if chance.below(10) == 0 {
+        if generator.below(4) == 0 { put.options.insert(.previous) }
+        if generator.below(10) == 0 {
             put.options.insert(.ignoreValue)
             put.value = []
         }
-        if chance.below(10) == 0 {
+        if generator.below(10) == 0 {
             put.options.insert(.ignoreLease)
             put.lease = .none
         }
@@ -103,31 +103,31 @@ private struct Run {
     mutating func drawCompare() -> Transaction.Compare {
         let relations: [Transaction.Compare.Relation] = [.equal, .greater, .less, .notEqual]
         let target: Transaction.Compare.Target =
-            switch chance.below(5) {
-            case 0: .version(Int64(chance.below(4)))
-            case 1: .create(Revision(rawValue: Int64(chance.below(UInt64(model.revision) + 1))))
-            case 2: .mod(Revision(rawValue: Int64(chance.below(UInt64(model.revision) + 1))))
+            switch generator.below(5) {
+            case 0: .version(Int64(generator.below(4)))
+            case 1: .create(Revision(rawValue: Int64(generator.below(UInt64(model.revision) + 1))))
+            case 2: .mod(Revision(rawValue: Int64(generator.below(UInt64(model.revision) + 1))))
             case 3: .lease(lease())
             default: .value(value())
             }
-        return .init(range: range(), relation: relations[Int(chance.below(4))], target: target)
+        return .init(range: range(), relation: relations[Int(generator.below(4))], target: target)
     }
 
     mutating func drawTransaction(depth: Int) -> Transaction {
         var transaction = Transaction()
-        for _ in 0..<chance.below(3) { transaction.compares.append(drawCompare()) }
-        for _ in 0..<chance.below(6) { transaction.success.append(drawOperation(depth)) }
-        for _ in 0..<chance.below(4) { transaction.failure.append(drawOperation(depth)) }
+        for _ in 0..<generator.below(3) { transaction.compares.append(drawCompare()) }
+        for _ in 0..<generator.below(6) { transaction.success.append(drawOperation(depth)) }
+        for _ in 0..<generator.below(4) { transaction.failure.append(drawOperation(depth)) }
         return transaction
     }
 
     mutating func drawOperation(_ depth: Int) -> Transaction.Operation {
-        switch chance.below(depth < 2 ? 8 : 7) {
+        switch generator.below(depth < 2 ? 8 : 7) {
         case 0..<4: return .put(draw())
-        case 4: return .delete(range(), previous: chance.below(2) == 0)
-        case 5: return .range(RangeQuery(range(), limit: Int(chance.below(4))))
+        case 4: return .delete(range(), previous: generator.below(2) == 0)
+        case 5: return .range(RangeQuery(range(), limit: Int(generator.below(4))))
         case 6:
-            let at = Revision(rawValue: Int64(chance.below(UInt64(model.revision) + 2)))
+            let at = Revision(rawValue: Int64(generator.below(UInt64(model.revision) + 2)))
             return .range(RangeQuery(range(), revision: at))
         default: return .transaction(drawTransaction(depth: depth + 1))
         }
@@ -152,7 +152,7 @@ private struct Run {
 
     mutating func delete() throws {
         let range = range()
-        let previous = chance.below(2) == 0
+        let previous = generator.below(2) == 0
         let expected = model.delete(range, previous: previous)
         #expect(try store.delete(range, previous: previous) == expected)
         _ = try twin.delete(range, previous: previous)
@@ -171,7 +171,7 @@ private struct Run {
 
     mutating func compact() throws {
         let spread = UInt64(model.revision - model.compacted)
-        let to = model.compacted + Int64(chance.below(spread + 3))
+        let to = model.compacted + Int64(generator.below(spread + 3))
         let revision = Revision(rawValue: to)
         guard to > model.compacted && to <= model.revision else {
             #expect(throws: Failure.self) { try store.compact(to: revision) }
@@ -183,8 +183,8 @@ private struct Run {
     }
 
     mutating func grant() throws {
-        let id = LeaseID(rawValue: Int64(1 + chance.below(5)))
-        let ttl = Int64(1 + chance.below(20))
+        let id = LeaseID(rawValue: Int64(1 + generator.below(5)))
+        let ttl = Int64(1 + generator.below(20))
         guard !model.leases.contains(where: { $0.id == id }) else {
             #expect(throws: Failure.leaseExists(id)) { try store.grant(id, ttl: ttl) }
             return
@@ -195,7 +195,7 @@ private struct Run {
     }
 
     mutating func revoke() throws {
-        let id = LeaseID(rawValue: Int64(1 + chance.below(5)))
+        let id = LeaseID(rawValue: Int64(1 + generator.below(5)))
         guard model.leases.contains(where: { $0.id == id }) else {
             #expect(throws: Failure.leaseNotFound(id)) { try store.revoke(id) }
             return
@@ -207,7 +207,7 @@ private struct Run {
     }
 
     mutating func keepAlive() throws {
-        let id = LeaseID(rawValue: Int64(1 + chance.below(5)))
+        let id = LeaseID(rawValue: Int64(1 + generator.below(5)))
         guard let place = model.leases.firstIndex(where: { $0.id == id }) else { return }
         let ttl = model.leases[place].ttl
         model.leases[place].expiry = model.time + .seconds(UInt64(ttl))
@@ -216,7 +216,7 @@ private struct Run {
     }
 
     mutating func tick() {
-        model.time = model.time + .milliseconds(chance.below(3000))
+        model.time = model.time + .milliseconds(generator.below(3000))
         store.begin(clusterTime: model.time)
         twin.begin(clusterTime: model.time)
     }
@@ -228,7 +228,7 @@ private struct Run {
         }
         let next = tables.copy()
         under.write(into: next)
-        if chance.below(4) == 0 { under.write(into: next) }
+        if generator.below(4) == 0 { under.write(into: next) }
         store.thaw(tables: next)
         tables = next
         durable = (model, twin)
@@ -240,7 +240,7 @@ private struct Run {
         if checkpoint != nil { turnCheckpoint() }
         turnCheckpoint()
         turnCheckpoint()
-        switch chance.below(4) {
+        switch generator.below(4) {
         case 0: tables = tables.asEarlierProgramsWrote()
         case 1: tables = try tables.asSnapshot()
         default: break
@@ -263,11 +263,11 @@ private struct Run {
 
     mutating func compareSome() throws {
         let oldest = max(model.compacted, 1)
-        let at = oldest + Int64(chance.below(UInt64(model.revision - oldest) + 1))
+        let at = oldest + Int64(generator.below(UInt64(model.revision - oldest) + 1))
         let range = range()
         #expect(try store.all(range, at: at) == model.pairs(range, at: at))
         #expect(try store.all(range) == model.pairs(range))
-        let limit = 1 + Int(chance.below(5))
+        let limit = 1 + Int(generator.below(5))
         let count = model.pairs(range, at: at).count
         var taken = 0
         let query = RangeQuery(range, revision: Revision(rawValue: at), limit: limit)

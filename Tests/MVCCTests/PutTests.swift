@@ -118,13 +118,13 @@ import Testing
 @Suite struct KeyOrderTests {
     static let shapes = ["short", "shared", "binary", "nested", "long"]
 
-    static func keys(_ shape: String, _ chance: inout Chance) -> [[UInt8]] {
+    static func keys(_ shape: String, _ generator: inout SeededGenerator) -> [[UInt8]] {
         (0..<3000).map { number in
             switch shape {
             case "short": return bytes(String(number))
             case "shared": return bytes("a/very/long/shared/prefix/of/all/\(number)")
             case "binary":
-                return (0...chance.below(6)).map { _ in [0, 0xFF, 1][Int(chance.below(3))] }
+                return (0...generator.below(6)).map { _ in [0, 0xFF, 1][Int(generator.below(3))] }
             case "nested": return [UInt8](repeating: 0x61, count: 1 + number % 700)
             default: return [UInt8](repeating: UInt8(number % 7), count: 500) + bytes("\(number)")
             }
@@ -133,15 +133,15 @@ import Testing
 
     @Test(arguments: shapes, ["ascending", "descending", "random"])
     func sorts(shape: String, order: String) throws {
-        var chance = Chance(seed: 3, name: shape)
-        let keys = Self.keys(shape, &chance)
+        var generator = SeededGenerator(seed: 3, name: shape)
+        let keys = Self.keys(shape, &generator)
         let sorted = Set(keys).sorted(by: precedes)
         var store = MVCC(tables: MemoryTables())
         let arrival =
             switch order {
             case "ascending": sorted
             case "descending": Array(sorted.reversed())
-            default: sorted.shuffled(using: &chance)
+            default: sorted.shuffled(using: &generator)
             }
         for key in arrival { try store.put(key: key.span, value: key.span) }
         #expect(try store.all().map(\.key) == sorted)

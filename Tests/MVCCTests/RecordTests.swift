@@ -5,14 +5,14 @@ import Testing
 @Suite struct RecordTests {
     /// Random writes, checkpoints and walks beside a dictionary that is sorted.
     @Test(arguments: 1...20) func areWhatWasWritten(_ seed: Int) {
-        var chance = Chance(seed: UInt64(seed), name: "records")
+        var generator = SeededGenerator(seed: UInt64(seed), name: "records")
         let tables = MemoryTables()
         var store = MVCC(tables: tables)
         var model: [String: String] = [:]
         var frozen: Checkpoint?
         for round in 0..<600 {
-            let key = "k\(chance.next() % 60)"
-            switch chance.next() % 10 {
+            let key = "k\(generator.next() % 60)"
+            switch generator.next() % 10 {
             case 0..<5:
                 model[key] = "\(round)"
                 store.setRecord(.tree, bytes(key).span, bytes("\(round)"))
@@ -28,8 +28,8 @@ import Testing
                     frozen = store.freeze()
                 }
             default:
-                let ends = [key, "k\(chance.next() % 60)"].sorted()
-                compare(store, model, from: ends[0], to: chance.next() % 4 == 0 ? nil : ends[1])
+                let ends = [key, "k\(generator.next() % 60)"].sorted()
+                compare(store, model, from: ends[0], to: generator.next() % 4 == 0 ? nil : ends[1])
             }
             let known = store.record(.tree, bytes(key).span)
             #expect(known == model[key].map { bytes($0) })

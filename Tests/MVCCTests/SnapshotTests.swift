@@ -94,7 +94,7 @@ import Testing
 
     /// Whatever the bytes, reading stays inside them, and what was taken in can be handed out.
     @Test func survivesMutation() throws {
-        var chance = Chance(seed: 5, name: "SnapshotFuzz")
+        var generator = SeededGenerator(seed: 5, name: "SnapshotFuzz")
         let tables = MemoryTables()
         var store = MVCC(tables: tables)
         try store.grant(LeaseID(rawValue: 3), ttl: 10)
@@ -103,12 +103,12 @@ import Testing
         let good = try #require(Self.chunks(tables).first)
         for _ in 0..<1500 {
             var chunk = good
-            for _ in 0...chance.below(4) {
-                let place = Int(chance.below(UInt64(chunk.count)))
-                switch chance.below(3) {
-                case 0: chunk[place] = UInt8(chance.below(256))
-                case 1: chunk.removeLast(min(chunk.count - 1, Int(chance.below(40))))
-                default: chunk[place] ^= 1 << UInt8(chance.below(8))
+            for _ in 0...generator.below(4) {
+                let place = Int(generator.below(UInt64(chunk.count)))
+                switch generator.below(3) {
+                case 0: chunk[place] = UInt8(generator.below(256))
+                case 1: chunk.removeLast(min(chunk.count - 1, Int(generator.below(40))))
+                default: chunk[place] ^= 1 << UInt8(generator.below(8))
                 }
             }
             let copy = MemoryTables()

@@ -190,52 +190,52 @@ private struct TreeModel {
 }
 
 struct TreeRun {
-    private var chance: Chance
+    private var generator: SeededGenerator
     private var model = TreeModel()
     private var bench = TreeBench()
     /// Hears the same and is never restarted.
     private var twin = TreeBench()
 
-    init(seed: UInt64) { chance = Chance(seed: seed, name: "tree") }
+    init(seed: UInt64) { generator = SeededGenerator(seed: seed, name: "tree") }
 
-    static func path(_ chance: inout Chance, root: Bool = false) -> String {
+    static func path(_ generator: inout SeededGenerator, root: Bool = false) -> String {
         let names = ["a", "b", "_h", "a.", "a0", "zz"]
-        let depth = chance.below(root ? 5 : 4) + (root ? 0 : 1)
+        let depth = generator.below(root ? 5 : 4) + (root ? 0 : 1)
         guard depth > 0 else { return "/" }
-        return (0..<depth).map { _ in "/" + names[Int(chance.below(6))] }.joined()
+        return (0..<depth).map { _ in "/" + names[Int(generator.below(6))] }.joined()
     }
 
-    static func words(_ chance: inout Chance) -> [String] {
+    static func words(_ generator: inout SeededGenerator) -> [String] {
         let actions = ["set", "set", "set", "create", "post", "update", "cas", "cad", "delete"]
-        let action = actions[Int(chance.below(9))]
-        let path = chance.below(40) == 0 ? "/" : path(&chance)
+        let action = actions[Int(generator.below(9))]
+        let path = generator.below(40) == 0 ? "/" : path(&generator)
         var words = [action, path]
-        if chance.below(3) != 0, action != "delete", action != "cad" {
-            words.append("v\(chance.below(4))")
+        if generator.below(3) != 0, action != "delete", action != "cad" {
+            words.append("v\(generator.below(4))")
         }
-        if chance.below(4) == 0 { words.append("dir") }
-        if chance.below(3) == 0 { words.append("recursive") }
-        if chance.below(3) == 0 { words.append("ttl=\(chance.below(9))") }
+        if generator.below(4) == 0 { words.append("dir") }
+        if generator.below(3) == 0 { words.append("recursive") }
+        if generator.below(3) == 0 { words.append("ttl=\(generator.below(9))") }
         guard action == "cas" || action == "cad" else { return words }
-        if chance.below(2) == 0 { words.append("was=v\(chance.below(4))") }
-        if chance.below(2) == 0 { words.append("index=\(4 + chance.below(60))") }
+        if generator.below(2) == 0 { words.append("was=v\(generator.below(4))") }
+        if generator.below(2) == 0 { words.append("index=\(4 + generator.below(60))") }
         return words
     }
 
-    static func command(_ chance: inout Chance) throws -> Tree.Command {
-        try TreeBench.command(words(&chance))
+    static func command(_ generator: inout SeededGenerator) throws -> Tree.Command {
+        try TreeBench.command(words(&generator))
     }
 
     mutating func step() throws {
-        switch chance.below(20) {
+        switch generator.below(20) {
         case 0..<14:
-            let words = TreeRun.words(&chance)
+            let words = TreeRun.words(&generator)
             let line = words.joined(separator: " ")
             let expected = model.run(words)
             #expect(try bench.run(line) == expected, "\(line)")
             _ = try twin.run(line)
         case 14..<16:
-            let span = chance.below(3_000)
+            let span = generator.below(3_000)
             model.now += span
             bench.pass(milliseconds: span)
             twin.pass(milliseconds: span)

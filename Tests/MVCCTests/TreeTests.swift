@@ -4,7 +4,7 @@ import Testing
 
 /// The rules of the tree, one story each: commands, and what each answers.
 @Suite struct TreeTests {
-    struct Story: CustomTestStringConvertible, Sendable {
+    struct Scenario: CustomTestStringConvertible, Sendable {
         var title: String
         var lines: [(String, String)]
 
@@ -16,35 +16,35 @@ import Testing
         var testDescription: String { title }
     }
 
-    static let stories: [Story] = [
-        Story(
+    static let scenarios: [Scenario] = [
+        Scenario(
             "the first index is 4, and each success takes the next",
             ("set /a 1", "set /a=1 @4/4"), ("set /b 1", "set /b=1 @5/5"),
             ("get /missing", "100 /missing (5)"), ("delete /missing", "100 /missing (5)"),
             ("set /c", "set /c= @6/6")),
-        Story(
+        Scenario(
             "set creates anew and tells what was there",
             ("set /a 1", "set /a=1 @4/4"), ("set /a 2", "set /a=2 @5/5 was /a=1 @4/4"),
             ("get /a", "/a=2 @5/5")),
-        Story(
+        Scenario(
             "a value may be empty, and is there", ("set /a", "set /a= @4/4"),
             ("get /a", "/a= @4/4")),
-        Story(
+        Scenario(
             "a file is replaced by a directory, a directory by nothing",
             ("set /a 1", "set /a=1 @4/4"), ("set /a dir", "set /a/ @5/5 was /a=1 @4/4"),
             ("set /a dir", "102 /a (5)"), ("set /a 1", "102 /a (5)")),
-        Story(
+        Scenario(
             "create wants nothing there",
             ("create /a 1", "create /a=1 @4/4"), ("create /a 2", "105 /a (4)"),
             ("create /d dir", "create /d/ @5/5"), ("create /d dir", "105 /d (5)"),
             ("create /d 1", "105 /d (5)"), ("get /a", "/a=1 @4/4")),
-        Story(
+        Scenario(
             "missing directories are created on the way, with the same index, and stay",
             ("set /x/y/z 1", "set /x/y/z=1 @4/4"),
             ("get / recursive", "/ | /x/ @4/4 | /x/y/ @4/4 | /x/y/z=1 @4/4"),
             ("delete /x/y/z", "delete /x/y/z @5/4 was /x/y/z=1 @4/4"),
             ("get / recursive", "/ | /x/ @4/4 | /x/y/ @4/4")),
-        Story(
+        Scenario(
             "a file on the way is no directory",
             ("set /f 1", "set /f=1 @4/4"), ("set /f/a 1", "104 /f (4)"),
             ("set /f/a/b 1", "104 /f (4)"), ("create /f/a 1", "104 /f (4)"),
@@ -52,13 +52,13 @@ import Testing
             ("delete /f/a", "104 /f (4)"), ("cas /f/a 1 was=1", "104 /f (4)"),
             ("cad /f/a was=1", "104 /f (4)"), ("post /f 1", "104 /f (4)"),
             ("get /", "/ | /f=1 @4/4")),
-        Story(
+        Scenario(
             "what is missing is told by the first missing part",
             ("get /a/b/c", "100 /a (3)"), ("set /a dir", "set /a/ @4/4"),
             ("get /a/b/c", "100 /a/b (4)"), ("update /a/b/c 1", "100 /a/b (4)"),
             ("cas /a/b 1 was=1", "100 /a/b (4)"), ("cad /a/b was=1", "100 /a/b (4)"),
             ("delete /a/b", "100 /a/b (4)")),
-        Story(
+        Scenario(
             "in order: the name is the new index in twenty digits",
             ("post /q 1", "create /q/00000000000000000004=1 @4/4"),
             ("set /other 1", "set /other=1 @5/5"),
@@ -70,23 +70,23 @@ import Testing
                 "/q/ @4/4 | /q/00000000000000000004=1 @4/4 | /q/00000000000000000006=2 @6/6"
                     + " | /q/00000000000000000007/ @7/7"
             )),
-        Story(
+        Scenario(
             "in order: a name that is taken is not replaced",
             ("set /q/00000000000000000005 x", "set /q/00000000000000000005=x @4/4"),
             ("post /q 1", "105 /q/00000000000000000005 (4)"), ("set /b", "set /b= @5/5"),
             ("post /q 1", "create /q/00000000000000000006=1 @6/6")),
-        Story(
+        Scenario(
             "update changes the value and keeps the creation",
             ("update /a 1", "100 /a (3)"), ("set /a 1", "set /a=1 @4/4"),
             ("update /a 2", "update /a=2 @5/4 was /a=1 @4/4"),
             ("update /a", "update /a= @6/4 was /a=2 @5/4")),
-        Story(
+        Scenario(
             "update of a directory: new index in the event alone, no value",
             ("set /d dir", "set /d/ @4/4"), ("update /d 1", "102 /d (4)"),
             ("update /d ttl=10", "update /d/ @5/4 ttl 10 was /d/ @4/4"),
             ("get /d", "/d/ @4/4 ttl 10"),
             ("update /d", "update /d/ @6/4 was /d/ @4/4 ttl 10"), ("get /d", "/d/ @4/4")),
-        Story(
+        Scenario(
             "compare and swap by value, by index, by both",
             ("set /a 1", "set /a=1 @4/4"),
             ("cas /a 2 was=1", "compareAndSwap /a=2 @5/4 was /a=1 @4/4"),
@@ -96,11 +96,11 @@ import Testing
             ("cas /a 5 was=x index=3", "101 [x != 4] [3 != 7] (7)"),
             ("cas /a 5 was=4 index=3", "101 [3 != 7] (7)"),
             ("cas /a 5 was=x index=7", "101 [x != 4] (7)"), ("get /a", "/a=4 @7/4")),
-        Story(
+        Scenario(
             "compare and swap is for files that are there",
             ("set /d dir", "set /d/ @4/4"), ("cas /d 1 index=4", "102 /d (4)"),
             ("cas /a 1 was=1", "100 /a (4)")),
-        Story(
+        Scenario(
             "compare and delete",
             ("set /a 1", "set /a=1 @4/4"), ("cad /a was=2", "101 [2 != 1] (4)"),
             ("cad /a index=9", "101 [9 != 4] (4)"),
@@ -108,20 +108,20 @@ import Testing
             ("cad /a was=1 index=4", "compareAndDelete /a @5/4 was /a=1 @4/4"),
             ("cad /a was=1", "100 /a (5)"), ("set /d dir", "set /d/ @6/6"),
             ("cad /d index=6", "102 /d (6)")),
-        Story(
+        Scenario(
             "deleting a file", ("set /a 1", "set /a=1 @4/4"),
             ("delete /a dir", "delete /a @5/4 was /a=1 @4/4"), ("get /a", "100 /a (5)")),
-        Story(
+        Scenario(
             "deleting directories: only if told, only if empty or with all",
             ("set /d/x 1", "set /d/x=1 @4/4"), ("delete /d", "102 /d (4)"),
             ("delete /d dir", "108 /d (4)"),
             ("delete /d recursive", "delete /d/ @5/4 was /d/ @4/4"), ("get /d/x", "100 /d (5)"),
             ("set /e dir", "set /e/ @6/6"), ("delete /e dir", "delete /e/ @7/6 was /e/ @6/6")),
-        Story(
+        Scenario(
             "a directory with hidden nodes is not empty",
             ("set /d/_x 1", "set /d/_x=1 @4/4"), ("get /d", "/d/ @4/4"),
             ("delete /d dir", "108 /d (4)")),
-        Story(
+        Scenario(
             "a deletion takes all floors, and no neighbour",
             ("set /a/b/c/d/e 1", "set /a/b/c/d/e=1 @4/4"), ("set /a0 1", "set /a0=1 @5/5"),
             ("set /a./x 1", "set /a./x=1 @6/6"), ("set /a/b0 1", "set /a/b0=1 @7/7"),
@@ -130,16 +130,16 @@ import Testing
                 "get / recursive",
                 "/ | /a/ @4/4 | /a/b0=1 @7/7 | /a./ @6/6 | /a./x=1 @6/6 | /a0=1 @5/5"
             )),
-        Story(
+        Scenario(
             "the root is there and read only",
             ("get /", "/"), ("set / 1", "107 / (3)"), ("set / dir", "107 / (3)"),
             ("create / dir", "107 / (3)"), ("update / ttl=5", "107 / (3)"),
             ("cas / 1 was=1", "107 / (3)"), ("delete / recursive", "107 / (3)"),
             ("cad / index=1", "102 (3)")),
-        Story(
+        Scenario(
             "an empty directory shows nothing in it", ("set /d dir", "set /d/ @4/4"),
             ("get /d", "/d/ @4/4"), ("get /d recursive", "/d/ @4/4")),
-        Story(
+        Scenario(
             "listings: the children, or all, in order of the names at each level",
             ("set /b/2 x", "set /b/2=x @4/4"), ("set /b/10 x", "set /b/10=x @5/5"),
             ("set /a x", "set /a=x @6/6"), ("set /b.c x", "set /b.c=x @7/7"),
@@ -150,30 +150,30 @@ import Testing
                 "/ | /a=x @6/6 | /b/ @4/4 | /b/1/ @8/8 | /b/1/z=x @8/8 | /b/10=x @5/5"
                     + " | /b/2=x @4/4 | /b.c=x @7/7"
             )),
-        Story(
+        Scenario(
             "hidden nodes are left out at any depth, and read by name",
             ("set /_h/x 1", "set /_h/x=1 @4/4"), ("set /d/_h/x 1", "set /d/_h/x=1 @5/5"),
             ("set /d/_f 1", "set /d/_f=1 @6/6"), ("set /d/a_ 1", "set /d/a_=1 @7/7"),
             ("get / recursive", "/ | /d/ @5/5 | /d/a_=1 @7/7"),
             ("get /_h recursive", "/_h/ @4/4 | /_h/x=1 @4/4"),
             ("get /d/_h/x", "/d/_h/x=1 @5/5"), ("get /d/_f", "/d/_f=1 @6/6")),
-        Story(
+        Scenario(
             "time to live: what is left, rounded up",
             ("set /a 1 ttl=5", "set /a=1 @4/4 ttl 5"), ("pass 0.3", ""),
             ("get /a", "/a=1 @4/4 ttl 5"), ("pass 0.7", ""), ("get /a", "/a=1 @4/4 ttl 4"),
             ("pass 3.9", ""), ("expire", ""), ("get /a", "/a=1 @4/4 ttl 1"), ("pass 0.1", ""),
             ("expire", "expire /a @5/4 was /a=1 @4/4 ttl 0"), ("get /a", "100 /a (5)"),
             ("expire", "")),
-        Story(
+        Scenario(
             "the date that was given is told back, and goes with the end",
             ("set /a 1 ttl=5 date=77", "set /a=1 @4/4 ttl 5 date 77"),
             ("set /b 1 date=77", "set /b=1 @5/5"),
             ("update /a 1", "update /a=1 @6/4 was /a=1 @4/4 ttl 5 date 77")),
-        Story(
+        Scenario(
             "a time to live of 0 ends at the next tick",
             ("set /a 1 ttl=0", "set /a=1 @4/4 ttl 0"), ("get /a", "/a=1 @4/4 ttl 0"),
             ("expire", "expire /a @5/4 was /a=1 @4/4 ttl 0")),
-        Story(
+        Scenario(
             "without a time to live the end is taken away",
             ("set /a 1 ttl=5", "set /a=1 @4/4 ttl 5"),
             ("update /a 2", "update /a=2 @5/4 was /a=1 @4/4 ttl 5"),
@@ -182,7 +182,7 @@ import Testing
             ("set /c 1 ttl=5", "set /c=1 @8/8 ttl 5"),
             ("cas /c 2 was=1", "compareAndSwap /c=2 @9/8 was /c=1 @8/8 ttl 5"), ("pass 6", ""),
             ("expire", "")),
-        Story(
+        Scenario(
             "a directory ends with all that is in it, with one event",
             ("create /d dir ttl=5", "create /d/ @4/4 ttl 5"),
             ("set /d/x 1", "set /d/x=1 @5/5"), ("set /d/y 1 ttl=5", "set /d/y=1 @6/6 ttl 5"),
@@ -190,7 +190,7 @@ import Testing
             ("expire", "expire /d/e/z @8/7 was /d/e/z=1 @7/7 ttl 0"), ("pass 3", ""),
             ("expire", "expire /d/ @9/4 was /d/ @4/4 ttl 0"), ("get /", "/"), ("pass 9", ""),
             ("expire", "")),
-        Story(
+        Scenario(
             "the earlier end comes first, and takes its index first",
             ("set /b 1 ttl=3", "set /b=1 @4/4 ttl 3"), ("set /a 1 ttl=5", "set /a=1 @5/5 ttl 5"),
             ("set /c 1 ttl=3", "set /c=1 @6/6 ttl 3"), ("pass 9", ""),
@@ -199,11 +199,11 @@ import Testing
                 "expire /b @7/4 was /b=1 @4/4 ttl 0 | expire /c @8/6 was /c=1 @6/6 ttl 0"
                     + " | expire /a @9/5 was /a=1 @5/5 ttl 0"
             )),
-        Story(
+        Scenario(
             "directories made on the way are permanent",
             ("set /d/x 1 ttl=1", "set /d/x=1 @4/4 ttl 1"), ("pass 2", ""),
             ("expire", "expire /d/x @5/4 was /d/x=1 @4/4 ttl 0"), ("get /", "/ | /d/ @4/4")),
-        Story(
+        Scenario(
             "refresh keeps the value and is told to nobody",
             ("set /a 1 ttl=5", "set /a=1 @4/4 ttl 5"), ("pass 4", ""),
             (
@@ -215,20 +215,20 @@ import Testing
                 "cas /a ttl=7 refresh was=1",
                 "compareAndSwap /a=1 @7/6 ttl 7 was /a=1 @6/6 ttl 5 quietly"
             )),
-        Story(
+        Scenario(
             "refresh wants a time to live, no value, and something to refresh",
             ("update /a refresh", "212 (0)"), ("update /a 1 ttl=5 refresh", "211 (0)"),
             ("set /a ttl=5 refresh", "100 /a (3)"), ("update /a ttl=5 refresh", "100 /a (3)"),
             ("set /x/a ttl=5 refresh", "100 /x (3)"), ("set /d dir", "set /d/ @4/4"),
             ("set /d ttl=5 refresh", "102 /d (4)"),
             ("update /d ttl=5 refresh", "update /d/ @5/4 ttl 5 was /d/ @4/4 quietly")),
-        Story(
+        Scenario(
             "a time to live beyond all bounds is no number",
             ("set /a 1 ttl=9000000001", "202 (0)"),
             ("set /a 1 ttl=9000000000", "set /a=1 @4/4 ttl 9000000000")),
     ]
 
-    @Test(arguments: stories) func tellsIt(_ story: Story) throws {
+    @Test(arguments: scenarios) func tellsIt(_ story: Scenario) throws {
         var bench = TreeBench()
         for (line, expected) in story.lines { #expect(try bench.run(line) == expected, "\(line)") }
         // The same with a checkpoint and a restart after each.
@@ -243,8 +243,8 @@ import Testing
     }
 
     @Test func pathsHaveOneSpelling() throws {
-        typealias Unfit = Tree.Path.Unfit
-        let cases: [(String, Unfit)] = [
+        typealias PathError = Tree.Path.PathError
+        let cases: [(String, PathError)] = [
             ("", .notAbsolute), ("a", .notAbsolute), ("//", .emptyName), ("/a//b", .emptyName),
             ("/a/", .emptyName), ("/.", .dots), ("/a/..", .dots), ("/../a", .dots),
             ("/" + String(repeating: "x", count: 4_096), .tooLong(limit: 4_096)),
@@ -306,11 +306,11 @@ import Testing
         }
         bench.restart()
         let chunk = try #require(SnapshotTests.chunks(bench.tables).first)
-        var chance = Chance(seed: 1, name: "tree snapshots")
+        var generator = SeededGenerator(seed: 1, name: "tree snapshots")
         for _ in 0..<1_000 {
             var damaged = chunk
-            let place = Int(chance.below(UInt64(chunk.count)))
-            damaged[place] ^= UInt8(1 << chance.below(8))
+            let place = Int(generator.below(UInt64(chunk.count)))
+            damaged[place] ^= UInt8(1 << generator.below(8))
             let copy = MemoryTables()
             guard (try? SnapshotCodec.restore(chunk: damaged.span, into: copy)) != nil else {
                 continue
@@ -466,20 +466,20 @@ import Testing
 
     /// The registry says what the rule says, whoever else watches.
     @Test(arguments: 0..<10) func theRegistryKeepsTheRule(seed: Int) throws {
-        var chance = Chance(seed: UInt64(seed), name: "tree watchers")
+        var generator = SeededGenerator(seed: UInt64(seed), name: "tree watchers")
         var bench = TreeBench()
         var watchers = Tree.Watchers()
         var known: [(id: WatcherID, path: Tree.Path, recursive: Bool)] = []
         for _ in 0..<300 {
-            if known.count < 40 || chance.below(2) == 0 {
-                let path = try Tree.Path(bytes(TreeRun.path(&chance, root: true)))
-                let recursive = chance.below(2) == 0
+            if known.count < 40 || generator.below(2) == 0 {
+                let path = try Tree.Path(bytes(TreeRun.path(&generator, root: true)))
+                let recursive = generator.below(2) == 0
                 known.append((watchers.add(path, recursive: recursive), path, recursive))
             } else {
-                watchers.remove(known.remove(at: Int(chance.below(UInt64(known.count)))).id)
+                watchers.remove(known.remove(at: Int(generator.below(UInt64(known.count)))).id)
             }
             let before = bench.store.treeIndex
-            _ = bench.carryOut(try TreeRun.command(&chance))
+            _ = bench.carryOut(try TreeRun.command(&generator))
             bench.store.treeEvents(from: before + 1, through: bench.store.treeIndex) { event in
                 let expected = known.filter {
                     Tree.concerns(event, watching: $0.path, recursive: $0.recursive)

@@ -9,8 +9,9 @@ enum NamesProperty {
     static let house = small()
 
     /// A service and some of SkyDNS's names.
-    private static func small() -> (names: Names, catalog: Catalog) {
-        var names = Names(domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
+    private static func small() -> (names: NameResolver, catalog: Catalog) {
+        var names = NameResolver(
+            domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
         var catalog = Catalog()
         let instance = Instance(
             service: "web", machine: "m1", unit: "u", address: "10.0.0.1", port: 80, tags: ["v1"])
@@ -28,9 +29,9 @@ enum NamesProperty {
         if let response = Response(reading: bytes.span) { check(response, bytes) }
         guard let question = try? Question(reading: bytes.span) else { return }
         var answer = Answer(code: .failed)
-        switch house.names.look(question, in: house.catalog) {
+        switch house.names.resolve(question, in: house.catalog) {
         case .answer(let known, _), .follow(let known, _): answer = known
-        case .elsewhere: break
+        case .forward: break
         }
         let message = answer.encoded(to: question, limit: question.datagram)
         precondition(message.count <= question.datagram)
@@ -43,8 +44,8 @@ enum NamesProperty {
     private static func check(_ response: Response, _ bytes: [UInt8]) {
         precondition(response.times.allSatisfy { $0 > 12 && $0 + 4 <= bytes.count })
         let question = Question(DomainName("web.service.martlet")!, .a, id: response.id)
-        var cache = Cache()
-        cache.keep(bytes, response, for: question, at: .zero)
+        var cache = UpstreamCache()
+        cache.store(bytes, response, for: question, at: .zero)
         if question.isAnswered(by: response) { _ = cache.answer(question, at: .zero) }
     }
 }

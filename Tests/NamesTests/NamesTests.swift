@@ -9,9 +9,9 @@ import Wire
 func read(_ message: [UInt8]) -> Response? { Response(reading: message.span) }
 
 /// A small catalog and a resolver for it.
-struct House {
+struct ResolverFixture {
     var catalog = Catalog()
-    var names = Names(domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
+    var names = NameResolver(domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
 
     init() {
         node("m1", "10.0.0.1", "east")
@@ -46,7 +46,7 @@ struct House {
             condition: condition, tags: tags, zone: zone)
         let key = SystemKeys.services + Array("\(service)/\(machine)/u/\(port)".utf8)
         catalog.note(key, instance.encoded)
-        _ = names.noted(service, in: catalog)
+        _ = names.serviceChanged(service, in: catalog)
     }
 
     mutating func node(_ name: String, _ address: String, _ zone: String) {
@@ -61,8 +61,8 @@ struct House {
 
     /// What is told, in one line: the code if it is not well, then each record.
     func ask(_ name: String, _ type: RecordType = .a) -> String {
-        switch names.look(Question(DomainName(name)!, type, id: 1), in: catalog) {
-        case .elsewhere: return "elsewhere"
+        switch names.resolve(Question(DomainName(name)!, type, id: 1), in: catalog) {
+        case .forward: return "elsewhere"
         case .follow(let answer, let name):
             return (answer.records.map { "\($0.content)" } + ["-> \(name)"]).joined(separator: ", ")
         case .answer(let answer, _):
@@ -73,7 +73,7 @@ struct House {
 }
 
 @Suite struct NamesTests {
-    var house = House()
+    var house = ResolverFixture()
 
     @Test(arguments: [
         ("web.service.martlet", RecordType.a, "10.0.0.1, 10.0.0.2"),
@@ -145,11 +145,11 @@ struct House {
         ("example.com", "elsewhere"),
     ])
     mutating func whoMayNotKnowOfAllHearsOfTheRest(name: String, told: String) {
-        house.names = house.names.narrowed(to: ["web"], withSky: false)
+        house.names = house.names.restricted(to: ["web"], withSky: false)
         #expect(house.ask(name) == told)
         let back = "5.0.17.172.in-addr.arpa"
         #expect(house.ask(back, .ptr) == "elsewhere")
-        house.names = house.names.narrowed(to: ["big.api"], withSky: true)
+        house.names = house.names.restricted(to: ["big.api"], withSky: true)
         #expect(house.ask(back, .ptr) == "big.api.service.martlet.")
     }
 
@@ -163,38 +163,41 @@ struct House {
     @Test func nameServersOfTheMachine() {
         let file =
             "# nameserver 1.1.1.1\nnameserver 10.0.0.1\nsearch x\nnameserver\tfd00::1\nnameserver x\n"
-        #expect(Names.servers(in: Array(file.utf8)).map(\.description) == ["10.0.0.1", "fd00::1"])
+        #expect(
+            NameResolver.servers(in: Array(file.utf8)).map(\.description) == [
+                "10.0.0.1", "fd00::1",
+            ])
     }
 
     // MARK: What is kept
 
     @Test func theShelfAnswersInTurnsUntilToldToForget() {
-        var shelf = Shelf(seed: 1)
+        var shelf = AnswerCache(seed: 1)
         let question = Question(DomainName("a.b")!, .a, id: 0x0102).encoded
         var out: [UInt8] = []
         #expect(!shelf.answer(question.span, into: &out))
-        shelf.keep(question.span, [[0, 0, 1], [0, 0, 2]], about: .service("a"))
+        shelf.store(question.span, [[0, 0, 1], [0, 0, 2]], about: .service("a"))
         for _ in 0..<3 { #expect(shelf.answer(question.span, into: &out)) }
         #expect(out == [1, 2, 2, 1, 2, 1, 1, 2, 2])
-        shelf.forget(.sky)
+        shelf.invalidate(.sky)
         #expect(shelf.count == 1)
-        shelf.forget(.service("a"))
+        shelf.invalidate(.service("a"))
         #expect(!shelf.answer(question.span, into: &out) && shelf.count == 0)
     }
 
     @Test func whatIsKeptHasALimit() throws {
-        var shelf = Shelf(seed: 1)
-        var cache = Cache()
+        var shelf = AnswerCache(seed: 1)
+        var cache = UpstreamCache()
         let answer = Answer([
             Record(DomainName("x")!, 60, .text([String(repeating: "x", count: 200)]))
         ])
         for number in 0..<50_000 {
             let question = Question(DomainName("\(number).b")!, .txt, id: 1)
-            shelf.keep(question.encoded.span, [question.encoded], about: .sky)
+            shelf.store(question.encoded.span, [question.encoded], about: .sky)
             guard number < 20_000 else { continue }
             let message = answer.encoded(to: question, limit: 512)
             let response = try #require(read(message))
-            cache.keep(message, response, for: question, at: .zero)
+            cache.store(message, response, for: question, at: .zero)
             #expect(cache.answer(question, at: .zero) == message)
         }
         #expect(shelf.count * Limits.perAnswer < Limits.shelf)
@@ -202,13 +205,13 @@ struct House {
     }
 
     @Test func othersAnswersGrowOld() throws {
-        var cache = Cache()
+        var cache = UpstreamCache()
         let name = try #require(DomainName("example.com"))
         let question = Question(name, .a, id: 1)
         let record = Record(name, 60, .address(try #require(IPAddress("10.0.0.1"))))
         let message = Answer([record]).encoded(to: question, limit: 512)
         let response = try #require(read(message))
-        cache.keep(message, response, for: question, at: .zero)
+        cache.store(message, response, for: question, at: .zero)
         let later = cache.answer(question, at: .zero + .seconds(20))
         #expect(later.flatMap(read)?.records.first?.timeToLive == 40)
         let never = cache.answer(question, at: .zero + .seconds(60))
@@ -219,19 +222,19 @@ struct House {
     // MARK: Bytes that nobody should send
 
     @Test func anyBytesAreSurvived() {
-        var chance = Chance(seed: 1, name: "messages")
+        var generator = SeededGenerator(seed: 1, name: "messages")
         let seeds = ["web.service.martlet", "web.*.skydns.local", "alias.skydns.local", "x.y"]
             .flatMap { name in
                 [RecordType.a, .srv, .any].map { Question(DomainName(name)!, $0, id: 1).encoded }
             }
         for round in 0..<20_000 {
             var bytes = seeds[round % seeds.count]
-            for _ in 0...chance.below(4) {
-                let place = Int(chance.below(UInt64(bytes.count)))
-                switch chance.below(4) {
-                case 0: bytes[place] = UInt8(truncatingIfNeeded: chance.next())
+            for _ in 0...generator.below(4) {
+                let place = Int(generator.below(UInt64(bytes.count)))
+                switch generator.below(4) {
+                case 0: bytes[place] = UInt8(truncatingIfNeeded: generator.next())
                 case 1: bytes.insert(0xC0, at: place)
-                case 2: bytes.append(UInt8(truncatingIfNeeded: chance.next()))
+                case 2: bytes.append(UInt8(truncatingIfNeeded: generator.next()))
                 default: if bytes.count > 1 { bytes.remove(at: place) }
                 }
             }

@@ -5,30 +5,30 @@ import Wire
 
 /// A machine whose clock and units the test moves.
 private struct Machine {
-    var offers = Offers(
+    var offers = LocalServices(
         Host(machine: "m1", address: "10.0.0.1", zone: "east"),
-        chance: Chance(seed: 1, name: "test"))
+        generator: SeededGenerator(seed: 1, name: "test"))
     var now = Instant.zero
     var board: [String: Instance] = [:]
 
     mutating func unit(_ name: String, _ text: String, _ state: UnitState = .up) {
-        let read = UnitText([("/etc/\(name)", Array(text.utf8))], unit: name)
+        let read = ServiceSections([("/etc/\(name)", Array(text.utf8))], unit: name)
         #expect(read.faults.isEmpty)
-        offers.declare(name, read.offers, at: now, wall: now)
+        offers.declare(name, read.services, at: now, wall: now)
         self.state(name, state)
     }
 
     mutating func state(_ name: String, _ state: UnitState) {
-        offers.note(name, state, at: now, wall: now)
+        offers.setState(name, state, at: now, wall: now)
         turn()
     }
 
     /// All that is due is looked at; who is named here is not well.
     mutating func look(_ sick: String...) {
         now = max(now, offers.nextDue)
-        for probe in offers.due(at: now) {
+        for probe in offers.takeDueProbes(at: now) {
             let isSick = sick.contains { probe.id.hasPrefix($0) }
-            offers.hear(probe.id, isSick ? "it is ill" : nil, at: now, wall: now)
+            offers.recordProbe(probe.id, isSick ? "it is ill" : nil, at: now, wall: now)
         }
         turn()
     }
@@ -45,34 +45,38 @@ private struct Machine {
     private let id = "web/m1/web.service/80"
 
     @Test func aDaemonKnowsItsOwnLeases() {
-        let (one, other) = (Seal("m1 10.0.0.1"), Seal("m1 10.0.0.2"))
-        for chance in [0, 1, UInt64.max] {
-            let lease = one.lease(chance)
-            #expect(lease > 0 && one.fits(lease) && !other.fits(lease))
+        let (one, other) = (LeaseOwner("m1 10.0.0.1"), LeaseOwner("m1 10.0.0.2"))
+        for generator in [0, 1, UInt64.max] {
+            let lease = one.lease(generator)
+            #expect(lease > 0 && one.owns(lease) && !other.owns(lease))
         }
-        #expect(one.fits(0) && one.lease(2) != one.lease(4))
+        #expect(one.owns(0) && one.lease(2) != one.lease(4))
     }
 
     @Test mutating func whoLeavesWaitsForItsCallersAndNotForLong() throws {
         machine.unit(
             "web.service", "[X-Service]\nPort=80\nDrain=3s\n[X-Service b]\nPort=81\nDrain=1s")
-        #expect(machine.offers.farewell(of: "other.service", at: machine.now) == nil)
-        let early = try #require(machine.offers.farewell(of: "web.service", at: machine.now))
-        #expect(early.isOver(at: machine.now + .milliseconds(500), isKnown: true, callers: nil))
+        #expect(machine.offers.connectionDrain(of: "other.service", at: machine.now) == nil)
+        let early = try #require(machine.offers.connectionDrain(of: "web.service", at: machine.now))
+        #expect(
+            early.isFinished(
+                at: machine.now + .milliseconds(500), isPublished: true, connections: nil))
         machine.look()
-        let farewell = try #require(machine.offers.farewell(of: "web.service", at: machine.now))
+        let farewell = try #require(
+            machine.offers.connectionDrain(of: "web.service", at: machine.now))
         #expect(farewell.ports == [80, 81])
         for (milliseconds, isKnown, callers, isOver) in [
             (0, true, 0, false), (500, true, 0, true), (500, false, 0, false),
             (2_999, true, 1, false), (2_999, true, nil, false), (3_000, false, nil, true),
         ] as [(UInt64, Bool, Int?, Bool)] {
             let now = machine.now + .milliseconds(milliseconds)
-            #expect(farewell.isOver(at: now, isKnown: isKnown, callers: callers) == isOver)
+            #expect(
+                farewell.isFinished(at: now, isPublished: isKnown, connections: callers) == isOver)
         }
         machine.state("web.service", .down)
-        #expect(machine.offers.farewell(of: "web.service", at: machine.now) == nil)
+        #expect(machine.offers.connectionDrain(of: "web.service", at: machine.now) == nil)
         machine.unit("dns.service", "[X-Service]\nPort=53\nProtocol=udp")
-        #expect(machine.offers.farewell(of: "dns.service", at: machine.now)?.ports == [])
+        #expect(machine.offers.connectionDrain(of: "dns.service", at: machine.now)?.ports == [])
     }
 
     @Test mutating func isOfferedWhileItsUnitIsUpAndWell() {
@@ -147,7 +151,7 @@ private struct Machine {
     }
 
     @Test mutating func aFormerLifeIsBelievedUntilALookSaysOtherwise() {
-        machine.offers.remember(
+        machine.offers.restore(
             id, Instance(service: "web", condition: .healthy, since: 7), wall: machine.now)
         machine.unit("web.service", "[X-Service]\nPort=80")
         #expect(machine.condition(id) == .healthy)
@@ -161,7 +165,7 @@ private struct Machine {
     @Test mutating func aFormerLifeMayBeHeardOfLate() {
         machine.unit("web.service", "[X-Service]\nPort=80")
         #expect(machine.condition(id) == .starting)
-        machine.offers.remember(id, Instance(service: "web"), wall: machine.now)
+        machine.offers.restore(id, Instance(service: "web"), wall: machine.now)
         machine.turn()
         #expect(machine.condition(id) == .healthy)
     }
@@ -176,8 +180,8 @@ private struct Machine {
         machine.unit("web.service", "[X-Service]\nPort=80\nCheck=ttl\nCheckInterval=10s")
         #expect(machine.condition(id) == .starting)
         let now = machine.now
-        let isKnown = machine.offers.hear(from: "web.service", nil, at: now, wall: now)
-        let isOther = machine.offers.hear(from: "other.service", nil, at: now, wall: now)
+        let isKnown = machine.offers.recordReport(from: "web.service", nil, at: now, wall: now)
+        let isOther = machine.offers.recordReport(from: "other.service", nil, at: now, wall: now)
         #expect(isKnown && !isOther)
         machine.turn()
         #expect(machine.condition(id) == .healthy)

@@ -5,7 +5,7 @@ import UnitFiles
 
 /// Drives a `Controller` that can be replaced by a new leader. Its writes are kept, and the
 /// machines apply their assignments.
-struct Town {
+struct ControllerHarness {
     typealias Edition = Controller.Edition
 
     var controller = Controller(seed: 1)
@@ -15,10 +15,10 @@ struct Town {
     var machines: [String] = []
     /// "MACHINE/UNIT", in order.
     var work: [(key: String, edition: Edition, target: Placement.Target)] = []
-    var wishes: [(name: String, wish: Controller.Wish)] = []
-    var rollouts: [String: RolloutNote] = [:]
+    var wishes: [(name: String, wish: Controller.DesiredState)] = []
+    var rollouts: [String: RolloutStatus] = [:]
     var runs: [String: Run] = [:]
-    var reboots: [String: Reboots.Note] = [:]
+    var reboots: [String: RebootLocks.Request] = [:]
     /// A unit whose file contains this string never starts.
     var bad = "bad"
     /// Each assignment that started or restarted a unit, in order: "w@1 v2".
@@ -30,7 +30,7 @@ struct Town {
     mutating func add(_ names: String...) {
         for name in names {
             machines.append(name)
-            controller.set(machine: name, Town.machine(name), at: now)
+            controller.set(machine: name, ControllerHarness.machine(name), at: now)
         }
     }
 
@@ -46,7 +46,7 @@ struct Town {
         _ name: String, _ version: String, _ options: String = "", restarts: UInt64 = 0,
         approved: Bool = false, paused: Bool = false, target: Placement.Target? = .running
     ) throws {
-        let edition = Edition(Town.text(version, options), restarts: restarts)
+        let edition = Edition(ControllerHarness.text(version, options), restarts: restarts)
         try set(
             name,
             .init(
@@ -54,7 +54,7 @@ struct Town {
                 paused: paused ? edition.hash : 0))
     }
 
-    mutating func set(_ name: String, _ wish: Controller.Wish?) throws {
+    mutating func set(_ name: String, _ wish: Controller.DesiredState?) throws {
         let unit = try UnitName(name)
         wishes.removeAll { $0.name == name }
         if let wish { wishes.append((name, wish)) }
@@ -65,9 +65,11 @@ struct Town {
     /// Replaces the leader with one that reads the stored state.
     mutating func changeLeader() throws {
         controller = Controller(seed: 2)
-        for name in machines { controller.set(machine: name, Town.machine(name), at: now) }
+        for name in machines {
+            controller.set(machine: name, ControllerHarness.machine(name), at: now)
+        }
         for one in work {
-            let (machine, unit) = try Town.halves(one.key)
+            let (machine, unit) = try ControllerHarness.halves(one.key)
             controller.set(unit, on: machine, one.edition, one.target)
             report(one.key, one.edition, conditions[one.key])
         }
@@ -87,7 +89,7 @@ struct Town {
     private mutating func report(
         _ key: String, _ edition: Edition, _ condition: Placement.Condition?
     ) {
-        let (machine, unit) = try! Town.halves(key)
+        let (machine, unit) = try! ControllerHarness.halves(key)
         conditions[key] = condition
         controller.heard(unit, on: machine, condition, version: edition.version)
     }
@@ -161,9 +163,11 @@ struct Town {
 
     /// "v1 v1 v2": the version of each running unit, ordered by name.
     var versions: String {
-        work.filter { $0.target == .running }.sorted { Town.order($0.key) < Town.order($1.key) }
-            .map { String($0.edition.text.split(separator: "\n")[1].split(separator: "/").last!) }
-            .joined(separator: " ")
+        work.filter { $0.target == .running }.sorted {
+            ControllerHarness.order($0.key) < ControllerHarness.order($1.key)
+        }
+        .map { String($0.edition.text.split(separator: "\n")[1].split(separator: "/").last!) }
+        .joined(separator: " ")
     }
 
     private static func order(_ key: String) -> String {
@@ -172,8 +176,8 @@ struct Town {
 }
 
 @Suite struct UpdateTests {
-    private func town(_ options: String, name: String = "w@.service") throws -> Town {
-        var town = Town()
+    private func town(_ options: String, name: String = "w@.service") throws -> ControllerHarness {
+        var town = ControllerHarness()
         town.add("m1", "m2", "m3")
         try town.want(name, "v1", options)
         try town.settle()
@@ -195,7 +199,7 @@ struct Town {
         try town.settle()
         #expect(town.starts == ["w@1 v2", "w@2 v2", "w@3 v2"])
         let note = try #require(town.rollouts["w@.service"])
-        #expect(note.phase == .done && note.before == Town.text("v1", "Count=3"))
+        #expect(note.phase == .done && note.before == ControllerHarness.text("v1", "Count=3"))
     }
 
     @Test func whoRunsAndIsNotWellHoldsItUp() throws {
@@ -226,7 +230,7 @@ struct Town {
         try town.want("w@.service", "v3", "Count=3")
         try town.settle()
         #expect(town.versions == "v3 v3 v3" && town.starts.first == "w@1 v3")
-        #expect(town.rollouts["w@.service"]?.before == Town.text("v1", "Count=3"))
+        #expect(town.rollouts["w@.service"]?.before == ControllerHarness.text("v1", "Count=3"))
     }
 
     @Test(arguments: ["w@.service", "one.service", "all.service"])
@@ -240,7 +244,7 @@ struct Town {
         #expect(town.starts.count == 2, "only the first had it, and once: \(town.starts)")
         let note = try #require(town.rollouts[name])
         #expect(note.phase == .reverted && note.before.contains("bad"))
-        #expect(town.wishes[0].wish.edition.text == Town.text("v1", count))
+        #expect(town.wishes[0].wish.edition.text == ControllerHarness.text("v1", count))
     }
 
     @Test func anotherLeaderGoesOn() throws {
@@ -297,7 +301,7 @@ struct Town {
         town.isSlow = false
         try town.report("log", .up)
         for key in town.conditions.keys where town.conditions[key] == .down {
-            let (machine, unit) = try Town.halves(key)
+            let (machine, unit) = try ControllerHarness.halves(key)
             town.controller.heard(
                 unit, on: machine, .up, version: town.work.first { $0.key == key }!.edition.version)
         }
@@ -334,25 +338,25 @@ struct Town {
 }
 
 @Suite struct AuditTests {
-    private func wrong(_ machine: String, _ town: inout Town) throws -> [String] {
+    private func wrong(_ machine: String, _ town: inout ControllerHarness) throws -> [String] {
         let found = try town.work.filter { $0.key.hasPrefix(machine + "/") }.map {
-            Controller.Finding(try Town.halves($0.key).1, $0.edition, $0.target)
+            Controller.Finding(try ControllerHarness.halves($0.key).1, $0.edition, $0.target)
         }
         return town.controller.audit(machine, found).map(\.description)
     }
 
     @Test func whatWasMissedIsMended() throws {
-        var town = Town()
+        var town = ControllerHarness()
         town.add("m1", "m2")
         for name in ["a.service", "b.service", "c.service"] { try town.want(name, "v1") }
         try town.settle()
         #expect(try wrong("m1", &town) == [] && wrong("m2", &town) == [])
         // The store has lost one without a word, and another one says something else.
         let lost = town.work.removeFirst()
-        let (machine, unit) = try Town.halves(lost.key)
+        let (machine, unit) = try ControllerHarness.halves(lost.key)
         #expect(try wrong(machine, &town) == [unit.description])
-        town.work[0].edition = .init(Town.text("old", ""), restarts: 0)
-        let (other, stale) = try Town.halves(town.work[0].key)
+        town.work[0].edition = .init(ControllerHarness.text("old", ""), restarts: 0)
+        let (other, stale) = try ControllerHarness.halves(town.work[0].key)
         #expect(try wrong(other, &town) == [stale.description])
         try town.settle()
         #expect(town.versions == "v1 v1 v1")
@@ -361,8 +365,8 @@ struct Town {
 }
 
 @Suite struct JobTests {
-    private func town() -> Town {
-        var town = Town()
+    private func town() -> ControllerHarness {
+        var town = ControllerHarness()
         town.add("m1", "m2")
         town.isSlow = true
         return town
@@ -430,7 +434,8 @@ struct Town {
 
     @Test func aScheduleThatIsNoneIsAFault() throws {
         var town = town()
-        let edition = Controller.Edition(Town.text("v1", "Schedule=now and then"), restarts: 0)
+        let edition = Controller.Edition(
+            ControllerHarness.text("v1", "Schedule=now and then"), restarts: 0)
         let fault = town.controller.set(
             unit: try UnitName("x"), .init(edition, target: .running), at: town.now)
         #expect(fault?.message.contains("'now and then'") == true)
@@ -439,12 +444,12 @@ struct Town {
 
 @Suite struct GoingDownTests {
     @Test func oneAtATimeMayGoDownInEachZone() throws {
-        var town = Town()
+        var town = ControllerHarness()
         town.add("m1", "m2", "m3")
         for number in 1...3 { try town.want("u\(number).service", "v1") }
         try town.settle()
         for (machine, time) in [("m2", 5), ("m1", 6)] as [(String, UInt64)] {
-            let note = Reboots.Note(asked: time)
+            let note = RebootLocks.Request(asked: time)
             town.reboots[machine] = note
             town.controller.set(reboot: note, of: machine, at: town.now)
         }
@@ -461,7 +466,7 @@ struct Town {
     }
 
     @Test func aRehearsalMovesNothing() throws {
-        var town = Town()
+        var town = ControllerHarness()
         town.add("m1", "m2")
         try town.want("a.service", "v1", "MachineMetadata=x!=y")
         try town.want("big.service", "v1", "Memory=6G")
@@ -470,7 +475,8 @@ struct Town {
         let home = try #require(town.work.first { $0.key.hasSuffix("/big.service") })
             .key.split(separator: "/")[0]
         let placement = town.controller.placement
-        let moves = placement.rehearse(emptying: Town.machine(String(home)), at: town.now)
+        let moves = placement.rehearse(
+            emptying: ControllerHarness.machine(String(home)), at: town.now)
         #expect(
             moves.contains {
                 if case .stays("big.service", let why) = $0 {
@@ -484,12 +490,12 @@ struct Town {
     }
 
     @Test func aDeadlineStopsWhatHasNoOtherPlace() throws {
-        var town = Town()
+        var town = ControllerHarness()
         town.add("m1")
         try town.want("a.service", "v1")
         try town.want("log.service", "v1", "Global=yes")
         try town.settle()
-        var machine = Town.machine("m1")
+        var machine = ControllerHarness.machine("m1")
         machine.isCordoned = true
         machine.isDraining = true
         town.controller.set(machine: "m1", machine, deadline: town.clock + 60, at: town.now)

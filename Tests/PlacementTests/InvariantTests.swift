@@ -5,23 +5,23 @@ import UnitFiles
 
 /// A cluster with random events, whose machines act late, are lost and return. It checks every
 /// decision.
-private struct Village {
-    struct House {
+private struct RandomCluster {
+    struct Node {
         var machine: Machine
         var isHere = true
         var lost = Instant.zero
         /// Its assignments in the store. One without a target is to be removed.
         var work: [String: Placement.Assigned] = [:]
         /// The options that each unit had when it was assigned.
-        var demands: [String: Demand] = [:]
+        var unitSpecs: [String: UnitSpec] = [:]
         var running: Set<String> = []
     }
 
     var placement: Placement
     var now = Instant.zero
-    var chance: Chance
-    var houses: [House] = []
-    var wanted: [String: Demand] = [:]
+    var generator: SeededGenerator
+    var houses: [Node] = []
+    var wanted: [String: UnitSpec] = [:]
     private var revision: UInt64 = 0
     var reasons: [String: String] = [:]
 
@@ -39,39 +39,41 @@ private struct Village {
 
     init(seed: UInt64) {
         placement = Placement(seed: seed)
-        chance = Chance(seed: seed, name: "village")
+        generator = SeededGenerator(seed: seed, name: "village")
         for number in 0..<8 {
             let labels = [Machine.Label("zone", "\(number % 3)")]
             let machine = Machine(
                 name: "m\(number)", id: "id\(number)", labels: labels, cpu: 4_000,
                 memory: 4 << 30)
-            houses.append(House(machine: machine))
+            houses.append(Node(machine: machine))
             placement.set(machine: machine.name, machine, at: now)
         }
     }
 
     // MARK: Events
 
-    mutating func happen() throws {
-        let number = Int(chance.below(24))
-        let house = Int(chance.below(UInt64(houses.count)))
-        switch chance.below(12) {
+    mutating func randomEvent() throws {
+        let number = Int(generator.below(24))
+        let house = Int(generator.below(UInt64(houses.count)))
+        switch generator.below(12) {
         case 0: try want("u\(number)", nil)
         case 1, 2, 3:
-            let options = Village.isCareful("u\(number)") ? Village.careful : Village.options
-            try want("u\(number)", options[Int(chance.below(UInt64(options.count)))])
-        case 4 where chance.below(3) == 0: lose(house)
+            let options =
+                RandomCluster.isCareful("u\(number)")
+                ? RandomCluster.careful : RandomCluster.options
+            try want("u\(number)", options[Int(generator.below(UInt64(options.count)))])
+        case 4 where generator.below(3) == 0: lose(house)
         case 5: comeBack(house)
         case 6 where houses[house].isHere:
-            houses[house].machine.isDraining = chance.below(3) == 0
-            houses[house].machine.isCordoned = chance.below(3) == 0
+            houses[house].machine.isDraining = generator.below(3) == 0
+            houses[house].machine.isCordoned = generator.below(3) == 0
             placement.set(machine: "m\(house)", houses[house].machine, at: now)
         default: break
         }
-        now = now + .milliseconds(chance.below(5_000))
+        now = now + .milliseconds(generator.below(5_000))
         fence()
         try plan()
-        for house in houses.indices where chance.below(2) == 0 { try act(house) }
+        for house in houses.indices where generator.below(2) == 0 { try act(house) }
     }
 
     private mutating func want(_ name: String, _ options: String?) throws {
@@ -81,12 +83,12 @@ private struct Village {
             return placement.set(unit: unit, nil)
         }
         var faults: [UnitFault] = []
-        let exclusive = Village.isCareful(name) ? "Exclusive=yes\n" : ""
-        let demand = Demand(UnitFile("[X-Martlet]\n" + exclusive + options), of: unit, &faults)
+        let exclusive = RandomCluster.isCareful(name) ? "Exclusive=yes\n" : ""
+        let unitSpec = UnitSpec(UnitFile("[X-Martlet]\n" + exclusive + options), of: unit, &faults)
         try #require(faults.isEmpty)
-        wanted[unit.description] = demand
+        wanted[unit.description] = unitSpec
         revision += 1
-        placement.set(unit: unit, .init(demand: demand, target: .running, revision: revision))
+        placement.set(unit: unit, .init(unitSpec: unitSpec, target: .running, revision: revision))
     }
 
     private mutating func lose(_ house: Int) {
@@ -112,7 +114,7 @@ private struct Village {
     private mutating func fence() {
         for house in houses.indices where !houses[house].isHere {
             guard houses[house].lost + Placement.fence < now + .seconds(5) else { continue }
-            houses[house].running = houses[house].running.filter { !Village.isCareful($0) }
+            houses[house].running = houses[house].running.filter { !RandomCluster.isCareful($0) }
         }
     }
 
@@ -144,61 +146,62 @@ private struct Village {
         let decisions = placement.plan(at: now)
         for decision in decisions {
             switch decision {
-            case .assign(let unit, let machine): judge(unit, Int(machine.dropFirst())!)
-            case .release(let unit, let machine): judge(unit, leaves: Int(machine.dropFirst())!)
+            case .assign(let unit, let machine): check(unit, Int(machine.dropFirst())!)
+            case .release(let unit, let machine): check(unit, leaves: Int(machine.dropFirst())!)
             case .explain(let unit, let reason): reasons[unit] = reason
             }
         }
         return decisions.count
     }
 
-    private func demands(_ house: Int, but unit: String) -> [(String, Demand)] {
+    private func unitSpecs(_ house: Int, but unit: String) -> [(String, UnitSpec)] {
         houses[house].work.keys.filter { $0 != unit }.sorted().map { other in
-            (other, houses[house].demands[other]!)
+            (other, houses[house].unitSpecs[other]!)
         }
     }
 
     /// No assignment breaks a hard constraint.
-    private mutating func judge(_ unit: String, _ house: Int) {
-        guard let demand = wanted[unit] else {
+    private mutating func check(_ unit: String, _ house: Int) {
+        guard let unitSpec = wanted[unit] else {
             Issue.record("nobody wants \(unit)")
             return
         }
         let old = houses[house].work.updateValue(
             .init(target: .running, revision: 0), forKey: unit)
-        houses[house].demands[unit] = demand
+        houses[house].unitSpecs[unit] = unitSpec
         guard old?.target == nil else { return }
         let machine = houses[house].machine
         #expect(houses[house].isHere && !machine.isDraining, "\(unit) on m\(house)")
-        let others = demands(house, but: unit)
+        let others = unitSpecs(house, but: unit)
         if old == nil {
             #expect(!machine.isCordoned)
-            if demand.memory > 0 {
-                let memory = others.reduce(demand.memory) { $0 + $1.1.memory }
+            if unitSpec.memory > 0 {
+                let memory = others.reduce(unitSpec.memory) { $0 + $1.1.memory }
                 #expect(memory <= machine.memory, "\(unit) on m\(house) with \(others.map(\.0))")
             }
         }
         let values = machine.labels.map(\.value)
-        #expect(demand.metadata.allSatisfy { $0.isMet(by: values) })
+        #expect(unitSpec.metadata.allSatisfy { $0.isMet(by: values) })
         let name = try! UnitName(unit)
         for (other, theirs) in others {
-            #expect(demand.ports.isEmpty || demand.ports != theirs.ports, "\(unit) and \(other)")
+            #expect(
+                unitSpec.ports.isEmpty || unitSpec.ports != theirs.ports, "\(unit) and \(other)")
             let otherName = try! UnitName(other)
-            #expect(!demand.conflicts.contains { $0.matches(otherName) }, "\(unit) and \(other)")
+            #expect(!unitSpec.conflicts.contains { $0.matches(otherName) }, "\(unit) and \(other)")
             #expect(!theirs.conflicts.contains { $0.matches(name) }, "\(other) and \(unit)")
         }
     }
 
     /// Nothing is stopped without a cause.
-    private mutating func judge(_ unit: String, leaves house: Int) {
+    private mutating func check(_ unit: String, leaves house: Int) {
         houses[house].work[unit] = .init(target: nil, revision: 0)
-        guard let demand = wanted[unit], houses[house].running.contains(unit) else { return }
+        guard let unitSpec = wanted[unit], houses[house].running.contains(unit) else { return }
         let runsElsewhere = houses.indices.contains { other in
             other != house && houses[other].isHere && houses[other].running.contains(unit)
         }
-        let isPressed = wanted.values.contains { $0.priority > demand.priority }
+        let isPressed = wanted.values.contains { $0.priority > unitSpec.priority }
         #expect(
-            runsElsewhere || demand.isExclusive || isPressed || !houses[house].isHere,
+            runsElsewhere || unitSpec.isExclusive || isPressed || !houses[house].isHere,
             "\(unit) leaves m\(house)")
     }
 
@@ -246,8 +249,8 @@ private struct Village {
     ]
 
     @Test(arguments: Array(1...60) + telling) func theyHoldWhateverHappens(_ seed: UInt64) throws {
-        var village = Village(seed: seed)
-        for _ in 0..<400 { try village.happen() }
-        try village.calmDown()
+        var cluster = RandomCluster(seed: seed)
+        for _ in 0..<400 { try cluster.randomEvent() }
+        try cluster.calmDown()
     }
 }

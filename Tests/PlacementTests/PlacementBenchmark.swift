@@ -54,12 +54,12 @@ import UnitFiles
         return placement
     }
 
-    private static func wish(_ name: String, _ text: String) throws -> Placement.Wish {
+    private static func wish(_ name: String, _ text: String) throws -> Placement.DesiredState {
         var faults: [UnitFault] = []
         let file = UnitFile("[Service]\nExecStart=/bin/true\n[X-Martlet]\n" + text)
-        let demand = Demand(file, of: try UnitName(name), &faults)
+        let unitSpec = UnitSpec(file, of: try UnitName(name), &faults)
         try #require(faults.isEmpty, "\(faults)")
-        return Placement.Wish(demand: demand, target: .running, revision: 1, version: 1)
+        return Placement.DesiredState(unitSpec: unitSpec, target: .running, revision: 1, version: 1)
     }
 
     /// How full each machine is, by what is scarcest there.
@@ -68,10 +68,10 @@ import UnitFiles
         var memory = [Int](repeating: 0, count: machines)
         var count = 0
 
-        mutating func add(_ machine: String, _ demand: Demand) {
+        mutating func add(_ machine: String, _ unitSpec: UnitSpec) {
             let number = Int(machine.dropFirst())!
-            cpu[number] += demand.cpu
-            memory[number] += demand.memory
+            cpu[number] += unitSpec.cpu
+            memory[number] += unitSpec.memory
             count += 1
         }
 
@@ -115,7 +115,7 @@ import UnitFiles
         }
         var fill = Fill()
         let spent = place(&placement) { unit, machine in
-            fill.add(machine, wishes[Int(unit.dropFirst().dropLast(8))! % 3].demand)
+            fill.add(machine, wishes[Int(unit.dropFirst().dropLast(8))! % 3].unitSpec)
         }
         let after = Self.memory()
         let shares = fill.shares

@@ -4,7 +4,7 @@ import Testing
 import UnitFiles
 
 /// Drives `Placement` with machines that apply every decision immediately.
-struct Yard {
+struct PlacementHarness {
     var placement = Placement(seed: 1)
     var now = Instant.zero
     /// The machines on which each unit runs.
@@ -61,12 +61,12 @@ struct Yard {
         var faults: [UnitFault] = []
         let unit = try UnitName(name)
         let file = UnitFile("[Service]\nExecStart=/bin/true\n[X-Martlet]\n" + options)
-        let demand = Demand(file, of: unit, &faults)
+        let unitSpec = UnitSpec(file, of: unit, &faults)
         try #require(faults.isEmpty, "\(faults)")
         placement.set(
             unit: unit,
             .init(
-                demand: demand, target: target, revision: target == nil ? 0 : revision,
+                unitSpec: unitSpec, target: target, revision: target == nil ? 0 : revision,
                 version: revision))
         versions[unit.description] = revision
     }
@@ -116,273 +116,277 @@ struct Yard {
 }
 
 @Suite struct PlacementTests {
-    private func yard(_ count: Int = 3) -> Yard {
-        var yard = Yard()
-        for number in 1...count { yard.machine("m\(number)") }
-        return yard
+    private func harness(_ count: Int = 3) -> PlacementHarness {
+        var harness = PlacementHarness()
+        for number in 1...count { harness.machine("m\(number)") }
+        return harness
     }
 
     @Test func unitsSpreadOverTheMachines() throws {
-        var yard = yard()
-        for number in 1...9 { try yard.want("u\(number)") }
-        try yard.settle()
+        var harness = harness()
+        for number in 1...9 { try harness.want("u\(number)") }
+        try harness.settle()
         for machine in ["m1", "m2", "m3"] {
-            #expect(yard.running.values.count { $0 == [machine] } == 3)
+            #expect(harness.running.values.count { $0 == [machine] } == 3)
         }
     }
 
     @Test func whatItIsToldAgainChangesNothing() throws {
-        var yard = yard()
-        try yard.want("a")
-        try yard.settle()
-        try yard.want("a")
-        yard.machine("m1")
-        yard.machine("m4")
-        #expect(yard.placement.plan(at: yard.now) == [])
+        var harness = harness()
+        try harness.want("a")
+        try harness.settle()
+        try harness.want("a")
+        harness.machine("m1")
+        harness.machine("m4")
+        #expect(harness.placement.plan(at: harness.now) == [])
     }
 
     @Test func aLostMachinesUnitsRunElsewhere() throws {
-        var yard = yard()
-        for number in 1...6 { try yard.want("u\(number)") }
-        try yard.settle()
-        yard.lose("m2")
-        try yard.settle()
-        #expect(yard.running.values.allSatisfy { $0.count == 1 && $0 != ["m2"] })
+        var harness = harness()
+        for number in 1...6 { try harness.want("u\(number)") }
+        try harness.settle()
+        harness.lose("m2")
+        try harness.settle()
+        #expect(harness.running.values.allSatisfy { $0.count == 1 && $0 != ["m2"] })
     }
 
     /// It comes back with what it ran: one copy stays, and no moment is without one.
     @Test func whoComesBackGivesWay() throws {
-        var yard = yard(2)
-        try yard.want("a")
-        try yard.settle()
-        let first = yard["a"][0]
-        yard.lose(first)
-        yard.broken = [first == "m1" ? "m2" : "m1"]
+        var harness = harness(2)
+        try harness.want("a")
+        try harness.settle()
+        let first = harness["a"][0]
+        harness.lose(first)
+        harness.broken = [first == "m1" ? "m2" : "m1"]
         #expect(
-            yard.placement.plan(at: yard.now).contains(
+            harness.placement.plan(at: harness.now).contains(
                 .assign("a.service", to: first == "m1" ? "m2" : "m1")))
-        yard.machine(first)
-        try yard.settle()
-        #expect(yard["a"] == [first], "the old copy runs, and the new one never came up")
+        harness.machine(first)
+        try harness.settle()
+        #expect(harness["a"] == [first], "the old copy runs, and the new one never came up")
     }
 
     @Test func nothingStopsBeforeItRunsElsewhere() throws {
-        var yard = yard(2)
-        try yard.want("a")
-        try yard.settle()
-        let first = yard["a"][0]
+        var harness = harness(2)
+        try harness.want("a")
+        try harness.settle()
+        let first = harness["a"][0]
         let second = first == "m1" ? "m2" : "m1"
-        yard.machine(first, isDraining: true)
-        #expect(yard.placement.plan(at: yard.now) == [.assign("a.service", to: second)])
-        yard.placement.heard(try UnitName("a"), on: second, .up, version: 1)
-        #expect(yard.placement.plan(at: yard.now) == [.release("a.service", from: first)])
+        harness.machine(first, isDraining: true)
+        #expect(harness.placement.plan(at: harness.now) == [.assign("a.service", to: second)])
+        harness.placement.heard(try UnitName("a"), on: second, .up, version: 1)
+        #expect(harness.placement.plan(at: harness.now) == [.release("a.service", from: first)])
     }
 
     @Test func whatRunsAndIsNotWellGoesWhenAnotherIsWell() throws {
-        var yard = yard(2)
-        try yard.want("a")
-        try yard.settle()
-        let first = yard["a"][0]
+        var harness = harness(2)
+        try harness.want("a")
+        try harness.settle()
+        let first = harness["a"][0]
         let second = first == "m1" ? "m2" : "m1"
         let name = try UnitName("a")
-        yard.placement.heard(name, on: first, .unwell)
-        #expect(yard.placement.plan(at: yard.now) == [])
-        yard.machine(first, isDraining: true)
-        #expect(yard.placement.plan(at: yard.now) == [.assign("a.service", to: second)])
-        yard.placement.heard(name, on: second, .unwell)
-        #expect(yard.placement.plan(at: yard.now) == [])
-        yard.placement.heard(name, on: second, .up, version: 1)
-        #expect(yard.placement.plan(at: yard.now) == [.release("a.service", from: first)])
-        let there = yard.placement.standings(of: name).first { $0.machine == second }
+        harness.placement.heard(name, on: first, .unwell)
+        #expect(harness.placement.plan(at: harness.now) == [])
+        harness.machine(first, isDraining: true)
+        #expect(harness.placement.plan(at: harness.now) == [.assign("a.service", to: second)])
+        harness.placement.heard(name, on: second, .unwell)
+        #expect(harness.placement.plan(at: harness.now) == [])
+        harness.placement.heard(name, on: second, .up, version: 1)
+        #expect(harness.placement.plan(at: harness.now) == [.release("a.service", from: first)])
+        let there = harness.placement.statuses(of: name).first { $0.machine == second }
         #expect(there?.condition == .up && there?.assigned?.target == .running)
     }
 
     @Test func theLastMachineKeepsWhatItHas() throws {
-        var yard = yard(1)
-        try yard.want("a")
-        try yard.settle()
-        yard.machine("m1", isDraining: true)
-        try yard.settle()
-        #expect(yard["a"] == ["m1"] && yard.stops.isEmpty)
-        #expect(yard.reasons["a.service"]?.contains("1 cordoned") == true)
+        var harness = harness(1)
+        try harness.want("a")
+        try harness.settle()
+        harness.machine("m1", isDraining: true)
+        try harness.settle()
+        #expect(harness["a"] == ["m1"] && harness.stops.isEmpty)
+        #expect(harness.reasons["a.service"]?.contains("1 cordoned") == true)
     }
 
     @Test func conflictsHoldBothWays() throws {
-        var yard = yard(2)
-        try yard.want("db", "Conflicts=web*")
-        try yard.want("web1")
-        try yard.want("web2")
-        try yard.settle()
-        #expect(yard["web1"] == yard["web2"] && yard["web1"] != yard["db"])
-        try yard.want("web3", "Conflicts=db.service web*")
-        try yard.settle()
-        #expect(yard["web3"] == [])
-        #expect(yard.reasons["web3.service"]?.contains("2 running a conflicting unit") == true)
-        yard.machine("m3")
-        try yard.settle()
-        #expect(yard["web3"] == ["m3"] && yard.reasons["web3.service"] == nil)
+        var harness = harness(2)
+        try harness.want("db", "Conflicts=web*")
+        try harness.want("web1")
+        try harness.want("web2")
+        try harness.settle()
+        #expect(harness["web1"] == harness["web2"] && harness["web1"] != harness["db"])
+        try harness.want("web3", "Conflicts=db.service web*")
+        try harness.settle()
+        #expect(harness["web3"] == [])
+        #expect(harness.reasons["web3.service"]?.contains("2 running a conflicting unit") == true)
+        harness.machine("m3")
+        try harness.settle()
+        #expect(harness["web3"] == ["m3"] && harness.reasons["web3.service"] == nil)
     }
 
     @Test func whoReplacesIsGivenWay() throws {
-        var yard = yard(2)
-        try yard.want("old")
-        try yard.settle()
-        try yard.want("new", "Replaces=old.service\nMachineMetadata=x!=y")
-        let other = yard["old"] == ["m1"] ? "m2" : "m1"
-        yard.machine(other, labels: ["x=y"])
-        try yard.settle()
-        #expect(yard["new"] != yard["old"] && yard["old"] == [other])
+        var harness = harness(2)
+        try harness.want("old")
+        try harness.settle()
+        try harness.want("new", "Replaces=old.service\nMachineMetadata=x!=y")
+        let other = harness["old"] == ["m1"] ? "m2" : "m1"
+        harness.machine(other, labels: ["x=y"])
+        try harness.settle()
+        #expect(harness["new"] != harness["old"] && harness["old"] == [other])
     }
 
     @Test func labelsMemoryAndPortsCount() throws {
-        var yard = Yard()
-        yard.machine("m1", labels: ["disk=ssd"], memory: 1 << 30)
-        yard.machine("m2", memory: 4 << 30)
-        try yard.want("a", "MachineMetadata=disk=ssd")
-        try yard.want("b", "Memory=2G")
-        try yard.want("c", "MachineMetadata=disk=ssd\nMemory=2G")
-        try yard.want("d", "Ports=80")
-        try yard.want("e", "Ports=80")
-        try yard.want("f", "Ports=80")
-        try yard.settle()
-        #expect(yard["a"] == ["m1"] && yard["b"] == ["m2"] && yard["c"] == [])
-        #expect(yard.reasons["c.service"]?.contains("1 insufficient memory") == true)
-        #expect(yard["d"] + yard["e"] + yard["f"] != [] && yard.reasons["f.service"] != nil)
+        var harness = PlacementHarness()
+        harness.machine("m1", labels: ["disk=ssd"], memory: 1 << 30)
+        harness.machine("m2", memory: 4 << 30)
+        try harness.want("a", "MachineMetadata=disk=ssd")
+        try harness.want("b", "Memory=2G")
+        try harness.want("c", "MachineMetadata=disk=ssd\nMemory=2G")
+        try harness.want("d", "Ports=80")
+        try harness.want("e", "Ports=80")
+        try harness.want("f", "Ports=80")
+        try harness.settle()
+        #expect(harness["a"] == ["m1"] && harness["b"] == ["m2"] && harness["c"] == [])
+        #expect(harness.reasons["c.service"]?.contains("1 insufficient memory") == true)
+        #expect(
+            harness["d"] + harness["e"] + harness["f"] != [] && harness.reasons["f.service"] != nil)
     }
 
     @Test func thoseWhoBelongTogetherMoveTogether() throws {
-        var yard = yard(2)
-        try yard.want("side", "MachineOf=main")
-        try yard.settle()
-        #expect(yard["side"] == [])
-        try yard.want("main")
-        try yard.settle()
-        #expect(yard["side"] == yard["main"] && yard["main"].count == 1)
-        yard.machine(yard["main"][0], isDraining: true)
-        try yard.settle()
-        #expect(yard["side"] == yard["main"] && yard["main"].count == 1)
+        var harness = harness(2)
+        try harness.want("side", "MachineOf=main")
+        try harness.settle()
+        #expect(harness["side"] == [])
+        try harness.want("main")
+        try harness.settle()
+        #expect(harness["side"] == harness["main"] && harness["main"].count == 1)
+        harness.machine(harness["main"][0], isDraining: true)
+        try harness.settle()
+        #expect(harness["side"] == harness["main"] && harness["main"].count == 1)
     }
 
     @Test func whatIsEverywhereComesToNewMachines() throws {
-        var yard = yard(2)
-        yard.machine("m3", labels: ["kind=edge"])
-        try yard.want("log", "Global=true\nMachineMetadata=kind!=edge")
-        try yard.settle()
-        #expect(yard["log"] == ["m1", "m2"])
-        yard.machine("m4")
-        try yard.settle()
-        #expect(yard["log"] == ["m1", "m2", "m4"])
-        try yard.drop("log")
-        try yard.settle()
-        #expect(yard["log"] == [])
+        var harness = harness(2)
+        harness.machine("m3", labels: ["kind=edge"])
+        try harness.want("log", "Global=true\nMachineMetadata=kind!=edge")
+        try harness.settle()
+        #expect(harness["log"] == ["m1", "m2"])
+        harness.machine("m4")
+        try harness.settle()
+        #expect(harness["log"] == ["m1", "m2", "m4"])
+        try harness.drop("log")
+        try harness.settle()
+        #expect(harness["log"] == [])
     }
 
     @Test func templatesHaveInstancesThatStandApart() throws {
-        var yard = Yard()
-        for number in 1...4 { yard.machine("m\(number)", labels: ["zone=\(number % 2)"]) }
-        try yard.want("w@", "Count=4\nSpread=zone")
-        try yard.settle()
-        let places = (1...4).flatMap { yard["w@\($0)"] }
+        var harness = PlacementHarness()
+        for number in 1...4 { harness.machine("m\(number)", labels: ["zone=\(number % 2)"]) }
+        try harness.want("w@", "Count=4\nSpread=zone")
+        try harness.settle()
+        let places = (1...4).flatMap { harness["w@\($0)"] }
         #expect(Set(places).count == 4)
-        try yard.want("w@", "Count=2\nSpread=zone")
-        try yard.settle()
-        #expect(yard["w@1"].count == 1 && yard["w@2"].count == 1 && yard["w@3"] + yard["w@4"] == [])
+        try harness.want("w@", "Count=2\nSpread=zone")
+        try harness.settle()
+        #expect(
+            harness["w@1"].count == 1 && harness["w@2"].count == 1
+                && harness["w@3"] + harness["w@4"] == [])
     }
 
     @Test func thePressingOnesComeFirst() throws {
-        var yard = Yard()
-        yard.machine("m1", memory: 1 << 30)
-        try yard.want("low", "Memory=1G")
-        try yard.want("high", "Memory=1G\nPriority=9")
-        try yard.settle()
-        #expect(yard["high"] == ["m1"] && yard["low"] == [])
+        var harness = PlacementHarness()
+        harness.machine("m1", memory: 1 << 30)
+        try harness.want("low", "Memory=1G")
+        try harness.want("high", "Memory=1G\nPriority=9")
+        try harness.settle()
+        #expect(harness["high"] == ["m1"] && harness["low"] == [])
     }
 
     @Test func whatIsHopelessHereIsTriedThere() throws {
-        var yard = yard(2)
-        try yard.want("a")
-        try yard.settle()
-        let first = yard["a"][0]
-        yard.placement.heard(try UnitName("a"), on: first, .hopeless)
-        try yard.settle()
-        #expect(yard["a"] == [first == "m1" ? "m2" : "m1"])
+        var harness = harness(2)
+        try harness.want("a")
+        try harness.settle()
+        let first = harness["a"][0]
+        harness.placement.heard(try UnitName("a"), on: first, .hopeless)
+        try harness.settle()
+        #expect(harness["a"] == [first == "m1" ? "m2" : "m1"])
     }
 
     @Test func unitsThatNobodyKnowsGoOn() throws {
-        var yard = yard(1)
-        yard.placement.heard(try UnitName("stray"), on: "m1", .up)
-        #expect(yard.placement.plan(at: yard.now) == [])
-        try yard.want("stray")
-        #expect(yard.placement.plan(at: yard.now) == [.assign("stray.service", to: "m1")])
-        try yard.drop("stray")
-        #expect(yard.placement.plan(at: yard.now) == [.release("stray.service", from: "m1")])
+        var harness = harness(1)
+        harness.placement.heard(try UnitName("stray"), on: "m1", .up)
+        #expect(harness.placement.plan(at: harness.now) == [])
+        try harness.want("stray")
+        #expect(harness.placement.plan(at: harness.now) == [.assign("stray.service", to: "m1")])
+        try harness.drop("stray")
+        #expect(harness.placement.plan(at: harness.now) == [.release("stray.service", from: "m1")])
     }
 
     /// A new leader may be of an older version than who wrote the unit down.
     @Test func whatCannotBeReadIsNotStopped() throws {
-        var yard = yard(1)
+        var harness = harness(1)
         for name in ["a", "w@1"] {
             let assigned = Placement.Assigned(target: .running, revision: 5)
-            yard.placement.set(try UnitName(name), on: "m1", assigned)
+            harness.placement.set(try UnitName(name), on: "m1", assigned)
         }
-        yard.placement.set(unclear: try UnitName("a"))
-        yard.placement.set(unclear: try UnitName("w@"))
-        #expect(yard.placement.plan(at: yard.now) == [])
-        try yard.drop("a")
-        #expect(yard.placement.plan(at: yard.now) == [.release("a.service", from: "m1")])
-        try yard.drop("w@")
-        #expect(yard.placement.plan(at: yard.now) == [.release("w@1.service", from: "m1")])
+        harness.placement.set(unclear: try UnitName("a"))
+        harness.placement.set(unclear: try UnitName("w@"))
+        #expect(harness.placement.plan(at: harness.now) == [])
+        try harness.drop("a")
+        #expect(harness.placement.plan(at: harness.now) == [.release("a.service", from: "m1")])
+        try harness.drop("w@")
+        #expect(harness.placement.plan(at: harness.now) == [.release("w@1.service", from: "m1")])
     }
 
     @Test func whenManyVanishUnitsMoveSlowly() throws {
-        var yard = yard(20)
-        for number in 1...40 { try yard.want("u\(number)") }
-        try yard.settle()
-        for number in 1...5 { yard.lose("m\(number)") }
-        #expect(yard.placement.isStorm)
-        let moves = yard.placement.plan(at: yard.now)
-        #expect(moves.count == 1 && yard.placement.due > yard.now)
-        yard.now = yard.placement.due
-        #expect(yard.placement.plan(at: yard.now).count == 1)
+        var harness = harness(20)
+        for number in 1...40 { try harness.want("u\(number)") }
+        try harness.settle()
+        for number in 1...5 { harness.lose("m\(number)") }
+        #expect(harness.placement.isStorm)
+        let moves = harness.placement.plan(at: harness.now)
+        #expect(moves.count == 1 && harness.placement.due > harness.now)
+        harness.now = harness.placement.due
+        #expect(harness.placement.plan(at: harness.now).count == 1)
     }
 
     /// Whatever happens: no conflict, no machine beyond its room, and each unit runs or has a reason.
     @Test(arguments: 1...20) func itHoldsWhateverHappens(_ seed: Int) throws {
-        var chance = Chance(seed: UInt64(seed), name: "yard")
-        var yard = Yard()
+        var generator = SeededGenerator(seed: UInt64(seed), name: "yard")
+        var harness = PlacementHarness()
         var wanted: Set<String> = []
         for _ in 0..<300 {
-            let number = Int(chance.below(12))
-            switch chance.below(6) {
+            let number = Int(generator.below(12))
+            switch generator.below(6) {
             case 0:
-                yard.machine("m\(number % 6)", labels: ["z=\(number % 2)"], memory: 4 << 30)
-            case 1 where chance.below(3) == 0:
+                harness.machine("m\(number % 6)", labels: ["z=\(number % 2)"], memory: 4 << 30)
+            case 1 where generator.below(3) == 0:
                 let name = "m\(number % 6)"
-                yard.lose(name)
+                harness.lose(name)
             case 2:
-                try yard.drop("u\(number)")
+                try harness.drop("u\(number)")
                 wanted.remove("u\(number).service")
             default:
                 let options = [
                     "", "Memory=1G", "Ports=80", "Conflicts=u\((number + 1) % 12).service",
                     "MachineMetadata=z=1",
                 ]
-                try yard.want("u\(number)", options[number % options.count])
+                try harness.want("u\(number)", options[number % options.count])
                 wanted.insert("u\(number).service")
             }
-            yard.now = yard.now + .seconds(61)
-            try yard.settle()
-            for (unit, machines) in yard.running {
+            harness.now = harness.now + .seconds(61)
+            try harness.settle()
+            for (unit, machines) in harness.running {
                 #expect(machines.count <= 1, "\(unit) runs on \(machines)")
                 #expect(machines.isEmpty || wanted.contains(unit), "nobody wants \(unit)")
             }
             for unit in wanted {
-                let isSomewhere = yard.running[unit]?.isEmpty == false
+                let isSomewhere = harness.running[unit]?.isEmpty == false
                 #expect(
-                    isSomewhere || yard.reasons[unit] != nil, "\(unit) is nowhere, without a reason"
+                    isSomewhere || harness.reasons[unit] != nil,
+                    "\(unit) is nowhere, without a reason"
                 )
             }
-            let web = yard.running.filter { $0.value.count == 1 }.mapValues { $0.first! }
+            let web = harness.running.filter { $0.value.count == 1 }.mapValues { $0.first! }
             for number in 0..<12 where number % 5 == 3 {
                 let other = web["u\((number + 1) % 12).service"]
                 if let own = web["u\(number).service"] { #expect(own != other) }

@@ -3,13 +3,13 @@ import Placement
 import Testing
 
 /// Drives a `Reconciler` with a systemd that completes every request immediately.
-private struct Bench {
+private struct ReconcilerHarness {
     var reconciler = Reconciler()
     var now = Instant.zero
-    var deeds: [String] = []
+    var actions: [String] = []
     var broken: Set<String> = []
-    var facts: [String: Reconciler.Fact] = [:]
-    var notes: [String: Reconciler.Order] = [:]
+    var facts: [String: Reconciler.SystemdState] = [:]
+    var notes: [String: Reconciler.DesiredUnit] = [:]
     var taken: Set<String> = []
     var reports: [String: Reconciler.Report] = [:]
 
@@ -19,41 +19,41 @@ private struct Bench {
         _ name: String, _ target: Placement.Target? = .running, text: String = "[Service]",
         restarts: UInt64 = 0
     ) {
-        reconciler.order(name, .init(text: text, target: target, restarts: restarts))
+        reconciler.setDesired(name, .init(text: text, target: target, restarts: restarts))
     }
 
     mutating func settle() {
         for _ in 0..<30 {
             let planned = reconciler.plan(at: now)
             if planned.isEmpty { return }
-            for deed in planned { carryOut(deed) }
+            for deed in planned { perform(deed) }
         }
         Issue.record("the reconciler does not converge")
     }
 
-    mutating func carryOut(_ deed: Reconciler.Deed) {
+    mutating func perform(_ deed: Reconciler.Action) {
         switch deed {
-        case .install(let name, _): deeds.append("install \(name)")
-        case .remove(let name): deeds.append("remove \(name)")
+        case .install(let name, _): actions.append("install \(name)")
+        case .remove(let name): actions.append("remove \(name)")
         case .reload:
-            deeds.append("reload")
+            actions.append("reload")
             reconciler.reloaded()
         case .start(let name): become(name, "start", broken.contains(name) ? "failed" : "active")
-        case .claim(let name): deeds.append("claim \(name)")
-        case .unclaim(let name): deeds.append("unclaim \(name)")
+        case .claim(let name): actions.append("claim \(name)")
+        case .unclaim(let name): actions.append("unclaim \(name)")
         case .restart(let name): become(name, "restart", "active")
         case .stop(let name): become(name, "stop", "inactive")
-        case .note(let name, let order):
+        case .save(let name, let order):
             notes[name] = order
             taken.remove(name)
         case .taken(let name): taken.insert(name)
         case .report(let name, let report): reports[name] = report
-        case .finish(let name): deeds.append("finish \(name)")
+        case .confirmRemoval(let name): actions.append("finish \(name)")
         }
     }
 
     private mutating func become(_ name: String, _ deed: String, _ active: String) {
-        deeds.append("\(deed) \(name)")
+        actions.append("\(deed) \(name)")
         reconciler.answered(name, nil, at: now)
         facts[name] = .init(active: active, sub: "")
         reconciler.heard(
@@ -62,8 +62,8 @@ private struct Bench {
     }
 
     /// The same machine after a restart of the agent, once it has converged.
-    func successor(beside facts: [String: Reconciler.Fact]) -> Bench {
-        var next = Bench(listed: false)
+    func successor(beside facts: [String: Reconciler.SystemdState]) -> ReconcilerHarness {
+        var next = ReconcilerHarness(listed: false)
         (next.notes, next.taken, next.facts) = (notes, taken, facts)
         for (name, note) in notes {
             next.reconciler.remember(
@@ -75,14 +75,14 @@ private struct Bench {
     }
 
     mutating func take() -> [String] {
-        defer { deeds = [] }
-        return deeds
+        defer { actions = [] }
+        return actions
     }
 }
 
 @Suite struct ReconcilerTests {
     @Test func oneReloadServesAll() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.order("b.service")
         bench.settle()
@@ -96,7 +96,7 @@ private struct Bench {
     }
 
     @Test func nothingBeginsBeforeSystemdIsKnown() {
-        var bench = Bench(listed: false)
+        var bench = ReconcilerHarness(listed: false)
         bench.order("a.service")
         #expect(bench.reconciler.plan(at: bench.now) == [])
         bench.reconciler.listed(
@@ -106,10 +106,10 @@ private struct Bench {
 
     /// The daemon begins anew beside units that run.
     @Test func aNewLifeTouchesNothing() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
-        var next = Bench(listed: false)
+        var next = ReconcilerHarness(listed: false)
         let note = bench.notes["a.service"]!
         next.reconciler.remember(
             "a.service", note, installed: note.text, wasTaken: true)
@@ -121,10 +121,10 @@ private struct Bench {
 
     /// systemd does not hear who has died since.
     @Test func aStartThatWasLostWithTheDaemonIsAskedForAnew() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
-        for deed in bench.reconciler.plan(at: bench.now) { bench.carryOut(deed) }
-        for case .note(let name, let order) in bench.reconciler.plan(at: bench.now) {
+        for deed in bench.reconciler.plan(at: bench.now) { bench.perform(deed) }
+        for case .save(let name, let order) in bench.reconciler.plan(at: bench.now) {
             bench.notes[name] = order
         }
         #expect(bench.notes["a.service"]?.isStarted == true)
@@ -143,9 +143,9 @@ private struct Bench {
 
     /// systemd has more to do before.
     @Test func whatBeginsLateIsNotBegunTwice() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
-        for deed in bench.reconciler.plan(at: bench.now) { bench.carryOut(deed) }
+        for deed in bench.reconciler.plan(at: bench.now) { bench.perform(deed) }
         _ = bench.reconciler.plan(at: bench.now)
         var order = bench.notes["a.service"]!
         order.isStarted = true
@@ -158,11 +158,11 @@ private struct Bench {
     }
 
     @Test func aNewTextThatWasLostWithTheDaemonIsBegunAnew() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         bench.order("a.service", text: "[Service]\nNice=1")
-        for deed in bench.reconciler.plan(at: bench.now) { bench.carryOut(deed) }
+        for deed in bench.reconciler.plan(at: bench.now) { bench.perform(deed) }
         #expect(
             bench.reconciler.plan(at: bench.now).contains(.restart("a.service")), "it is lost")
         var next = bench.successor(beside: bench.facts)
@@ -174,8 +174,8 @@ private struct Bench {
 
     /// The daemon may have ended before systemd had read what it wrote.
     @Test func whatWasNotStartedYetIsReadAnew() {
-        var bench = Bench(listed: false)
-        let order = Reconciler.Order(text: "[Service]", target: .running, restarts: 0)
+        var bench = ReconcilerHarness(listed: false)
+        let order = Reconciler.DesiredUnit(text: "[Service]", target: .running, restarts: 0)
         bench.reconciler.remember(
             "a.service", order, installed: order.text, wasTaken: false)
         bench.reconciler.listed(
@@ -185,7 +185,7 @@ private struct Bench {
     }
 
     @Test func anOrderThatVanishesStopsNothing() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         _ = bench.take()
@@ -200,7 +200,7 @@ private struct Bench {
     }
 
     @Test func whatWasStoppedAndLeftIsForgotten() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", .held)
         bench.settle()
         #expect(bench.take() == ["install a.service", "reload"])
@@ -210,7 +210,7 @@ private struct Bench {
     }
 
     @Test func itBeginsAnewWhenThatIsAskedFor() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         _ = bench.take()
@@ -229,7 +229,7 @@ private struct Bench {
     }
 
     @Test func whatFailsIsTriedAgainMoreAndMoreSeldom() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.broken = ["a.service"]
         bench.order("a.service")
         bench.settle()
@@ -249,7 +249,7 @@ private struct Bench {
     }
 
     @Test func whatWasAskedOverALostLineIsAskedAgain() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         #expect(bench.reconciler.plan(at: bench.now).last == .reload)
         bench.reconciler.listed([:], at: bench.now)
@@ -263,7 +263,7 @@ private struct Bench {
     }
 
     @Test func whatEndedWellIsNotBegunAgain() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("job.service")
         bench.settle()
         _ = bench.take()
@@ -272,11 +272,11 @@ private struct Bench {
         #expect(bench.take() == [])
     }
 
-    private static let active = Reconciler.Fact(active: "active", sub: "running")
+    private static let active = Reconciler.SystemdState(active: "active", sub: "running")
 
     /// A machine on which systemd has started a unit that is only loaded.
-    private func benchWithDependency(text: String = "[Service]") -> Bench {
-        var bench = Bench()
+    private func benchWithDependency(text: String = "[Service]") -> ReconcilerHarness {
+        var bench = ReconcilerHarness()
         bench.order("db.service", .held, text: text)
         bench.settle()
         _ = bench.take()
@@ -288,7 +288,7 @@ private struct Bench {
     @Test func aLoadedUnitThatSystemdStartsKeepsRunning() {
         var bench = benchWithDependency()
         #expect(bench.take() == [])
-        #expect(bench.reports["db.service"]?.fact == Self.active)
+        #expect(bench.reports["db.service"]?.state == Self.active)
         var next = bench.successor(beside: ["db.service": Self.active])
         #expect(next.take() == ["reload"])
         bench.order("db.service", .held, text: "[Service]\nNice=1")
@@ -324,11 +324,11 @@ private struct Bench {
     }
 
     @Test func aStopThatWasLostWithTheSchedulerIsRepeated() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         bench.order("a.service", .held)
-        for case .note(let name, let order) in bench.reconciler.plan(at: bench.now) {
+        for case .save(let name, let order) in bench.reconciler.plan(at: bench.now) {
             bench.notes[name] = order
         }
         var next = bench.successor(beside: bench.facts)
@@ -336,7 +336,7 @@ private struct Bench {
     }
 
     @Test func aStopCancelsAStartThatStillWaits() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         _ = bench.reconciler.plan(at: bench.now)
         bench.reconciler.reloaded()
@@ -349,7 +349,7 @@ private struct Bench {
     }
 
     @Test func nothingIsDueDuringAReload() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         bench.order("a.service", nil)
@@ -362,7 +362,7 @@ private struct Bench {
     }
 
     @Test func ordersThatArriveDuringAReloadShareTheNextOne() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         var reloads = 0
         for number in 0..<100 {
             bench.order("a\(number).service")
@@ -374,9 +374,9 @@ private struct Bench {
     }
 
     @Test func aTransientUnitOfAnEarlierReleaseKeepsRunningAndCanBeStartedAgain() {
-        var order = Reconciler.Order(text: "[Service]", target: .running, restarts: 0)
+        var order = Reconciler.DesiredUnit(text: "[Service]", target: .running, restarts: 0)
         order.isStarted = true
-        var bench = Bench(listed: false)
+        var bench = ReconcilerHarness(listed: false)
         bench.reconciler.remember(
             "a.service", order, installed: order.text, wasTransient: true, wasTaken: true)
         bench.reconciler.listed(["a.service": Self.active], at: bench.now)
@@ -396,7 +396,7 @@ private struct Bench {
     private static let sick = "[Service]\n[X-Martlet]\nHealth=80 tcp\nRetry=2"
 
     @Test func whoIsUnwellBeginsAnewAndThenIsHopeless() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.sick)
         bench.settle()
         _ = bench.take()
@@ -418,7 +418,7 @@ private struct Bench {
     }
 
     @Test func whoIsNeverFoundWellIsUnwell() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.sick)
         bench.settle()
         _ = bench.take()
@@ -431,7 +431,7 @@ private struct Bench {
     }
 
     @Test func whoWasWellForLongHasItsFailuresBehindIt() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: "[Service]\n[X-Martlet]\nRetry=1")
         bench.settle()
         for _ in 0..<5 {
@@ -447,7 +447,7 @@ private struct Bench {
     private static let only = "[Service]\n[X-Martlet]\nExclusive=yes"
 
     @Test func anExclusiveUnitWaitsForItsClaim() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         #expect(bench.take() == ["install a.service", "reload", "claim a.service"])
@@ -474,7 +474,7 @@ private struct Bench {
 
     /// The next scheduler may only hear that it is wanted again.
     @Test func whatWasHeldHasNotEndedByItself() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         bench.order("a.service", .held)
@@ -486,7 +486,7 @@ private struct Bench {
     }
 
     @Test func aClaimIsKeptUntilWhatNeverRunsTwiceHasEnded() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         bench.reconciler.claimed("a.service")
@@ -502,7 +502,7 @@ private struct Bench {
 
     /// Its timer would end what may run twice now.
     @Test func aFenceFromBeforeIsTakenDown() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         var next = bench.successor(beside: bench.facts)
@@ -513,7 +513,7 @@ private struct Bench {
 
     /// It would be taken for one that has ended by itself.
     @Test func theNextSchedulerKnowsWhatAFenceHasEnded() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         bench.reconciler.claimed("a.service")
@@ -531,7 +531,7 @@ private struct Bench {
 
     /// systemd takes an order before it says that anything has changed.
     @Test func aClaimIsKeptWhileAUnitBegins() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         bench.reconciler.claimed("a.service")
@@ -542,7 +542,7 @@ private struct Bench {
 
     /// The lease lives on for others, and with it the claim.
     @Test func aClaimThatIsOfNoUseIsGivenBack() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         bench.reconciler.claimed("a.service")
@@ -561,7 +561,7 @@ private struct Bench {
 
     /// It would run on, and nobody would know of it.
     @Test func whatIsAboutToBeginIsNotForgotten() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         _ = bench.reconciler.plan(at: bench.now)
         bench.reconciler.reloaded()
@@ -574,7 +574,7 @@ private struct Bench {
     }
 
     @Test func whatEndsToBeginAnewIsNotOver() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service")
         bench.settle()
         bench.order("a.service", restarts: 1)
@@ -583,14 +583,14 @@ private struct Bench {
         bench.order("a.service", nil)
         for state in ["deactivating", "inactive"] {
             bench.reconciler.heard("a.service", .init(active: state, sub: ""), at: bench.now)
-            #expect(!bench.reconciler.plan(at: bench.now).contains(.finish("a.service")))
+            #expect(!bench.reconciler.plan(at: bench.now).contains(.confirmRemoval("a.service")))
         }
         bench.reconciler.heard("a.service", .init(active: "activating", sub: ""), at: bench.now)
         #expect(bench.reconciler.plan(at: bench.now).contains(.stop("a.service")))
     }
 
     @Test func aClaimThatIsHadAgainInTimeChangesNothing() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         bench.order("a.service", text: Self.only)
         bench.settle()
         bench.reconciler.claimed("a.service")
@@ -604,7 +604,7 @@ private struct Bench {
     }
 
     @Test func systemdHasSoMuchToDoAndNoMore() {
-        var bench = Bench()
+        var bench = ReconcilerHarness()
         for number in 0..<200 { bench.order("a\(number).service") }
         _ = bench.reconciler.plan(at: bench.now)
         bench.reconciler.reloaded()

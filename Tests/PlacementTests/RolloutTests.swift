@@ -7,9 +7,9 @@ import UnitFiles
     private func policy(_ text: String) throws -> UpdatePolicy {
         var faults: [UnitFault] = []
         let file = UnitFile("[X-Martlet]\nUpdate=\(text)\n")
-        let demand = Demand(file, of: try UnitName("w@"), &faults)
+        let unitSpec = UnitSpec(file, of: try UnitName("w@"), &faults)
         try #require(faults.isEmpty, "\(faults)")
-        var update = demand.update
+        var update = unitSpec.update
         if !text.contains("healthy") { update.healthy = .seconds(0) }
         return update
     }

@@ -9,7 +9,8 @@ struct ChannelTests {
         on loop: Loop, _ address: Address, _ settings: Settings = .test, waits: Bool = false
     ) -> Channel {
         Channel(
-            on: loop, to: address, settings, chance: Chance(seed: 1, name: "dial"), waits: waits)
+            on: loop, to: address, settings, generator: SeededGenerator(seed: 1, name: "dial"),
+            waits: waits)
     }
 
     @Test func manyCallsShareAConnection() throws {

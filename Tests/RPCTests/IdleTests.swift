@@ -18,7 +18,9 @@ import Wire
             let echo = try Echo(on: loop)
             let before = resident()
             let channels = (0..<count).map { _ in
-                Channel(on: loop, to: echo.address, .test, chance: Chance(seed: 1, name: "dial"))
+                Channel(
+                    on: loop, to: echo.address, .test,
+                    generator: SeededGenerator(seed: 1, name: "dial"))
             }
             // Not more at once than wait to be accepted.
             for start in stride(from: 0, to: count, by: 500) {

@@ -44,7 +44,7 @@ import Wire
             var cost: Cost?
             let worker = Worker(on: loop, name: "answers") { 0 }
             let opened = Wakeup(on: loop) {}
-            let desk = Desk(opened.sender)
+            let desk = SharedState(opened.sender)
             worker.perform({ _ in answer(on: address, desk) }, then: { cost = $0 })
             loop.turn { desk.address != nil }
             let load = try Load(loop, desk.address!, shape)
@@ -78,7 +78,7 @@ private struct Cost: Sendable {
 }
 
 /// The state shared by the two threads.
-private final class Desk: Sendable {
+private final class SharedState: Sendable {
     private let place = Mutex<Address?>(nil)
     private let bell = Mutex<Wakeup.Sender?>(nil)
     private let opened: Wakeup.Sender
@@ -97,7 +97,7 @@ private final class Desk: Sendable {
 }
 
 /// The answering side, on its own thread and loop, until it is told to stop.
-private func answer(on address: Address, _ desk: Desk) -> Cost {
+private func answer(on address: Address, _ desk: SharedState) -> Cost {
     let loop = Loop()
     let server = Server(on: loop, Settings(software: "benchmark/1"))
     var count = 0

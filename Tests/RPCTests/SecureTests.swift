@@ -8,22 +8,22 @@ import Wire
 @testable import RPC
 
 /// Certificates of one authority, made for the test.
-struct Papery {
+struct TestCA {
     let issuer: Issuer
     let valid: Issuer.Validity
 
     init() {
         let now = Int64(time(nil))
         valid = Issuer.Validity(from: now - 3600, to: now + 3600)
-        issuer = Issuer.found(named: "test", valid)
+        issuer = Issuer.makeCA(named: "test", valid)
     }
 
     func keyring(_ subject: Issuer.Subject?, expired: Bool = false) throws -> Keyring {
         let validity =
             expired ? Issuer.Validity(from: valid.from - 7200, to: valid.from - 3600) : valid
         return Keyring(
-            try Context(
-                papers: subject.map { issuer.issue($0, validity) },
+            try TLSContext(
+                certifiedKey: subject.map { issuer.issue($0, validity) },
                 authorities: [issuer.certificate]))
     }
 
@@ -33,7 +33,7 @@ struct Papery {
 
 extension Echo {
     convenience init(
-        on loop: Loop, _ keyring: Keyring, welcoming: TLS.Expectation = .user,
+        on loop: Loop, _ keyring: Keyring, welcoming: TLS.ExpectedPeer = .user,
         _ settings: RPC::Settings = .test
     ) throws {
         try self.init(on: loop, settings)
@@ -42,21 +42,21 @@ extension Echo {
 }
 
 struct SecureTests {
-    let papery = Papery()
+    let ca = TestCA()
 
     func channel(
         on loop: Loop, _ address: Address, _ keyring: Keyring?,
         _ settings: RPC::Settings = .test
     ) -> Channel {
         Channel(
-            on: loop, to: address, settings, chance: Chance(seed: 1, name: "dial"),
+            on: loop, to: address, settings, generator: SeededGenerator(seed: 1, name: "dial"),
             keyring: keyring)
     }
 
     @Test func callsPassAndTheServerKnowsWhoMadeThem() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server())
-            let channel = channel(on: loop, echo.address, try papery.client())
+            let echo = try Echo(on: loop, try ca.server())
+            let channel = channel(on: loop, echo.address, try ca.client())
             let first = channel.call(.put, "hello")
             let long = String(repeating: "0123456789abcdef", count: 120_000)
             let second = channel.call(.put, long)
@@ -76,10 +76,10 @@ struct SecureTests {
     @Test func aLineEndsWithItsStream() throws {
         try withLoop { loop in
             let (near, far) = try EventLoop.Stream.pair(on: loop)
-            weak var line: Line?
+            weak var line: TLSLayer?
             do {
-                let security = Security(try papery.server(), expecting: .user)
-                let made = Line(near, .callee, security)
+                let security = Security(try ca.server(), expecting: .user)
+                let made = TLSLayer(near, .callee, security)
                 line = made
             }
             #expect(line != nil)
@@ -93,9 +93,9 @@ struct SecureTests {
     @Test func unixSocketsStayPlainAndTheKernelSaysWhoIsThere() throws {
         try withLoop { loop in
             let path = "/tmp/martlet-test-\(getpid())-\(Loop.seed())"
-            let echo = try Echo(on: loop, try papery.server())
+            let echo = try Echo(on: loop, try ca.server())
             try echo.server.listen(on: .unix(path))
-            let channel = channel(on: loop, .unix(path), try papery.client())
+            let channel = channel(on: loop, .unix(path), try ca.client())
             let call = channel.call(.put, "hello")
             loop.turn { call.isOver }
             #expect(call.text == "hello")
@@ -107,7 +107,7 @@ struct SecureTests {
 
     @Test func aPlainCallerAtASecureDoorIsToldSo() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server())
+            let echo = try Echo(on: loop, try ca.server())
             let channel = channel(on: loop, echo.address, nil)
             let call = channel.call(.put, "hello")
             loop.turn { call.isOver && !echo.closed.isEmpty }
@@ -126,7 +126,7 @@ struct SecureTests {
     @Test func aSecureCallerAtAPlainDoorIsToldSo() throws {
         try withLoop { loop in
             let echo = try Echo(on: loop)
-            let channel = channel(on: loop, echo.address, try papery.client())
+            let channel = channel(on: loop, echo.address, try ca.client())
             let call = channel.call(.put, "hello")
             loop.turn { call.isOver && !echo.closed.isEmpty }
             #expect(
@@ -144,31 +144,31 @@ struct SecureTests {
         var client: @Sendable (SecureTests) throws -> Keyring
         var caller: String
         var callee: String
-        var welcoming = TLS.Expectation.user
+        var welcoming = TLS.ExpectedPeer.user
     }
 
     static let refusals = [
         Refusal(
             testDescription: "expired",
-            client: { try $0.papery.keyring(.client("alice"), expired: true) },
+            client: { try $0.ca.keyring(.client("alice"), expired: true) },
             caller: "the peer reports that our certificate has expired",
             callee: "its certificate has expired"),
         Refusal(
-            testDescription: "none", client: { try $0.papery.keyring(nil) },
+            testDescription: "none", client: { try $0.ca.keyring(nil) },
             caller: "the peer requires a client certificate, and none was sent",
             callee: "it sent no client certificate, and one is required"),
         Refusal(
             testDescription: "other authority",
             client: { tests in
-                let other = Papery()
+                let other = TestCA()
                 return Keyring(
-                    try Context(
-                        papers: other.issuer.issue(.client("alice"), other.valid),
-                        authorities: [tests.papery.issuer.certificate]))
+                    try TLSContext(
+                        certifiedKey: other.issuer.issue(.client("alice"), other.valid),
+                        authorities: [tests.ca.issuer.certificate]))
             }, caller: "the peer does not trust the CA of our certificate",
             callee: "its certificate is signed by an unknown CA"),
         Refusal(
-            testDescription: "no member", client: { try $0.papery.client() },
+            testDescription: "no member", client: { try $0.ca.client() },
             caller: "the peer rejected our certificate",
             callee: "its certificate is for 'alice', not for a member", welcoming: .anyMember),
     ]
@@ -176,7 +176,7 @@ struct SecureTests {
     @Test(arguments: refusals) func bothEndsSayWhy(_ refusal: Refusal) throws {
         try withLoop { loop in
             let echo = try Echo(
-                on: loop, try papery.server(), welcoming: refusal.welcoming)
+                on: loop, try ca.server(), welcoming: refusal.welcoming)
             let channel = channel(on: loop, echo.address, try refusal.client(self))
             let call = channel.call(.put, "hello")
             loop.turn { call.isOver && !echo.closed.isEmpty }
@@ -192,9 +192,9 @@ struct SecureTests {
 
     @Test func aServerAtAnotherAddressIsNotSpokenTo() throws {
         try withLoop { loop in
-            let keyring = try papery.keyring(.server("s", addresses: ["10.0.0.1"]))
+            let keyring = try ca.keyring(.server("s", addresses: ["10.0.0.1"]))
             let echo = try Echo(on: loop, keyring)
-            let channel = channel(on: loop, echo.address, try papery.client())
+            let channel = channel(on: loop, echo.address, try ca.client())
             let call = channel.call(.put, "secret")
             loop.turn { call.isOver && !echo.closed.isEmpty }
             #expect(
@@ -210,7 +210,7 @@ struct SecureTests {
     @Test func whoShowsNothingIsNotWaitedFor() throws {
         try withLoop { loop in
             let echo = try Echo(
-                on: loop, try papery.server(), Settings { $0.handshake = .milliseconds(30) })
+                on: loop, try ca.server(), Settings { $0.handshake = .milliseconds(30) })
             let raw = Raw(on: loop, to: echo.address)
             loop.turn { echo.server.handshakes == 1 }
             loop.turn { !echo.closed.isEmpty && raw.isEnded }
@@ -221,7 +221,7 @@ struct SecureTests {
 
     @Test func aHandshakeThatIsCutOffEnds() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server())
+            let echo = try Echo(on: loop, try ca.server())
             let raw = Raw(on: loop, to: echo.address)
             raw.stream.send([0x16, 3, 1, 2, 0, 1, 0])
             loop.turn { echo.server.handshakes == 1 }
@@ -234,13 +234,13 @@ struct SecureTests {
 
     @Test func strangersAreFewAndTheOldestGoes() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server(), Settings { $0.handshakes = 3 })
+            let echo = try Echo(on: loop, try ca.server(), Settings { $0.handshakes = 3 })
             let raws = (0..<5).map { _ in Raw(on: loop, to: echo.address) }
             loop.turn { echo.closed.count == 2 && raws[0].isEnded && raws[1].isEnded }
             #expect(echo.closed == [.noHandshake, .noHandshake])
             #expect(echo.server.handshakes == 3 && !raws[4].isEnded)
             // Whoever has shown who it is counts no more.
-            let channel = channel(on: loop, echo.address, try papery.client())
+            let channel = channel(on: loop, echo.address, try ca.client())
             let call = channel.call(.put, "in")
             loop.turn { call.isOver }
             #expect(call.text == "in" && echo.server.handshakes == 2)
@@ -254,19 +254,19 @@ struct SecureTests {
 
     @Test func aCrowdShakesHandsAFewPerTurn() throws {
         try withLoop { loop in
-            let turnstile = Turnstile(on: loop)
+            let handshakeLimiter = HandshakeLimiter(on: loop)
             var came: [Int] = []
             let count = 3 * RPC::Limits.handshakeSteps
             func ask(_ number: Int) {
-                if turnstile.pass(else: { ask(number) }) { came.append(number) }
+                if handshakeLimiter.admit(else: { ask(number) }) { came.append(number) }
             }
             for number in 0..<count { ask(number) }
             #expect(came.count == RPC::Limits.handshakeSteps)
             loop.turn { came.count == count }
             #expect(came == Array(0..<count))
 
-            let echo = try Echo(on: loop, try papery.server())
-            let keyring = try papery.client()
+            let echo = try Echo(on: loop, try ca.server())
+            let keyring = try ca.client()
             let channels = (0..<40).map { _ in channel(on: loop, echo.address, keyring) }
             let calls = channels.map { $0.call(.put, "x") }
             loop.turn { calls.allSatisfy { $0.isOver } }
@@ -278,14 +278,14 @@ struct SecureTests {
 
     @Test func newPapersServeNewConnections() throws {
         try withLoop { loop in
-            let ring = try papery.server()
+            let ring = try ca.server()
             let echo = try Echo(on: loop, ring)
-            let old = channel(on: loop, echo.address, try papery.client())
+            let old = channel(on: loop, echo.address, try ca.client())
             let first = old.call(.put, "1")
             loop.turn { first.isOver }
-            let next = Papery()
+            let next = TestCA()
             ring.context = try next.server().context
-            let refused = channel(on: loop, echo.address, try papery.client())
+            let refused = channel(on: loop, echo.address, try ca.client())
             let welcome = channel(on: loop, echo.address, try next.client("bob"))
             let calls = [old.call(.put, "2"), refused.call(.put, "3"), welcome.call(.put, "4")]
             loop.turn { calls.allSatisfy { $0.isOver } }
@@ -298,9 +298,9 @@ struct SecureTests {
 
     @Test func whoseCertificateWasTakenBackIsSentAway() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server())
-            let alice = channel(on: loop, echo.address, try papery.client())
-            let bob = channel(on: loop, echo.address, try papery.client("bob"))
+            let echo = try Echo(on: loop, try ca.server())
+            let alice = channel(on: loop, echo.address, try ca.client())
+            let bob = channel(on: loop, echo.address, try ca.client("bob"))
             let calls = [alice.call(.put, "1"), bob.call(.put, "1")]
             loop.turn { calls.allSatisfy { $0.isOver } }
             echo.server.dismiss { $0.commonName == "alice" }
@@ -317,12 +317,12 @@ struct SecureTests {
     @Test func whoReadsSlowlyLosesNothing() throws {
         try withLoop { loop in
             let echo = try Echo(
-                on: loop, try papery.server(),
+                on: loop, try ca.server(),
                 Settings {
                     $0.pauseOutput = 100_000
                     $0.resumeOutput = 50_000
                 })
-            let channel = channel(on: loop, echo.address, try papery.client())
+            let channel = channel(on: loop, echo.address, try ca.client())
             let body = String(repeating: "x", count: 300_000)
             let calls = (0..<40).map { channel.call(.put, "\($0)" + body) }
             loop.turn { channel.isUp && !echo.connections.isEmpty }
@@ -336,9 +336,9 @@ struct SecureTests {
     @Test func aStrangerToTheClusterIsToldSoInSecret() throws {
         try withLoop { loop in
             let echo = try Echo(
-                on: loop, try papery.server(), Settings { $0.hello.clusterID = 1 })
+                on: loop, try ca.server(), Settings { $0.hello.clusterID = 1 })
             let channel = channel(
-                on: loop, echo.address, try papery.client(), Settings { $0.hello.clusterID = 2 })
+                on: loop, echo.address, try ca.client(), Settings { $0.hello.clusterID = 2 })
             let call = channel.call(.put, "hello")
             loop.turn { call.isOver }
             #expect(call.failure?.message.contains("cluster") == true)
@@ -350,14 +350,15 @@ struct SecureTests {
     /// Whole conversations with a byte changed on the way: the server answers or parts, and lives.
     @Test func noBytesBringItDown() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try papery.server())
-            let context = try papery.client().context
-            var chance = Chance(seed: 5, name: "mutation")
+            let echo = try Echo(on: loop, try ca.server())
+            let context = try ca.client().context
+            var generator = SeededGenerator(seed: 5, name: "mutation")
             for _ in 0..<40 {
                 var hello: [UInt8] = []
-                let session = TLS.Session(calling: .host("127.0.0.1"), context, &hello)
-                for _ in 0...chance.below(3) {
-                    hello[Int(chance.below(UInt64(hello.count)))] ^= UInt8(1 << chance.below(8))
+                let session = TLS.TLSSession(clientOf: .host("127.0.0.1"), context, &hello)
+                for _ in 0...generator.below(3) {
+                    hello[Int(generator.below(UInt64(hello.count)))] ^= UInt8(
+                        1 << generator.below(8))
                 }
                 let raw = Raw(on: loop, to: echo.address)
                 raw.stream.send(hello)

@@ -128,7 +128,8 @@ struct ServerTests {
             #expect(raw.frames.contains { $0.header.type == .ping })
             // One who answers stays.
             let channel = Channel(
-                on: loop, to: echo.address, .test, chance: Chance(seed: 1, name: "dial"))
+                on: loop, to: echo.address, .test, generator: SeededGenerator(seed: 1, name: "dial")
+            )
             channel.start()
             let until = loop.now + .milliseconds(150)
             loop.turn { loop.now >= until }
@@ -178,7 +179,8 @@ struct ServerTests {
             #expect(echo.connections[0].stream.buffered <= 100_000 + 20_000)
             #expect(echo.seen.count < count)
             let other = Channel(
-                on: loop, to: echo.address, .test, chance: Chance(seed: 1, name: "dial"))
+                on: loop, to: echo.address, .test, generator: SeededGenerator(seed: 1, name: "dial")
+            )
             let outcome = other.call(.put, "quick")
             loop.turn { outcome.isOver }
             #expect(outcome.text == "quick")
@@ -269,7 +271,7 @@ struct ServerTests {
     @Test func noBytesBringItDown() throws {
         try withLoop { loop in
             let echo = try Echo(on: loop)
-            var chance = Chance(seed: 11, name: "mutation")
+            var generator = SeededGenerator(seed: 11, name: "mutation")
             var talk: [UInt8] = []
             talk.frame(type: .hello, body: Settings.test.hello.encoded)
             talk.frame(
@@ -282,10 +284,10 @@ struct ServerTests {
             for _ in 0..<200 {
                 let raw = Raw(on: loop, to: echo.address)
                 var bytes = talk
-                for _ in 0...chance.below(3) {
-                    let at = Int(chance.below(UInt64(bytes.count)))
-                    switch chance.below(4) {
-                    case 0: bytes[at] ^= UInt8(1 << chance.below(8))
+                for _ in 0...generator.below(3) {
+                    let at = Int(generator.below(UInt64(bytes.count)))
+                    switch generator.below(4) {
+                    case 0: bytes[at] ^= UInt8(1 << generator.below(8))
                     case 1: bytes.removeSubrange(at...)
                     case 2: bytes.insert(contentsOf: bytes[at...].prefix(40), at: at)
                     default: bytes.remove(at: at)
@@ -299,7 +301,8 @@ struct ServerTests {
             }
             loop.turn { echo.server.count == 0 }
             let channel = Channel(
-                on: loop, to: echo.address, .test, chance: Chance(seed: 1, name: "dial"))
+                on: loop, to: echo.address, .test, generator: SeededGenerator(seed: 1, name: "dial")
+            )
             let outcome = channel.call(.put, "still here")
             loop.turn { outcome.isOver }
             #expect(outcome.text == "still here")

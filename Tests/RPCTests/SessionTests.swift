@@ -14,17 +14,17 @@ private func frame(
         deadline: deadline ?? (type == .request ? 1_000 : 0))
 }
 
-extension Session {
-    mutating func receive(_ header: FrameHeader, _ body: [UInt8]) -> Verdict {
+extension ProtocolState {
+    mutating func receive(_ header: FrameHeader, _ body: [UInt8]) -> Action {
         receive(header, body.span)
     }
 }
 
 /// A session that has heard the other side's Hello.
 private func open(
-    _ side: Session.Side, _ settings: Settings = .test, peer: Hello = Settings.test.hello
-) -> Session {
-    var session = Session(side, settings, at: start)
+    _ side: ProtocolState.Side, _ settings: Settings = .test, peer: Hello = Settings.test.hello
+) -> ProtocolState {
+    var session = ProtocolState(side, settings, at: start)
     #expect(session.receive(frame(.hello), peer.encoded) == .ready)
     return session
 }
@@ -34,8 +34,8 @@ struct SessionTests {
         (FrameType.request, UInt32(1)), (.ping, 0), (.credit, 0), (.stream, 1), (.response, 1),
         (.cancel, 1),
     ]) func nothingComesBeforeHello(type: FrameType, stream: UInt32) {
-        for side in [Session.Side.caller, .callee] {
-            var session = Session(side, .test, at: start)
+        for side in [ProtocolState.Side.caller, .callee] {
+            var session = ProtocolState(side, .test, at: start)
             #expect(session.receive(frame(type, stream), []) == .fault)
             #expect(session.failure?.code == .badFrame)
             #expect(session.receive(frame(.hello), Settings.test.hello.encoded) == .ignored)
@@ -54,7 +54,7 @@ struct SessionTests {
         let settings = Settings(software: "test/1", clusterID: 7, memberID: 1)
         var hello = Settings.test.hello
         Self.hellos[index].change(&hello)
-        var session = Session(.callee, settings, at: start)
+        var session = ProtocolState(.callee, settings, at: start)
         #expect(session.receive(frame(.hello), hello.encoded) == .fault)
         #expect(session.failure?.code == Self.hellos[index].code)
     }
@@ -64,13 +64,13 @@ struct SessionTests {
         settings.hello.optionalFeatures = 1
         var hello = Settings.test.hello
         hello.memberID = 4
-        var session = Session(.caller, settings, at: start)
+        var session = ProtocolState(.caller, settings, at: start)
         #expect(session.receive(frame(.hello), hello.encoded) == .fault)
         #expect(session.failure?.code == .memberMismatch)
         // A feature that both have may be required.
         hello.memberID = 3
         hello.requiredFeatures = 1
-        session = Session(.caller, settings, at: start)
+        session = ProtocolState(.caller, settings, at: start)
         #expect(session.receive(frame(.hello), hello.encoded) == .ready)
     }
 
@@ -80,11 +80,11 @@ struct SessionTests {
             #expect(session.receive(frame(type), [0xFF]) == .fault)
             #expect(session.failure?.code == .badMessage)
         }
-        var session = Session(.caller, .test, at: start)
+        var session = ProtocolState(.caller, .test, at: start)
         #expect(session.receive(frame(.hello), [0xFF]) == .fault)
         #expect(session.failure?.code == .badMessage)
         session = open(.caller)
-        #expect(session.receive(frame(.error), [0xFF]) == .parted)
+        #expect(session.receive(frame(.error), [0xFF]) == .peerError)
         #expect(session.failure?.code == .badMessage)
     }
 
@@ -122,7 +122,7 @@ struct SessionTests {
         for (side, type) in [
             (.callee, .response), (.callee, .stream), (.callee, .error), (.caller, .request),
             (.caller, .cancel), (.caller, .hello), (.callee, .hello),
-        ] as [(Session.Side, FrameType)] {
+        ] as [(ProtocolState.Side, FrameType)] {
             var session = open(side)
             let stream: UInt32 = type == .hello ? 0 : 1
             #expect(session.receive(frame(type, stream, .put), []) == .fault)
@@ -141,7 +141,7 @@ struct SessionTests {
             #expect(other.receive(frame(type, 1, .range), []) == .fault)
             #expect(
                 session.receive(frame(type, 1, .put), []) == (type == .stream ? .part : .answer))
-            let again: Session.Verdict = type == .stream ? .part : .fault
+            let again: ProtocolState.Action = type == .stream ? .part : .fault
             #expect(session.receive(frame(type, 1, .put), []) == again)
         }
     }
@@ -228,7 +228,7 @@ struct SessionTests {
     @Test func afterGoodbyeNothingNewIsLookedAt() {
         var session = open(.callee)
         #expect(session.receive(frame(.request, 3, .put), []) == .request)
-        #expect(session.leave(.shuttingDown, "bye").lastStream == 3)
+        #expect(session.goAway(.shuttingDown, "bye").lastStream == 3)
         #expect(session.receive(frame(.request, 4, .put), []) == .ignored)
         #expect(session.receive(frame(.cancel, 4, .put), []) == .ignored)
         #expect(session.openNumbers == [3])
@@ -244,25 +244,25 @@ struct SessionTests {
             $0.ping = .seconds(10)
             $0.silence = .seconds(3)
         }
-        var session = Session(.callee, settings, at: start)
-        #expect(session.look(at: start + .milliseconds(999)) == .nothing)
-        #expect(session.look(at: start + .seconds(1)) == .handshakeTimeout)
+        var session = ProtocolState(.callee, settings, at: start)
+        #expect(session.checkTimeouts(at: start + .milliseconds(999)) == .nothing)
+        #expect(session.checkTimeouts(at: start + .seconds(1)) == .handshakeTimeout)
         _ = session.receive(frame(.hello), Settings.test.hello.encoded)
-        session.hear(at: start + .seconds(1))
-        #expect(session.look(at: start + .seconds(10)) == .nothing)
-        #expect(session.look(at: start + .seconds(11)) == .ping)
-        #expect(session.look(at: start + .seconds(13)) == .nothing)
+        session.recordInput(at: start + .seconds(1))
+        #expect(session.checkTimeouts(at: start + .seconds(10)) == .nothing)
+        #expect(session.checkTimeouts(at: start + .seconds(11)) == .ping)
+        #expect(session.checkTimeouts(at: start + .seconds(13)) == .nothing)
         var answered = session
-        #expect(session.look(at: start + .seconds(14)) == .silence)
-        answered.hear(at: start + .seconds(13))
-        #expect(answered.look(at: start + .seconds(14)) == .nothing)
-        #expect(answered.look(at: start + .seconds(23)) == .ping)
+        #expect(session.checkTimeouts(at: start + .seconds(14)) == .silence)
+        answered.recordInput(at: start + .seconds(13))
+        #expect(answered.checkTimeouts(at: start + .seconds(14)) == .nothing)
+        #expect(answered.checkTimeouts(at: start + .seconds(23)) == .ping)
     }
 
     /// Whatever comes, in whatever order: no trap, and the accounts stay sane.
     @Test(arguments: 0..<20) func anyFramesInAnyOrder(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "frames")
-        let side: Session.Side = seed % 2 == 0 ? .caller : .callee
+        var generator = SeededGenerator(seed: seed, name: "frames")
+        let side: ProtocolState.Side = seed % 2 == 0 ? .caller : .callee
         let bodies = [
             [], [0xFF], Credit(bytes: 5).encoded, Settings.test.hello.encoded,
             Goaway(lastStream: 3).encoded, WireError(code: .noSpace, message: "x").encoded,
@@ -270,19 +270,19 @@ struct SessionTests {
         for _ in 0..<300 {
             var session = open(side, Settings { $0.calls = 4 })
             for _ in 0..<20 {
-                if side == .caller, chance.happens(perMillion: 400_000) {
+                if side == .caller, generator.happens(perMillion: 400_000) {
                     _ = session.open(.watch, oneWay: false)
                 }
                 let header = FrameHeader(
-                    type: FrameType.allCases[Int(chance.below(9))],
-                    flags: FrameFlags(rawValue: UInt8(chance.below(4))),
-                    stream: UInt32(chance.below(6)),
-                    method: chance.happens(perMillion: 500_000) ? .watch : .put,
-                    deadline: UInt32(chance.below(2)))
-                let body = bodies[Int(chance.below(UInt64(bodies.count)))]
+                    type: FrameType.allCases[Int(generator.below(9))],
+                    flags: FrameFlags(rawValue: UInt8(generator.below(4))),
+                    stream: UInt32(generator.below(6)),
+                    method: generator.happens(perMillion: 500_000) ? .watch : .put,
+                    deadline: UInt32(generator.below(2)))
+                let body = bodies[Int(generator.below(UInt64(bodies.count)))]
                 let verdict = session.receive(header, body)
                 #expect(
-                    (verdict == .fault || verdict == .parted) == (session.phase == .ended)
+                    (verdict == .fault || verdict == .peerError) == (session.phase == .ended)
                         || verdict == .ignored)
                 #expect(session.openCalls <= (side == .callee ? 4 : 20))
                 #expect(session.creditLeft(1) >= 0)

@@ -4,14 +4,14 @@ import Testing
 
 struct TableTests {
     @Test(arguments: 0..<8) func itIsADictionary(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "table")
-        var table = Table<Int>()
+        var generator = SeededGenerator(seed: seed, name: "table")
+        var table = CallTable<Int>()
         var model: [UInt32: Int] = [:]
         let span = [8, 64, 1_000, UInt64(UInt32.max)][Int(seed % 4)]
         for step in 0..<5_000 {
-            let key = UInt32(chance.below(span)) + (span > 1_000 ? 0 : 1)
+            let key = UInt32(generator.below(span)) + (span > 1_000 ? 0 : 1)
             guard key != 0 else { continue }
-            switch chance.below(3) {
+            switch generator.below(3) {
             case 0: #expect(table.remove(key) == model.removeValue(forKey: key))
             case 1:
                 table.insert(key, step)
@@ -32,9 +32,11 @@ struct TableTests {
 
     @Test func pausesGrowAndAreNotAllTheSame() {
         var one = Backoff(
-            first: .milliseconds(50), longest: .seconds(1), chance: Chance(seed: 1, name: "a"))
+            first: .milliseconds(50), longest: .seconds(1),
+            generator: SeededGenerator(seed: 1, name: "a"))
         var two = Backoff(
-            first: .milliseconds(50), longest: .seconds(1), chance: Chance(seed: 2, name: "a"))
+            first: .milliseconds(50), longest: .seconds(1),
+            generator: SeededGenerator(seed: 2, name: "a"))
         var whole: UInt64 = 50_000_000
         var same = 0
         for _ in 0..<20 {

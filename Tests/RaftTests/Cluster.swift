@@ -51,7 +51,7 @@ struct Node {
     }
 }
 
-struct Mail: Equatable {
+struct Envelope: Equatable {
     var from: MemberID
     var to: MemberID
     var message: Message
@@ -61,7 +61,7 @@ struct Mail: Equatable {
 /// from above is checked after every step.
 final class Cluster {
     var nodes: [Node] = []
-    var mail: [Mail] = []
+    var mail: [Envelope] = []
     var snapshotsWanted: [(from: MemberID, to: MemberID)] = []
     var now = Instant(nanoseconds: 1)
     var seed: UInt64 = 1
@@ -131,7 +131,8 @@ final class Cluster {
             settings: settings(id), hardState: nodes[place].hardState,
             snapshot: checkpoint.mark, log: nodes[place].wal,
             applied: checkpoint.mark.index, life: nodes[place].logLife,
-            isLogWhole: nodes[place].isLogWhole, chance: Chance(seed: seed, name: name), now: now)
+            isLogWhole: nodes[place].isLogWhole, generator: SeededGenerator(seed: seed, name: name),
+            now: now)
         commits[id] = checkpoint.mark.index
     }
 
@@ -172,7 +173,7 @@ final class Cluster {
         case .saveHardState(let state): nodes[place].states.append(state)
         case .append(let entries): nodes[place].writes.append(.entries(entries))
         case .restartLog(let mark): nodes[place].writes.append(.restart(mark))
-        case .send(let message, let to): mail.append(Mail(from: id, to: to, message: message))
+        case .send(let message, let to): mail.append(Envelope(from: id, to: to, message: message))
         case .commit(let entries): apply(entries, at: place)
         case .sendSnapshot(let to): snapshotsWanted.append((id, to))
         case .readReady, .readRefused, .roleChanged, .membershipChanged, .proposalRefused,

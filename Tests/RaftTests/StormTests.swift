@@ -7,8 +7,8 @@ import Testing
 ///
 /// `MARTLET_SEEDS=first..last` runs others than the usual ones.
 @Suite struct StormTests {
-    @Test(arguments: Storm.seeds) func weathers(seed: UInt64) {
-        var storm = Storm(seed: seed)
+    @Test(arguments: RandomizedRun.seeds) func weathers(seed: UInt64) {
+        var storm = RandomizedRun(seed: seed)
         storm.rage(steps: 6000)
         storm.calm()
         #expect(storm.breaches == [], "replay with MARTLET_SEEDS=\(seed)..\(seed)")
@@ -17,7 +17,7 @@ import Testing
     @Test func isTheSameTwice() {
         var digests: [UInt64] = []
         for _ in 0..<2 {
-            var storm = Storm(seed: 5)
+            var storm = RandomizedRun(seed: 5)
             storm.rage(steps: 800)
             digests.append(storm.cluster.committed.last?.digest ?? 0)
         }
@@ -25,14 +25,14 @@ import Testing
     }
 }
 
-struct Storm {
+struct RandomizedRun {
     static var seeds: ClosedRange<UInt64> {
         let parts = (environment("MARTLET_SEEDS") ?? "1..30").split(separator: ".")
         return UInt64(parts[0])!...UInt64(parts[parts.count - 1])!
     }
 
     let cluster = Cluster()
-    private var chance: Chance
+    private var generator: SeededGenerator
     private let record = Record()
     private let loss: UInt64
     private let crashes: UInt64
@@ -55,14 +55,14 @@ struct Storm {
     var breaches: [String] { record.breaches }
 
     init(seed: UInt64) {
-        chance = Chance(seed: seed, name: "storm")
+        generator = SeededGenerator(seed: seed, name: "storm")
         rots = seed % 2 == 0
-        loss = chance.below(4) * 40_000
-        crashes = chance.below(3) * 3_000
-        everyone = (1...(3 + chance.below(4))).map { MemberID($0) }
+        loss = generator.below(4) * 40_000
+        crashes = generator.below(3) * 3_000
+        everyone = (1...(3 + generator.below(4))).map { MemberID($0) }
         voters = rots ? min(everyone.count, 2 + Int(seed / 2 % 3)) : 3
         cluster.seed = seed
-        let append = 64 << Int(chance.below(4))
+        let append = 64 << Int(generator.below(4))
         cluster.settings = { id in
             Settings(
                 id: id, election: .milliseconds(100), heartbeat: .milliseconds(10),
@@ -97,7 +97,7 @@ struct Storm {
     }
 
     private mutating func happen() {
-        switch chance.below(100) {
+        switch generator.below(100) {
         case 0..<52: deliver()
         case 52..<70: write()
         case 70..<78: wait()
@@ -115,30 +115,30 @@ struct Storm {
     }
 
     private mutating func anyone() -> MemberID {
-        everyone[Int(chance.below(UInt64(everyone.count)))]
+        everyone[Int(generator.below(UInt64(everyone.count)))]
     }
 
     /// The one that leads, mostly.
     private mutating func somebody() -> MemberID {
-        if let leader = cluster.leader, chance.below(5) > 0 { return leader }
+        if let leader = cluster.leader, generator.below(5) > 0 { return leader }
         return anyone()
     }
 
     private mutating func deliver() {
         guard !cluster.mail.isEmpty else { return }
-        let any = chance.below(4) == 0
-        let place = any ? Int(chance.below(UInt64(cluster.mail.count))) : 0
-        let twice = chance.happens(perMillion: loss / 4)
+        let any = generator.below(4) == 0
+        let place = any ? Int(generator.below(UInt64(cluster.mail.count))) : 0
+        let twice = generator.happens(perMillion: loss / 4)
         let mail = twice ? cluster.mail[place] : cluster.mail.remove(at: place)
-        if chance.happens(perMillion: loss) { return }
+        if generator.happens(perMillion: loss) { return }
         if parted.contains(mail.from) != parted.contains(mail.to) { return }
         cluster.step(mail.to, .received(mail.message, from: mail.from))
     }
 
     private mutating func write() {
         let id = anyone()
-        if chance.below(2) == 0 { cluster.syncState(id) }
-        switch chance.below(4) {
+        if generator.below(2) == 0 { cluster.syncState(id) }
+        switch generator.below(4) {
         case 0: break
         case 1: cluster.sync(id)
         case 2: syncTogether(id)
@@ -149,18 +149,18 @@ struct Storm {
     /// One group, told of once.
     private mutating func syncTogether(_ id: MemberID) {
         var last: Event?
-        for _ in 0..<min(cluster[id].writes.count, 1 + Int(chance.below(4))) {
+        for _ in 0..<min(cluster[id].writes.count, 1 + Int(generator.below(4))) {
             last = cluster[id].sync() ?? last
         }
         if let last { cluster.step(id, last) }
     }
 
     private mutating func wait() {
-        let most: UInt64 = chance.below(10) == 0 ? 150_000_000 : 10_000_000
-        let later = Instant.Span(nanoseconds: chance.below(most))
+        let most: UInt64 = generator.below(10) == 0 ? 150_000_000 : 10_000_000
+        let later = Instant.Span(nanoseconds: generator.below(most))
         cluster.now = cluster.now + later
         for id in everyone where cluster[id].raft.map({ $0.deadline <= cluster.now }) ?? false {
-            if chance.below(8) > 0 { cluster.step(id, .tick) }
+            if generator.below(8) > 0 { cluster.step(id, .tick) }
         }
     }
 
@@ -168,7 +168,7 @@ struct Storm {
         payload += 1
         var bytes: [UInt8] = []
         bytes.append(little: payload)
-        bytes += [UInt8](repeating: 7, count: Int(chance.below(80)))
+        bytes += [UInt8](repeating: 7, count: Int(generator.below(80)))
         cluster.step(somebody(), .propose(bytes))
     }
 
@@ -182,12 +182,12 @@ struct Storm {
         guard !rots else { return }
         let id = anyone()
         let change: MembershipChange =
-            switch chance.below(6) {
+            switch generator.below(6) {
             case 0: .remove(id)
             case 1: .demote(id)
             case 2: .promote(id)
             case 3: .set(voters: shuffled(3), learners: [])
-            case 4: .update(id, context: [UInt8(chance.below(256))])
+            case 4: .update(id, context: [UInt8(generator.below(256))])
             default: .add(id, context: [1])
             }
         cluster.step(somebody(), .change(change))
@@ -203,23 +203,23 @@ struct Storm {
     }
 
     private mutating func transfer() {
-        let target = chance.below(2) == 0 ? nil : anyone()
+        let target = generator.below(2) == 0 ? nil : anyone()
         cluster.step(somebody(), .transfer(to: target))
     }
 
     private mutating func checkpoint() {
         let id = anyone()
         guard cluster[id].raft != nil else { return }
-        cluster.checkpoint(id, keeping: Int(chance.below(30)))
+        cluster.checkpoint(id, keeping: Int(generator.below(30)))
     }
 
     private mutating func part() {
-        parted = chance.below(2) == 0 ? [] : everyone.filter { _ in chance.below(3) == 0 }
+        parted = generator.below(2) == 0 ? [] : everyone.filter { _ in generator.below(3) == 0 }
     }
 
     private mutating func carry() {
         guard let wanted = cluster.snapshotsWanted.first else { return }
-        let fails = chance.below(4) == 0
+        let fails = generator.below(4) == 0
         _ = cluster.carry(from: wanted.from, to: wanted.to, fails: fails)
     }
 
@@ -232,10 +232,10 @@ struct Storm {
     private mutating func turnOver() {
         let id = anyone()
         if cluster[id].raft == nil {
-            if chance.below(3) == 0 { loseEntries(id) }
+            if generator.below(3) == 0 { loseEntries(id) }
             cluster.restart(id)
-        } else if chance.happens(perMillion: crashes * 100) {
-            cluster.crash(id, writes: Int(chance.below(5)), states: Int(chance.below(3)))
+        } else if generator.happens(perMillion: crashes * 100) {
+            cluster.crash(id, writes: Int(generator.below(5)), states: Int(generator.below(3)))
         }
     }
 
@@ -243,7 +243,7 @@ struct Storm {
     private mutating func loseEntries(_ id: MemberID) {
         guard rots, cluster.nodes.allSatisfy({ $0.isLogWhole }), let last = cluster[id].wal.last
         else { return }
-        cluster.damage(id, after: LogIndex(chance.below(last.index.rawValue + 1)))
+        cluster.damage(id, after: LogIndex(generator.below(last.index.rawValue + 1)))
     }
 
     // MARK: Fine weather
@@ -288,7 +288,7 @@ struct Storm {
     }
 
     private func sketch(_ membership: Membership) -> String {
-        membership.members.map { "\($0.id.rawValue)\($0.seat)\($0.outgoing ? "!" : "")" }
+        membership.members.map { "\($0.id.rawValue)\($0.suffrage)\($0.outgoing ? "!" : "")" }
             .joined(separator: ",")
     }
 

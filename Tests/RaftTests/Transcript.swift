@@ -11,12 +11,12 @@ final class Transcript {
     private var output: [String] = []
     private var cutOff: Set<MemberID> = []
     private var lasts: [MemberID: LogIndex] = [:]
-    private var kept: [Mail] = []
+    private var kept: [Envelope] = []
     private var limits = (append: 1 << 20, window: 1 << 20, uncommitted: 1 << 20, lag: 2)
 
     init() {
         cluster.onEffect = { [unowned self] id, effect in
-            output += Narration.of(effect, at: id, before: lasts[id] ?? .zero)
+            output += TranscriptFormatter.of(effect, at: id, before: lasts[id] ?? .zero)
             if case .append(let entries) = effect { lasts[id] = entries[entries.count - 1].index }
             if case .restartLog(let mark) = effect { lasts[id] = mark.index }
         }
@@ -101,7 +101,7 @@ final class Transcript {
         let learners = words.dropFirst(voters.count + 1).map(id)
         let members =
             voters.map { Membership.Member(id: $0) }
-            + learners.map { Membership.Member(id: $0, seat: .learner) }
+            + learners.map { Membership.Member(id: $0, suffrage: .learner) }
         let membership = Membership(members: members.sorted { $0.id < $1.id })
         for member in members { cluster.found(member.id, membership) }
     }
@@ -137,7 +137,7 @@ final class Transcript {
         }
         var index = raft.firstIndex
         while index <= raft.lastIndex {
-            words.append(Narration.place(index, raft.term(at: index)!))
+            words.append(TranscriptFormatter.place(index, raft.term(at: index)!))
             index = index.next
         }
         words.append("commit \(raft.commitIndex.rawValue) durable \(raft.durableIndex.rawValue)")
@@ -148,7 +148,7 @@ final class Transcript {
         guard let raft = node.raft else { return output.append("\(node.id.rawValue): down") }
         output.append(
             "\(node.id.rawValue): \(raft.role) term \(raft.term.rawValue) "
-                + "log \(Narration.place(raft.lastIndex, raft.lastTerm)) "
+                + "log \(TranscriptFormatter.place(raft.lastIndex, raft.lastTerm)) "
                 + "commit \(raft.commitIndex.rawValue)")
     }
 
@@ -158,7 +158,7 @@ final class Transcript {
         switch verb {
         case "deliver": deliver(words.map(id))
         case "settle": settle()
-        case "lose": output += take(words.map(id)).map { "lost \(Narration.mail($0))" }
+        case "lose": output += take(words.map(id)).map { "lost \(TranscriptFormatter.mail($0))" }
         case "copy":
             let copies = take(words.map(id))
             cluster.mail += copies + copies
@@ -168,15 +168,15 @@ final class Transcript {
         case "again":
             cluster.mail += kept
             kept = []
-        case "mail": output += cluster.mail.map(Narration.mail)
+        case "mail": output += cluster.mail.map(TranscriptFormatter.mail)
         default: return false
         }
         return true
     }
 
     /// From one to another, from one, or all.
-    private func take(_ ends: [MemberID]) -> [Mail] {
-        let isMeant = { (mail: Mail) in
+    private func take(_ ends: [MemberID]) -> [Envelope] {
+        let isMeant = { (mail: Envelope) in
             (ends.isEmpty || mail.from == ends[0]) && (ends.count < 2 || mail.to == ends[1])
         }
         let taken = cluster.mail.filter(isMeant)
@@ -187,16 +187,16 @@ final class Transcript {
     private func deliver(_ ends: [MemberID]) {
         for mail in take(ends) {
             guard canPass(mail) else {
-                output.append("lost \(Narration.mail(mail))")
+                output.append("lost \(TranscriptFormatter.mail(mail))")
                 continue
             }
-            output.append(Narration.mail(mail))
+            output.append(TranscriptFormatter.mail(mail))
             cluster.step(mail.to, .received(mail.message, from: mail.from))
             syncDisks()
         }
     }
 
-    private func canPass(_ mail: Mail) -> Bool {
+    private func canPass(_ mail: Envelope) -> Bool {
         !cutOff.contains(mail.from) && !cutOff.contains(mail.to)
             && cluster.nodes.contains { $0.id == mail.to && $0.raft != nil }
     }

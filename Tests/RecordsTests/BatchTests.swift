@@ -45,7 +45,7 @@ import Wire
         let request = Batch.batches(plan, at: 0)[0].request([seat], marks: ["m1": 5, "m2": 6])
         #expect(request.compare.map(\.number) == [7, 5, 0])
         #expect(request.compare.map(\.target) == [.create, .mod, .mod])
-        #expect(request.compare[2].key == SystemKeys.marks + Array("m3".utf8))
+        #expect(request.compare[2].key == SystemKeys.machineMarks + Array("m3".utf8))
     }
 
     /// Else a wish that was taken back would be there again.

@@ -10,14 +10,14 @@ import Testing
 
     /// A full backup of some pieces, and two increments.
     private func backups() throws -> [String] {
-        let household = try Household(scratch.path("data"))
-        try household.lead()
+        let diskMember = try DiskMember(scratch.path("data"))
+        try diskMember.lead()
         let files = ["0", "1", "2"].map(scratch.path)
         for (number, file) in files.enumerated() {
             for place in 0..<40 {
-                try household.put("k\(place)", String(repeating: "\(number)", count: 5_000))
+                try diskMember.put("k\(place)", String(repeating: "\(number)", count: 5_000))
             }
-            try household.backup(file, since: number == 0 ? nil : files[number - 1], key: key)
+            try diskMember.backup(file, since: number == 0 ? nil : files[number - 1], key: key)
         }
         return files
     }
@@ -55,7 +55,7 @@ import Testing
         let files = try backups()
         let reader = try ArchiveReader(files[1], key: key)
         let writer = try ArchiveWriter(scratch.path("plain"), overwrites: false)
-        try writer.begin(reader.label)
+        try writer.begin(reader.header)
         while let box = try reader.next() { try writer.add(box.span) }
         try writer.finish()
         let failure = #expect(throws: Salvage.Failure.self) {

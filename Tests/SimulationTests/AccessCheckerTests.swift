@@ -43,7 +43,7 @@ private func interval(_ from: String, _ to: String) -> Interval {
 }
 
 @Suite struct RightsTests {
-    private var clerk = Clerk()
+    private var scriptedLog = ScriptedLog()
 
     /// "u" may read "a", and nothing else; then rights are asked for.
     init() throws {
@@ -51,8 +51,8 @@ private func interval(_ from: String, _ to: String) -> Interval {
             AccessChange.addUser("root"), .give("root", "root"), .addUser("u"), .addRole("r"),
             .permit("r", keys("a", "", .read)), .give("r", "u"), .enable,
         ] {
-            let id = try clerk.carryOut(.access(change))
-            guard case .success? = clerk.history[id].expected else {
+            let id = try scriptedLog.execute(.access(change))
+            guard case .success? = scriptedLog.history[id].expected else {
                 throw Violation("\(change) failed")
             }
         }
@@ -68,45 +68,45 @@ private func interval(_ from: String, _ to: String) -> Interval {
 
     @Test mutating func whatLeaksIsFound() throws {
         let reply = Reply.range(RangeResponse(header: ResponseHeader(revision: 1)))
-        let right = clerk.begin(.range(RangeRequest(key: [97])), user: "u")
-        try clerk.answer(right, reply)
-        let wrong = clerk.begin(.range(RangeRequest(key: [98])), user: "u")
-        #expect(throws: Violation.self) { try clerk.answer(wrong, reply) }
-        let stranger = clerk.begin(.range(RangeRequest(key: [97])), user: "v")
-        #expect(throws: Violation.self) { try clerk.answer(stranger, reply) }
+        let right = scriptedLog.begin(.range(RangeRequest(key: [97])), user: "u")
+        try scriptedLog.answer(right, reply)
+        let wrong = scriptedLog.begin(.range(RangeRequest(key: [98])), user: "u")
+        #expect(throws: Violation.self) { try scriptedLog.answer(wrong, reply) }
+        let stranger = scriptedLog.begin(.range(RangeRequest(key: [97])), user: "v")
+        #expect(throws: Violation.self) { try scriptedLog.answer(stranger, reply) }
     }
 
     @Test mutating func aDenialWithoutReasonIsFound() throws {
-        let right = clerk.begin(.range(RangeRequest(key: [98])), user: "u")
-        clerk.history.arrived(right, entries: clerk.ledger.count)
-        try clerk.refuse(right, .notPermitted)
-        let wrong = clerk.begin(.range(RangeRequest(key: [97])), user: "u")
-        clerk.history.arrived(wrong, entries: clerk.ledger.count)
-        #expect(throws: Violation.self) { try clerk.refuse(wrong, .notPermitted) }
+        let right = scriptedLog.begin(.range(RangeRequest(key: [98])), user: "u")
+        scriptedLog.history.arrived(right, entries: scriptedLog.ledger.count)
+        try scriptedLog.refuse(right, .notPermitted)
+        let wrong = scriptedLog.begin(.range(RangeRequest(key: [97])), user: "u")
+        scriptedLog.history.arrived(wrong, entries: scriptedLog.ledger.count)
+        #expect(throws: Violation.self) { try scriptedLog.refuse(wrong, .notPermitted) }
     }
 
     @Test mutating func aWriteWithoutARightIsNotMade() throws {
         let put = Request.put(PutRequest(key: [97]))
-        let id = clerk.begin(put, user: "u")
-        try clerk.apply([onBehalf("u", put, id)])
-        #expect(clerk.ledger.model.revision == 1)
+        let id = scriptedLog.begin(put, user: "u")
+        try scriptedLog.apply([onBehalf("u", put, id)])
+        #expect(scriptedLog.ledger.model.revision == 1)
         #expect(throws: Violation.self) {
-            try clerk.answer(id, .put(PutResponse(header: ResponseHeader(revision: 2))))
+            try scriptedLog.answer(id, .put(PutResponse(header: ResponseHeader(revision: 2))))
         }
-        let other = clerk.begin(put, user: "root")
-        try clerk.apply([onBehalf("root", put, other)])
-        #expect(clerk.ledger.model.revision == 2)
+        let other = scriptedLog.begin(put, user: "root")
+        try scriptedLog.apply([onBehalf("root", put, other)])
+        #expect(scriptedLog.ledger.model.revision == 2)
     }
 
     @Test mutating func whatIsOverAQuotaIsNotMade() throws {
         let limit = Request.access(.limit(Quota(prefix: [97], bytes: 4)))
-        let set = clerk.begin(limit, user: "root")
-        try clerk.apply([onBehalf("root", limit, set)])
+        let set = scriptedLog.begin(limit, user: "root")
+        try scriptedLog.apply([onBehalf("root", limit, set)])
         for (value, revision) in [([1, 2, 3] as [UInt8], 2), ([1, 2, 3, 4], 2), ([], 3)] {
             let put = Request.put(PutRequest(key: [97], value: value))
-            let id = clerk.begin(put, user: "root")
-            try clerk.apply([onBehalf("root", put, id)])
-            #expect(clerk.ledger.model.revision == Int64(revision))
+            let id = scriptedLog.begin(put, user: "root")
+            try scriptedLog.apply([onBehalf("root", put, id)])
+            #expect(scriptedLog.ledger.model.revision == Int64(revision))
         }
     }
 }

@@ -43,12 +43,12 @@ private func at(_ milliseconds: UInt64) -> Moment {
     }
 
     @Test func agreesWithComparingAll() {
-        var chance = Chance(seed: 1, name: "spans")
+        var generator = SeededGenerator(seed: 1, name: "spans")
         for _ in 0..<500 {
             let spans = (0..<8).map { id in
-                let start = chance.below(20)
-                let end: UInt64? = chance.once(in: 5) ? nil : start + chance.below(6)
-                return span(id, start, end, chance.below(12))
+                let start = generator.below(20)
+                let end: UInt64? = generator.once(in: 5) ? nil : start + generator.below(6)
+                return span(id, start, end, generator.below(12))
             }
             let plain = spans.contains { first in
                 spans.contains { second in
@@ -257,9 +257,9 @@ private func at(_ milliseconds: UInt64) -> Moment {
     }
 }
 
-@Suite struct LeaseBookTests {
+@Suite struct LeaseCheckerTests {
     @Test func wrongListsAreFound() throws {
-        var book = LeaseBook()
+        var book = LeaseChecker()
         book.granted(1, ttl: 2, asked: at(0), at: at(5))
         book.granted(2, ttl: 2, asked: at(0), at: at(5))
         try book.check([1, 2], invoked: at(6), "list")
@@ -274,22 +274,22 @@ private func at(_ milliseconds: UInt64) -> Moment {
     }
 
     @Test func endsOfUnknownLeasesAreFound() {
-        var book = LeaseBook()
+        var book = LeaseChecker()
         #expect(throws: Violation.self) { try book.expired(1, at: at(1)) }
     }
 }
 
 @Suite struct ReignsTests {
     @Test func twoLeadersOfATermAreFound() throws {
-        var reigns = Reigns()
-        #expect(try reigns.leads(MemberID(1), life: 1, term: Term(3)))
-        #expect(try !reigns.leads(MemberID(1), life: 1, term: Term(3)))
+        var checker = ElectionChecker()
+        #expect(try checker.recordLeader(MemberID(1), life: 1, term: Term(3)))
+        #expect(try !checker.recordLeader(MemberID(1), life: 1, term: Term(3)))
         #expect(throws: Violation.self) {
-            try reigns.leads(MemberID(2), life: 1, term: Term(3))
+            try checker.recordLeader(MemberID(2), life: 1, term: Term(3))
         }
         // Nobody comes back to lead the same term after a crash.
         #expect(throws: Violation.self) {
-            try reigns.leads(MemberID(1), life: 2, term: Term(3))
+            try checker.recordLeader(MemberID(1), life: 2, term: Term(3))
         }
     }
 
@@ -304,34 +304,34 @@ private func at(_ milliseconds: UInt64) -> Moment {
     }
 
     @Test func twoVotesInATermAreFound() throws {
-        var reigns = Reigns()
-        try reigns.sends(vote(1, for: 2, term: 3), durable: held(3, 2))
-        try reigns.sends(vote(1, for: 2, term: 3), durable: held(3, 2))
+        var checker = ElectionChecker()
+        try checker.checkVote(vote(1, for: 2, term: 3), durable: held(3, 2))
+        try checker.checkVote(vote(1, for: 2, term: 3), durable: held(3, 2))
         #expect(throws: Violation.self) {
-            try reigns.sends(vote(1, for: 4, term: 3), durable: held(3, 4))
+            try checker.checkVote(vote(1, for: 4, term: 3), durable: held(3, 4))
         }
     }
 
     @Test func aVoteThatIsToldTooSoonIsFound() throws {
         for durable in [nil, held(2, nil), held(3, nil), held(3, 4)] {
-            var reigns = Reigns()
+            var checker = ElectionChecker()
             #expect(throws: Violation.self) {
-                try reigns.sends(vote(1, for: 2, term: 3), durable: durable)
+                try checker.checkVote(vote(1, for: 2, term: 3), durable: durable)
             }
         }
     }
 
     @Test func goingBackIsFound() throws {
         var progress = Progress()
-        try progress.stands(commit: LogIndex(5), applied: LogIndex(4), "m1")
+        try progress.check(commit: LogIndex(5), applied: LogIndex(4), "m1")
         #expect(throws: Violation.self) {
-            try progress.stands(commit: LogIndex(4), applied: LogIndex(4), "m1")
+            try progress.check(commit: LogIndex(4), applied: LogIndex(4), "m1")
         }
         #expect(throws: Violation.self) {
-            try progress.stands(commit: LogIndex(5), applied: LogIndex(3), "m1")
+            try progress.check(commit: LogIndex(5), applied: LogIndex(3), "m1")
         }
         #expect(throws: Violation.self) {
-            try progress.stands(commit: LogIndex(5), applied: LogIndex(6), "m1")
+            try progress.check(commit: LogIndex(5), applied: LogIndex(6), "m1")
         }
     }
 }

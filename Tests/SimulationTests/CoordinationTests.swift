@@ -10,7 +10,7 @@ private func at(_ milliseconds: UInt64) -> Moment {
 }
 
 /// A scripted log and client history, for testing the checkers.
-struct Clerk {
+struct ScriptedLog {
     var ledger = Ledger()
     var history = History()
 
@@ -39,7 +39,7 @@ struct Clerk {
 
     /// Starts an operation and applies it.
     @discardableResult
-    mutating func carryOut(_ request: Request, at now: Moment = .zero) throws -> Int {
+    mutating func execute(_ request: Request, at now: Moment = .zero) throws -> Int {
         let id = begin(request, at: now)
         try apply([(UInt32(request.method.rawValue), request.tagged(id))], at: now)
         return id
@@ -60,10 +60,10 @@ struct Clerk {
 private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revision: revision) }
 
 @Suite struct OnceTests {
-    private var clerk = Clerk()
+    private var scriptedLog = ScriptedLog()
 
     init() throws {
-        try clerk.carryOut(.openSession(SessionOpenRequest(ttl: 5, id: 9)))
+        try scriptedLog.execute(.openSession(SessionOpenRequest(ttl: 5, id: 9)))
     }
 
     private func put(_ sequence: Int64, below: Int64 = 0) -> Request {
@@ -75,65 +75,65 @@ private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revisi
 
     private func told(_ revision: Int64, now: Int64, repeated: Bool) -> Reply {
         .once(
-            Reply.Told(
+            Reply.OnceResult(
                 header: header(now), answer: .put(PutResponse(header: header(revision))),
                 repeated: repeated))
     }
 
     @Test mutating func askedTwiceItIsDoneOnce() throws {
-        let first = try clerk.carryOut(put(1))
-        let second = try clerk.carryOut(put(1))
-        #expect(clerk.ledger.model.revision == 2)
-        try clerk.answer(second, told(2, now: 2, repeated: true))
-        try clerk.answer(first, told(2, now: 2, repeated: false))
+        let first = try scriptedLog.execute(put(1))
+        let second = try scriptedLog.execute(put(1))
+        #expect(scriptedLog.ledger.model.revision == 2)
+        try scriptedLog.answer(second, told(2, now: 2, repeated: true))
+        try scriptedLog.answer(first, told(2, now: 2, repeated: false))
     }
 
     @Test mutating func aSecondEffectIsFound() throws {
-        try clerk.carryOut(put(1))
-        let second = try clerk.carryOut(put(1))
+        try scriptedLog.execute(put(1))
+        let second = try scriptedLog.execute(put(1))
         #expect(throws: Violation.self) {
-            try clerk.answer(second, told(3, now: 3, repeated: false))
+            try scriptedLog.answer(second, told(3, now: 3, repeated: false))
         }
         #expect(throws: Violation.self) {
-            try clerk.answer(second, told(2, now: 2, repeated: false))
+            try scriptedLog.answer(second, told(2, now: 2, repeated: false))
         }
     }
 
     @Test mutating func whatWasAcknowledgedIsForgotten() throws {
-        try clerk.carryOut(put(1))
-        try clerk.carryOut(put(2, below: 2))
-        let late = try clerk.carryOut(put(1))
+        try scriptedLog.execute(put(1))
+        try scriptedLog.execute(put(2, below: 2))
+        let late = try scriptedLog.execute(put(1))
         #expect(throws: Violation.self) {
-            try clerk.answer(late, told(2, now: 3, repeated: true))
+            try scriptedLog.answer(late, told(2, now: 3, repeated: true))
         }
-        try clerk.refuse(late, .sequencePassed)
+        try scriptedLog.refuse(late, .sequencePassed)
     }
 
     @Test mutating func aSessionThatEndsTooSoonIsFound() throws {
         var body: [UInt8] = []
         body.append(little: Int64(9))
         // A quarter longer than five seconds, by the time of the log.
-        try clerk.apply([(0x1003, body)], time: 6_249_999_999, at: at(4_000))
-        try clerk.refuse(
-            try clerk.carryOut(.closeSession(SessionCloseRequest(id: 8))), .sessionNotFound)
+        try scriptedLog.apply([(0x1003, body)], time: 6_249_999_999, at: at(4_000))
+        try scriptedLog.refuse(
+            try scriptedLog.execute(.closeSession(SessionCloseRequest(id: 8))), .sessionNotFound)
         #expect(throws: Violation.self) {
-            try clerk.apply([(0x1003, body)], time: 6_250_000_000, at: at(4_980))
+            try scriptedLog.apply([(0x1003, body)], time: 6_250_000_000, at: at(4_980))
         }
     }
 }
 
-@Suite struct LockBookTests {
-    private var clerk = Clerk()
+@Suite struct LockCheckerTests {
+    private var scriptedLog = ScriptedLog()
     private let name: [UInt8] = [108]
 
     init() throws {
         for lease: Int64 in [1, 2] {
-            try clerk.carryOut(.grant(LeaseGrantRequest(ttl: 5, id: lease)))
+            try scriptedLog.execute(.grant(LeaseGrantRequest(ttl: 5, id: lease)))
         }
     }
 
     private mutating func lock(_ lease: Int64) throws -> Int {
-        try clerk.carryOut(.lock(LockRequest(name: name, lease: lease)))
+        try scriptedLog.execute(.lock(LockRequest(name: name, lease: lease)))
     }
 
     private func held(_ lease: Int64, _ token: Int64, now: Int64) -> Reply {
@@ -142,36 +142,36 @@ private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revisi
 
     @Test mutating func oneAfterTheOtherIsRight() throws {
         let (first, second) = (try lock(1), try lock(2))
-        try clerk.answer(first, held(1, 2, now: 3))
-        try clerk.carryOut(.unlock(UnlockRequest(key: Model.key(name, 1), token: 2)))
-        try clerk.answer(second, held(2, 3, now: 4))
-        try clerk.ledger.locks.check(clerk.ledger.model)
+        try scriptedLog.answer(first, held(1, 2, now: 3))
+        try scriptedLog.execute(.unlock(UnlockRequest(key: Model.key(name, 1), token: 2)))
+        try scriptedLog.answer(second, held(2, 3, now: 4))
+        try scriptedLog.ledger.locks.check(scriptedLog.ledger.model)
     }
 
     @Test mutating func whoIsSecondInLineHoldsNothing() throws {
         _ = try lock(1)
         let second = try lock(2)
-        #expect(throws: Violation.self) { try clerk.answer(second, held(2, 3, now: 3)) }
-        #expect(throws: Violation.self) { try clerk.refuse(second, .notHeld) }
+        #expect(throws: Violation.self) { try scriptedLog.answer(second, held(2, 3, now: 3)) }
+        #expect(throws: Violation.self) { try scriptedLog.refuse(second, .notHeld) }
     }
 
     @Test mutating func aWrongTokenIsFound() throws {
         let first = try lock(1)
-        #expect(throws: Violation.self) { try clerk.answer(first, held(1, 3, now: 3)) }
+        #expect(throws: Violation.self) { try scriptedLog.answer(first, held(1, 3, now: 3)) }
     }
 
     @Test func tokensThatFallAreFound() throws {
         func pair(_ token: String?) -> KeyValue? {
             token.map { KeyValue(key: [1], value: Array($0.utf8)) }
         }
-        try LockBook.checkFenced([pair("4"), nil, pair("4"), pair("12")])
-        #expect(throws: Violation.self) { try LockBook.checkFenced([pair("12"), pair("4")]) }
+        try LockChecker.checkFenced([pair("4"), nil, pair("4"), pair("12")])
+        #expect(throws: Violation.self) { try LockChecker.checkFenced([pair("12"), pair("4")]) }
     }
 
     @Test mutating func anObserverMustHearOfEveryLeader() throws {
         var record = ElectionRecord(name: name)
         _ = try lock(1)
-        let model = clerk.ledger.model
+        let model = scriptedLog.ledger.model
         #expect(throws: Violation.self) { try record.checkComplete(model) }
         #expect(throws: Violation.self) {
             try record.receive(ElectionLeaderResponse(header: header(2)), model)
@@ -186,12 +186,12 @@ private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revisi
 }
 
 @Suite struct LeasePromiseTests {
-    private var book = LeaseBook()
+    private var book = LeaseChecker()
 
     init() { book.granted(1, ttl: 10, asked: at(0), at: at(5)) }
 
     @Test mutating func lostTimeIsFound() throws {
-        book.kept(1, asked: at(3_000), at: at(3_100))
+        book.keptAlive(1, asked: at(3_000), at: at(3_100))
         try book.checkRemaining(1, 9, invoked: at(4_000), at: at(4_000), "look")
         #expect(throws: Violation.self) {
             try book.checkRemaining(1, 8, invoked: at(4_000), at: at(4_000), "look")
@@ -202,23 +202,23 @@ private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revisi
 
     @Test mutating func aLeaseThatStaysTooLongIsFound() throws {
         book.renewed(1, at: at(2_000))
-        try book.checkPunctual(since: .zero, at: at(13_000), allowing: .seconds(1))
+        try book.checkTimelyExpiry(since: .zero, at: at(13_000), allowing: .seconds(1))
         #expect(throws: Violation.self) {
-            try book.checkPunctual(since: .zero, at: at(13_001), allowing: .seconds(1))
+            try book.checkTimelyExpiry(since: .zero, at: at(13_001), allowing: .seconds(1))
         }
-        try book.checkPunctual(since: at(9_000), at: at(13_001), allowing: .seconds(1))
+        try book.checkTimelyExpiry(since: at(9_000), at: at(13_001), allowing: .seconds(1))
         book.revoked(1, at: at(13_500))
-        try book.checkPunctual(since: .zero, at: at(99_000), allowing: .seconds(1))
+        try book.checkTimelyExpiry(since: .zero, at: at(99_000), allowing: .seconds(1))
     }
 
     @Test mutating func manyAtOnceAreRenewedOrNot() throws {
-        var clerk = Clerk()
-        try clerk.carryOut(.grant(LeaseGrantRequest(ttl: 3, id: 1)))
-        let id = try clerk.carryOut(.keepAliveMany(LeaseKeepAliveManyRequest(ids: [1, 7, 1])))
+        var scriptedLog = ScriptedLog()
+        try scriptedLog.execute(.grant(LeaseGrantRequest(ttl: 3, id: 1)))
+        let id = try scriptedLog.execute(.keepAliveMany(LeaseKeepAliveManyRequest(ids: [1, 7, 1])))
         let right = LeaseKeepAliveManyResponse(header: header(1), ttls: [3, 0, 3])
-        try clerk.answer(id, .keepAliveMany(right))
+        try scriptedLog.answer(id, .keepAliveMany(right))
         #expect(throws: Violation.self) {
-            try clerk.answer(
+            try scriptedLog.answer(
                 id, .keepAliveMany(LeaseKeepAliveManyResponse(header: header(1), ttls: [3, 3, 3])))
         }
     }

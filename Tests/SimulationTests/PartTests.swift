@@ -10,9 +10,9 @@ import Wire
 
 @Suite struct ScheduleTests {
     @Test func comesInTheOrderOfTime() {
-        var schedule = Schedule<Int>(chance: Chance(seed: 1, name: "schedule"))
-        var chance = Chance(seed: 2, name: "times")
-        let times = (0..<500).map { _ in chance.below(100) }
+        var schedule = Schedule<Int>(generator: SeededGenerator(seed: 1, name: "schedule"))
+        var generator = SeededGenerator(seed: 2, name: "times")
+        let times = (0..<500).map { _ in generator.below(100) }
         for (number, time) in times.enumerated() {
             schedule.add(number, at: Moment(nanoseconds: time))
         }
@@ -26,7 +26,7 @@ import Wire
 
     @Test func tiesAreDrawnFromTheSeed() {
         func order(_ seed: UInt64) -> [Int] {
-            var schedule = Schedule<Int>(chance: Chance(seed: seed, name: "schedule"))
+            var schedule = Schedule<Int>(generator: SeededGenerator(seed: seed, name: "schedule"))
             for number in 0..<20 { schedule.add(number, at: .zero) }
             return (0..<20).compactMap { _ in schedule.next()?.item }
         }
@@ -48,12 +48,12 @@ import Wire
 
     @Test func whatWasSyncedSurvives() {
         for seed in 0..<50 {
-            var chance = Chance(seed: UInt64(seed), name: "disk")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "disk")
             var disk = disk()
             disk.perform([
                 .write(segment: 1, offset: 512, bytes: ones), .sync(segment: 1),
             ])
-            disk.crash(during: [], &chance)
+            disk.crash(during: [], &generator)
             #expect(Array(disk.contents(of: 1)[512..<2560]) == ones)
         }
     }
@@ -61,9 +61,9 @@ import Wire
     @Test func whatWasNotMayBeTornBetweenSectors() {
         var kept: Set<Int> = []
         for seed in 0..<200 {
-            var chance = Chance(seed: UInt64(seed), name: "disk")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "disk")
             var disk = disk()
-            disk.crash(during: [.write(segment: 1, offset: 0, bytes: ones)], &chance)
+            disk.crash(during: [.write(segment: 1, offset: 0, bytes: ones)], &generator)
             let bytes = disk.contents(of: 1)
             for sector in 0..<4 {
                 let part = bytes[sector * 512..<(sector + 1) * 512]
@@ -77,9 +77,9 @@ import Wire
     @Test func filesComeAndGoAsWholes() {
         var there: Set<Bool> = []
         for seed in 0..<50 {
-            var chance = Chance(seed: UInt64(seed), name: "disk")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "disk")
             var disk = disk()
-            disk.crash(during: [.prepare(segment: 2, bytes: count)], &chance)
+            disk.crash(during: [.prepare(segment: 2, bytes: count)], &generator)
             there.insert(disk.segments.contains(2))
             #expect(disk.segments.contains(1))
         }
@@ -102,16 +102,16 @@ import Wire
     private static let segmentBytes = 8192
 
     /// A log of several segments.
-    private func log(_ disk: inout LogDisk, _ chance: inout Chance) -> WAL {
-        var journal = WAL(identity: Self.identity, segmentBytes: Self.segmentBytes)
+    private func log(_ disk: inout LogDisk, _ generator: inout SeededGenerator) -> WAL {
+        var wal = WAL(identity: Self.identity, segmentBytes: Self.segmentBytes)
         for index in 1...40 {
-            let payload = [UInt8](repeating: UInt8(index), count: chance.draw(10...700))
+            let payload = [UInt8](repeating: UInt8(index), count: generator.draw(10...700))
             var writes: [WAL.Write] = []
-            journal.append(
+            wal.append(
                 [.init(kind: 1, term: 1, index: UInt64(index), payload: payload)], into: &writes)
             disk.perform(writes)
         }
-        return journal
+        return wal
     }
 
     private func isNoticed(_ disk: LogDisk, known: UInt64) -> Bool {
@@ -123,16 +123,16 @@ import Wire
     }
 
     /// Else the world would ask of the store what nobody can do.
-    @Test(arguments: [LogDisk.Spoiling.rot, .stale, .misdirected])
-    func whateverIsSpoiltIsNoticed(how: LogDisk.Spoiling) {
+    @Test(arguments: [LogDisk.Corruption.rot, .stale, .misdirected])
+    func whateverIsSpoiltIsNoticed(how: LogDisk.Corruption) {
         var spoilt = 0
         for seed in 0..<300 {
-            var chance = Chance(seed: UInt64(seed), name: "spoil")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "spoil")
             var disk = LogDisk()
-            let journal = log(&disk, &chance)
-            let known = chance.draw(1...journal.lastGroup)
+            let wal = log(&disk, &generator)
+            let known = generator.draw(1...wal.lastGroup)
             #expect(!isNoticed(disk, known: known) && !disk.isWounded)
-            guard disk.spoil(how, known, &chance) else { continue }
+            guard disk.spoil(how, known, &generator) else { continue }
             spoilt += 1
             #expect(disk.isWounded)
             #expect(isNoticed(disk, known: known), "seed \(seed)")
@@ -143,13 +143,13 @@ import Wire
     @Test func whatALyingDiskForgetsIsNoticed() {
         var losses = 0
         for seed in 0..<300 {
-            var chance = Chance(seed: UInt64(seed), name: "lies")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "lies")
             var disk = LogDisk()
             disk.isLying = true
-            let journal = log(&disk, &chance)
+            let wal = log(&disk, &generator)
             #expect(disk.mayForget)
-            let known = chance.draw(1...journal.lastGroup)
-            disk.crash(during: [], forgets: known, &chance)
+            let known = generator.draw(1...wal.lastGroup)
+            disk.crash(during: [], forgets: known, &generator)
             #expect(isNoticed(disk, known: known) == (disk.losses > 0), "seed \(seed)")
             losses += disk.losses
         }
@@ -159,13 +159,13 @@ import Wire
     @Test func aFailedSyncIsNotToBeBelieved() {
         var kept: Set<Int> = []
         for seed in 0..<100 {
-            var chance = Chance(seed: UInt64(seed), name: "sync")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "sync")
             var disk = disk()
             let writes: [WAL.Write] = [
                 .write(segment: 1, offset: 0, bytes: ones), .sync(segment: 1),
             ]
             #expect(disk.perform(writes, fails: true) == .broken(segment: 1))
-            disk.flush(except: 1, &chance)
+            disk.flush(except: 1, &generator)
             kept.insert(disk.contents(of: 1).reduce(0) { $0 + Int($1) } / 512)
         }
         #expect(kept == [0, 1, 2, 3, 4])
@@ -186,12 +186,12 @@ import Wire
         }
         var seen: Set<UInt64> = []
         for seed in 0..<50 {
-            var chance = Chance(seed: UInt64(seed), name: "slots")
+            var generator = SeededGenerator(seed: UInt64(seed), name: "slots")
             var file = SlotsFile()
             #expect(file.value == nil)
             file.save(slots(1))
             file.save(slots(2))
-            file.crash(during: slots(3), &chance)
+            file.crash(during: slots(3), &generator)
             seen.insert(file.value?.durableGroup ?? 0)
             file.save(slots(4))
             #expect(file.value?.durableGroup == 4)

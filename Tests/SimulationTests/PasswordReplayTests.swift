@@ -15,7 +15,7 @@ import Wire
         var store: Store
         var now = Instant(nanoseconds: 1_000_000_000)
         var stream: UInt32 = 0
-        let client = SessionID(rawValue: 1)
+        let client = ClientConnectionID(rawValue: 1)
 
         init() {
             let tables = MemoryTables()
@@ -34,7 +34,7 @@ import Wire
                     cluster: 7, member: MemberID(rawValue: 1), name: "m1", version: "1.2.3"),
                 settings: settings,
                 recovered: Recovered(
-                    journal: WAL(identity: WAL.Identity(cluster: 7, member: 1)),
+                    wal: WAL(identity: WAL.Identity(cluster: 7, member: 1)),
                     records: [], hardState: HardState(term: .zero, vote: nil), tables: tables),
                 incarnation: 5, seed: 1, now: now)
             step(.opened(client, streamCredit: 1 << 20, connectionCredit: 1 << 20))
@@ -52,7 +52,7 @@ import Wire
         mutating func ask(_ method: Wire::Method, _ body: [UInt8]) {
             stream += 1
             store.request(
-                session: client, stream: stream,
+                connection: client, stream: stream,
                 method: UInt32(bitPattern: method.rawValue), deadline: nil, body: body.span,
                 at: now)
             turn()

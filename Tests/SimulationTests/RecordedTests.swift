@@ -5,7 +5,7 @@ import Wire
 @testable import Simulation
 
 /// Builds the history of a correct cluster, in the format that the test driver records.
-private struct Story {
+private struct HistoryBuilder {
     var lines: [String] = []
     private(set) var time: UInt64 = 1_000_000_000
 
@@ -97,9 +97,9 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
 }
 
 @Suite struct RecordedTests {
-    private var story = Story()
+    private var historyBuilder = HistoryBuilder()
 
-    private func verdict() throws -> Recorded { try Recorded.check(story.text) }
+    private func verdict() throws -> Recorded { try Recorded.check(historyBuilder.text) }
 
     private func isKept() throws {
         let verdict = try verdict()
@@ -112,15 +112,15 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
     }
 
     private mutating func twoPuts() {
-        story.put(10, at: 2)
-        story.put(11, at: 3)
-        story.tell(1, set(pair(10, 2)), set(pair(11, 3, version: 2)))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.put(11, at: 3)
+        historyBuilder.tell(1, set(pair(10, 2)), set(pair(11, 3, version: 2)))
     }
 
     @Test mutating func whatBehavesIsTaken() throws {
         twoPuts()
-        story.get(3, pair(11, 3, version: 2))
-        story.through(3)
+        historyBuilder.get(3, pair(11, 3, version: 2))
+        historyBuilder.through(3)
         try isKept()
         let verdict = try verdict()
         #expect(verdict.operations == 3 && verdict.revisions == 3 && verdict.unknown == 0)
@@ -128,25 +128,25 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
 
     @Test mutating func aLostWriteIsFound() throws {
         twoPuts()
-        story.put(12, at: 4)
+        historyBuilder.put(12, at: 4)
         try isBroken("which never existed")
     }
 
     @Test mutating func anotherWriteInItsPlaceIsFound() throws {
-        story.put(10, at: 2)
-        story.tell(1, set(pair(99, 2)))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.tell(1, set(pair(99, 2)))
         try isBroken("but watches received")
     }
 
     @Test mutating func aReadOfThePastIsFound() throws {
         twoPuts()
-        story.get(2, pair(10, 2))
+        historyBuilder.get(2, pair(10, 2))
         try isBroken("read the past")
     }
 
     @Test mutating func aReadThatIsAllowedToBeOldIsTaken() throws {
         twoPuts()
-        story.ask(
+        historyBuilder.ask(
             .range, RangeRequest(key: [1], serializable: true).encoded,
             RangeResponse(header: ResponseHeader(revision: 2), kvs: [pair(10, 2)], count: 1).encoded
         )
@@ -155,54 +155,54 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
 
     @Test mutating func aReadOfWhatNeverWasIsFound() throws {
         twoPuts()
-        story.get(3, pair(10, 2))
+        historyBuilder.get(3, pair(10, 2))
         try isBroken(", expected ")
     }
 
     @Test mutating func twoWritesOfOneRevisionAreFound() throws {
-        story.put(10, at: 2)
-        story.put(11, at: 2)
-        story.tell(1, set(pair(10, 2)))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.put(11, at: 2)
+        historyBuilder.tell(1, set(pair(10, 2)))
         try isBroken("both made revision 2")
     }
 
     @Test mutating func anUnknownWriteFindsItsPlace() throws {
-        story.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
-        story.put(11, at: 3)
-        story.tell(1, set(pair(10, 2)), set(pair(11, 3, version: 2)))
+        historyBuilder.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
+        historyBuilder.put(11, at: 3)
+        historyBuilder.tell(1, set(pair(10, 2)), set(pair(11, 3, version: 2)))
         try isKept()
         #expect(try verdict().placed == 1)
     }
 
     @Test mutating func anUnknownWriteMayNeverHappen() throws {
-        story.ask(.put, PutRequest(key: [1], value: [99]).encoded, nil)
+        historyBuilder.ask(.put, PutRequest(key: [1], value: [99]).encoded, nil)
         twoPuts()
         try isKept()
         #expect(try verdict().placed == 0)
     }
 
     @Test mutating func aWriteThatIsMadeTwiceIsFound() throws {
-        story.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
-        story.tell(1, set(pair(10, 2)), set(pair(10, 3, version: 2)))
+        historyBuilder.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
+        historyBuilder.tell(1, set(pair(10, 2)), set(pair(10, 3, version: 2)))
         try isBroken("shows it again")
     }
 
     @Test mutating func aWriteBeforeItWasAskedForIsFound() throws {
-        story.tell(1, set(pair(10, 2)))
-        story.wait(5)
-        story.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
+        historyBuilder.tell(1, set(pair(10, 2)))
+        historyBuilder.wait(5)
+        historyBuilder.ask(.put, PutRequest(key: [1], value: [10]).encoded, nil)
         try isBroken("was made by no request")
     }
 
     @Test mutating func aRefusedWriteThatIsMadeIsFound() throws {
-        story.refuse(.put, PutRequest(key: [1], value: [10]).encoded, .overloaded)
-        story.tell(1, set(pair(10, 2)))
+        historyBuilder.refuse(.put, PutRequest(key: [1], value: [10]).encoded, .overloaded)
+        historyBuilder.tell(1, set(pair(10, 2)))
         try isBroken("was refused with")
     }
 
     @Test mutating func refusalsThatLeaveItOpenAreUnknown() throws {
-        story.refuse(.put, PutRequest(key: [1], value: [10]).encoded, .deadlineExceeded)
-        story.tell(1, set(pair(10, 2)))
+        historyBuilder.refuse(.put, PutRequest(key: [1], value: [10]).encoded, .deadlineExceeded)
+        historyBuilder.tell(1, set(pair(10, 2)))
         try isKept()
         #expect(try verdict().unknown == 1)
     }
@@ -210,137 +210,139 @@ private func gone(_ revision: Int64, key: UInt8 = 1) -> Wire::Event {
     @Test mutating func deletionsOfUnknownOutcomeAreMatched() throws {
         // The first revision could be of either, the second of the later one only: the wider range.
         let both = DeleteRangeRequest(key: [1], rangeEnd: [3]).encoded
-        story.put(10, at: 2)
-        story.ask(.deleteRange, both, nil)
-        story.ask(.deleteRange, DeleteRangeRequest(key: [1]).encoded, nil)
-        story.tell(1, set(pair(10, 2)), gone(3))
-        story.put(11, at: 4, key: 2)
-        story.tell(1, set(pair(11, 4, created: 4, key: 2)), gone(5, key: 2))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.ask(.deleteRange, both, nil)
+        historyBuilder.ask(.deleteRange, DeleteRangeRequest(key: [1]).encoded, nil)
+        historyBuilder.tell(1, set(pair(10, 2)), gone(3))
+        historyBuilder.put(11, at: 4, key: 2)
+        historyBuilder.tell(1, set(pair(11, 4, created: 4, key: 2)), gone(5, key: 2))
         try isKept()
         #expect(try verdict().placed == 2)
     }
 
     @Test mutating func moreDeletionsThanWereAskedForAreFound() throws {
-        story.put(10, at: 2)
-        story.ask(.deleteRange, DeleteRangeRequest(key: [1]).encoded, nil)
-        story.tell(1, set(pair(10, 2)), gone(3))
-        story.put(11, at: 4)
-        story.tell(1, set(pair(11, 4, created: 4)), gone(5))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.ask(.deleteRange, DeleteRangeRequest(key: [1]).encoded, nil)
+        historyBuilder.tell(1, set(pair(10, 2)), gone(3))
+        historyBuilder.put(11, at: 4)
+        historyBuilder.tell(1, set(pair(11, 4, created: 4)), gone(5))
         try isBroken("others show all of them")
     }
 
     @Test mutating func aGapInTheWatchesIsFound() throws {
-        story.put(10, at: 2)
-        story.put(11, at: 3)
-        story.tell(1, set(pair(11, 3, version: 2)))
+        historyBuilder.put(10, at: 2)
+        historyBuilder.put(11, at: 3)
+        historyBuilder.tell(1, set(pair(11, 3, version: 2)))
         try isBroken("no watch of all keys received revision 2")
     }
 
     @Test mutating func aWatchThatSkipsIsFound() throws {
-        story.watch(2, WatchRequest(key: [1], startRevision: 2))
-        story.tell(2, WatchResponse(header: ResponseHeader(revision: 1), created: true))
+        historyBuilder.watch(2, WatchRequest(key: [1], startRevision: 2))
+        historyBuilder.tell(2, WatchResponse(header: ResponseHeader(revision: 1), created: true))
         twoPuts()
-        story.tell(2, set(pair(11, 3, version: 2)))
+        historyBuilder.tell(2, set(pair(11, 3, version: 2)))
         try isBroken("watch 2, ")
     }
 
     @Test mutating func aWatchThatStopsShortIsFound() throws {
-        story.watch(2, WatchRequest(key: [1], startRevision: 2))
-        story.tell(2, WatchResponse(header: ResponseHeader(revision: 1), created: true))
+        historyBuilder.watch(2, WatchRequest(key: [1], startRevision: 2))
+        historyBuilder.tell(2, WatchResponse(header: ResponseHeader(revision: 1), created: true))
         twoPuts()
-        story.tell(2, set(pair(10, 2)))
-        story.through(3, watch: 2)
+        historyBuilder.tell(2, set(pair(10, 2)))
+        historyBuilder.through(3, watch: 2)
         try isBroken("never received revision 3")
     }
 
     @Test mutating func aWatchGoesOnWhereItWas() throws {
         twoPuts()
-        story.watch(1, WatchRequest(key: [0], rangeEnd: [0], startRevision: 4))
-        story.put(12, at: 4)
-        story.tell(1, set(pair(12, 4, version: 3)))
-        story.through(4)
+        historyBuilder.watch(1, WatchRequest(key: [0], rangeEnd: [0], startRevision: 4))
+        historyBuilder.put(12, at: 4)
+        historyBuilder.tell(1, set(pair(12, 4, version: 3)))
+        historyBuilder.through(4)
         try isKept()
-        story.watch(1, WatchRequest(key: [0], rangeEnd: [0], startRevision: 7))
+        historyBuilder.watch(1, WatchRequest(key: [0], rangeEnd: [0], startRevision: 7))
         try isBroken("expected 5")
     }
 }
 
 @Suite struct RecordedLeaseTests {
-    private var story = Story()
+    private var historyBuilder = HistoryBuilder()
 
     private mutating func lease(ttl: Int64 = 2) {
-        story.ask(
+        historyBuilder.ask(
             .leaseGrant, LeaseGrantRequest(ttl: ttl, id: 7).encoded,
             LeaseGrantResponse(header: ResponseHeader(revision: 1), id: 7, ttl: ttl).encoded)
-        story.put(10, at: 2, lease: 7)
-        story.tell(1, set(pair(10, 2, lease: 7)))
+        historyBuilder.put(10, at: 2, lease: 7)
+        historyBuilder.tell(1, set(pair(10, 2, lease: 7)))
     }
 
     private mutating func keep(at revision: Int64) {
-        story.ask(
+        historyBuilder.ask(
             .leaseKeepAlive, LeaseKeepAliveRequest(id: 7).encoded,
             LeaseKeepAliveResponse(header: ResponseHeader(revision: revision), id: 7, ttl: 2)
                 .encoded)
     }
 
-    private func violation() throws -> String? { try Recorded.check(story.text).violation?.text }
+    private func violation() throws -> String? {
+        try Recorded.check(historyBuilder.text).violation?.text
+    }
 
     @Test mutating func aLeaseEndsWhenItsTimeIsOver() throws {
         lease()
-        story.wait(2_000)
-        story.tell(1, gone(3))
+        historyBuilder.wait(2_000)
+        historyBuilder.tell(1, gone(3))
         #expect(try violation() == nil)
     }
 
     @Test mutating func aLeaseThatEndsEarlyIsFound() throws {
         lease()
-        story.wait(1_900)
-        story.tell(1, gone(3))
+        historyBuilder.wait(1_900)
+        historyBuilder.tell(1, gone(3))
         #expect(try violation()?.contains("had ended at") == true)
     }
 
     @Test mutating func aLeaseThatWasKeptAliveEndsLater() throws {
         lease()
-        story.wait(1_000)
+        historyBuilder.wait(1_000)
         keep(at: 2)
-        story.wait(1_500)
-        story.tell(1, gone(3))
+        historyBuilder.wait(1_500)
+        historyBuilder.tell(1, gone(3))
         #expect(try violation()?.contains("had ended at") == true)
     }
 
     @Test mutating func aKeepAliveAfterTheEndIsFound() throws {
         lease()
-        story.wait(2_000)
-        story.tell(1, gone(3))
+        historyBuilder.wait(2_000)
+        historyBuilder.tell(1, gone(3))
         keep(at: 3)
         #expect(try violation() != nil)
     }
 
     @Test mutating func aRevocationThatMayHaveHappenedEndsIt() throws {
         lease()
-        story.ask(.leaseRevoke, LeaseRevokeRequest(id: 7).encoded, nil)
-        story.tell(1, gone(3))
+        historyBuilder.ask(.leaseRevoke, LeaseRevokeRequest(id: 7).encoded, nil)
+        historyBuilder.tell(1, gone(3))
         #expect(try violation() == nil)
     }
 
     @Test mutating func aRevocationMakesTheRevisionThatItNames() throws {
         lease()
-        story.ask(
+        historyBuilder.ask(
             .leaseRevoke, LeaseRevokeRequest(id: 7).encoded,
             LeaseRevokeResponse(header: ResponseHeader(revision: 3)).encoded)
-        story.tell(1, gone(3))
+        historyBuilder.tell(1, gone(3))
         #expect(try violation() == nil)
     }
 
     @Test mutating func wordThatItHasEndedTooSoonIsFound() throws {
         lease()
-        story.refuse(.leaseKeepAlive, LeaseKeepAliveRequest(id: 7).encoded, .leaseNotFound)
+        historyBuilder.refuse(.leaseKeepAlive, LeaseKeepAliveRequest(id: 7).encoded, .leaseNotFound)
         #expect(try violation()?.contains("has ended, before") == true)
     }
 
     @Test mutating func aListWithoutALivingLeaseIsFound() throws {
         lease()
-        story.ask(
+        historyBuilder.ask(
             .leaseList, LeaseListRequest().encoded,
             LeaseListResponse(header: ResponseHeader(revision: 2)).encoded)
         #expect(try violation()?.contains("does not list lease 7") == true)

@@ -15,7 +15,7 @@ import Testing
         let options = try #require(
             (1...50).lazy.map(planted).first {
                 let report = Simulation.run($0)
-                return report.violation?.text == "planted" && report.tally.events > 400
+                return report.violation?.text == "planted" && report.statistics.events > 400
             })
         let whole = Simulation.run(options)
         let shrunk = try #require(Shrink(options, limit: 120))
@@ -24,7 +24,7 @@ import Testing
         #expect(small.operations! <= 6)
         #expect(small.without.count >= Simulation.faults.count - 2)
         #expect(small.duration! <= .milliseconds(1_500))
-        #expect(shrunk.report.tally.events < whole.tally.events)
+        #expect(shrunk.report.statistics.events < whole.statistics.events)
         #expect(Simulation.run(small) == shrunk.report)
     }
 
@@ -69,7 +69,7 @@ import Testing
         let report = Simulation.run(options)
         #expect(report.violation == nil, "\(options.line)")
         // What follows are the probe's.
-        #expect((7...40).contains(report.tally.operations))
+        #expect((7...40).contains(report.statistics.operations))
     }
 
     @Test func aDurationDoesNotShiftWhatIsDrawn() {
@@ -85,7 +85,7 @@ import Testing
         let report = Simulation.run(options)
         #expect(report.violation == nil, "\(options.line)")
         #expect(report.pace == .long)
-        #expect(report.tally.events < 120 * 4_000)
+        #expect(report.statistics.events < 120 * 4_000)
     }
 
     @Test func paceIsDrawnUnlessItIsSaid() {
@@ -111,9 +111,9 @@ import Testing
         #expect(effects > 20)
         #expect(failed.isEmpty, "\(failed.map(\.line))")
         #expect(reports.count == effects / step + 1)
-        #expect(reports[0].tally.crashes == 0)
-        #expect(reports.dropFirst().allSatisfy { $0.tally.crashes == 1 })
-        #expect(reports[0].tally.checkpoints > 0)
+        #expect(reports[0].statistics.crashes == 0)
+        #expect(reports.dropFirst().allSatisfy { $0.statistics.crashes == 1 })
+        #expect(reports[0].statistics.checkpoints > 0)
     }
 }
 
@@ -121,14 +121,14 @@ import Testing
 @Suite struct EventTests {
     private func total(
         _ seeds: some Sequence<UInt64>, _ choose: (inout Simulation.Options) -> Void
-    ) -> Tally {
-        var total = Tally()
+    ) -> RunStatistics {
+        var total = RunStatistics()
         for seed in seeds {
             var options = Simulation.Options(seed: seed)
             choose(&options)
             let report = Simulation.run(options)
             #expect(report.violation == nil, "\(options.line)")
-            total += report.tally
+            total += report.statistics
         }
         return total
     }

@@ -15,7 +15,7 @@ import Testing
         #expect(
             report.violation == nil,
             "swift run martlet-simulate --seed \(seed) --clients 2 --ticks 900")
-        #expect(report.tally.entries > 0)
+        #expect(report.statistics.entries > 0)
         #expect(report.simulated > .zero)
     }
 

@@ -120,20 +120,20 @@ private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
 @Suite struct TreeHistoryTests {
     @Test func aLookAtThePastIsFound() throws {
-        var clerk = Clerk()
+        var scriptedLog = ScriptedLog()
         func moment(_ milliseconds: UInt64) -> Moment {
             Moment(nanoseconds: milliseconds * 1_000_000)
         }
         let set = Request.tree(TreeRequest(action: .set, path: bytes("/a")))
-        let first = try clerk.carryOut(set)
-        guard case .success(let reply)? = clerk.history[first].expected else { return }
-        try clerk.answer(first, reply, at: moment(5))
-        let look = clerk.begin(.tree(TreeRequest(path: bytes("/"))), at: moment(6))
+        let first = try scriptedLog.execute(set)
+        guard case .success(let reply)? = scriptedLog.history[first].expected else { return }
+        try scriptedLog.answer(first, reply, at: moment(5))
+        let look = scriptedLog.begin(.tree(TreeRequest(path: bytes("/"))), at: moment(6))
         let root = TreeNode(directory: true)
-        try clerk.answer(look, .tree(TreeResponse(index: 3, node: root)), at: moment(7))
-        #expect(throws: Violation.self) { try clerk.history.checkOrder() }
+        try scriptedLog.answer(look, .tree(TreeResponse(index: 3, node: root)), at: moment(7))
+        #expect(throws: Violation.self) { try scriptedLog.history.checkOrder() }
         #expect(throws: Violation.self) {
-            try clerk.answer(look, .tree(TreeResponse(index: 4, node: root)), at: moment(7))
+            try scriptedLog.answer(look, .tree(TreeResponse(index: 4, node: root)), at: moment(7))
         }
     }
 }

@@ -6,51 +6,51 @@ import Wire
 
 /// Backups that must wait for the disk.
 @Suite struct BackupWaitTests {
-    private func parts(_ office: Office, _ stream: UInt32) throws -> [BackupResponse] {
-        try office.frames(stream).map { try BackupResponse(decoding: $0.body.span) }
+    private func parts(_ node: TestMember, _ stream: UInt32) throws -> [BackupResponse] {
+        try node.frames(stream).map { try BackupResponse(decoding: $0.body.span) }
     }
 
     /// The reader is not blamed, and hears that it waits.
     @Test func aSlowDiskIsWaitedFor() throws {
-        let office = Office()
-        office.lead()
-        office.put("a", "1")
-        while office.finishLogJob() {}
-        let stream = office.ask(.backup, BackupRequest(serializable: true).encoded)
+        let node = TestMember()
+        node.becomeLeader()
+        node.put("a", "1")
+        while node.finishLogJob() {}
+        let stream = node.sendRequest(.backup, BackupRequest(serializable: true).encoded)
         for _ in 0..<300 {
-            office.pass(1_000)
-            while office.finishLogJob() {}
+            node.advance(1_000)
+            while node.finishLogJob() {}
         }
-        let waits = try parts(office, stream)
-        #expect(office.types(stream).allSatisfy { $0 == .stream } && waits.count == 60)
+        let waits = try parts(node, stream)
+        #expect(node.types(stream).allSatisfy { $0 == .stream } && waits.count == 60)
         #expect(waits.allSatisfy { $0.waiting.contains("'m1' is writing") && $0.records.isEmpty })
-        for _ in 0..<10 { office.finishAll() }
-        let all = try parts(office, stream)
-        #expect(office.types(stream).last == .response)
+        for _ in 0..<10 { node.finishAll() }
+        let all = try parts(node, stream)
+        #expect(node.types(stream).last == .response)
         #expect(all.last?.parts == UInt64(all.count { !$0.records.isEmpty }))
         #expect(all.count { $0.head != nil } == 1)
     }
 
     @Test func aFullDiskIsNamed() throws {
-        let office = Office()
-        office.lead()
+        let node = TestMember()
+        node.becomeLeader()
         for _ in 0..<30 {
-            office.pass(100)
-            office.finishAll()
+            node.advance(100)
+            node.finishAll()
         }
-        office.store.process.freeBytes = 1_000
-        office.put("a", "1")
+        node.store.process.freeBytes = 1_000
+        node.put("a", "1")
         for _ in 0..<30 {
-            office.pass(100)
-            while office.finishLogJob() {}
+            node.advance(100)
+            while node.finishLogJob() {}
         }
-        #expect(office.store.hasAlarm(.disk))
-        let stream = office.ask(.backup, BackupRequest(serializable: true).encoded)
+        #expect(node.store.hasAlarm(.disk))
+        let stream = node.sendRequest(.backup, BackupRequest(serializable: true).encoded)
         for _ in 0..<70 {
-            office.pass(1_000)
-            while office.finishLogJob() {}
+            node.advance(1_000)
+            while node.finishLogJob() {}
         }
-        #expect(try office.code(stream) == .noSpace)
-        #expect(try office.words(stream).contains("back up another member"))
+        #expect(try node.code(stream) == .noSpace)
+        #expect(try node.errorMessage(stream).contains("back up another member"))
     }
 }

@@ -8,96 +8,96 @@ import Wire
 
 @Suite struct ForwardingTests {
     @Test func reachesTheLeaderAndIsAnsweredWhereItWasAsked() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         let stream = other.put("a", "1")
-        street.settle()
-        street.pass(60)
+        cluster.settle()
+        cluster.advance(60)
         #expect(other.types(stream) == [.response])
-        #expect(try street.offices.allSatisfy { try $0.get("a") == "1" })
+        #expect(try cluster.nodes.allSatisfy { try $0.get("a") == "1" })
     }
 
     @Test func isCarriedOutOnceThoughItComesTwice() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         let stream = other.put("a", "1")
-        street.deliver(copies: 3)
-        street.settle()
-        street.pass(60)
+        cluster.deliver(copies: 3)
+        cluster.settle()
+        cluster.advance(60)
         #expect(other.types(stream) == [.response])
         #expect(leader.store.revision == Revision(rawValue: 2))
     }
 
     @Test func isSentAgainWhenItGotLost() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         let stream = other.put("a", "1")
-        other.mail.removeAll()
-        for _ in 0..<15 { street.pass(50) }
+        other.outbox.removeAll()
+        for _ in 0..<15 { cluster.advance(50) }
         #expect(other.types(stream) == [.response])
         #expect(leader.store.revision == Revision(rawValue: 2))
     }
 
     /// Who has clients hears at once what is committed, and the others with the next heartbeat.
     @Test func whereNobodyAsksNewsCanWait() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let others = street.offices.filter { $0.id != leader.id }
-        others[1].store.step(.closed(SessionID(rawValue: 1)), at: others[1].now)
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let others = cluster.nodes.filter { $0.id != leader.id }
+        others[1].store.step(.closed(ClientConnectionID(rawValue: 1)), at: others[1].now)
         // It says so when it has written something.
         leader.put("a", "0")
-        street.settle()
-        street.pass(Street.unhurried)
+        cluster.settle()
+        cluster.advance(TestCluster.unhurried)
         for _ in 0..<3 {
             leader.put("a", "1")
-            street.settle()
+            cluster.settle()
         }
         #expect(others[0].store.appliedIndex == leader.store.appliedIndex)
         #expect(others[1].store.appliedIndex < leader.store.appliedIndex)
-        street.pass(60)
+        cluster.advance(60)
         #expect(others[1].store.appliedIndex == leader.store.appliedIndex)
     }
 
     /// What does not fit on the way waits, and is not sent again and again before it was sent once.
     @Test func onlySoMuchIsOnTheWay() throws {
-        let street = Street(3)
-        _ = street.elect()
-        let other = try #require(street.offices.first { $0.store.role != .leader })
+        let cluster = TestCluster(3)
+        _ = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.store.role != .leader })
         let value = String(repeating: "x", count: 1 << 20)
         let streams = (0..<12).map { other.put("k\($0)", value) }
         #expect(other.store.proposals.underWay <= Store::Limits.forwardWindow)
         #expect(other.store.proposals.waiting >= 8)
-        other.mail.removeAll()
-        for _ in 0..<60 { street.pass(50) }
+        other.outbox.removeAll()
+        for _ in 0..<60 { cluster.advance(50) }
         #expect(streams.allSatisfy { other.types($0) == [.response] })
         #expect(other.store.proposals.underWay == 0)
     }
 
     @Test func goesToTheNextLeaderWhenTheFirstIsLost() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
-        street.cutOff = [leader.id]
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
+        cluster.partitioned = [leader.id]
         let stream = other.put("a", "1")
-        let next = street.elect()
+        let next = cluster.elect()
         #expect(next.id != leader.id)
-        for _ in 0..<20 { street.pass(50) }
+        for _ in 0..<20 { cluster.advance(50) }
         #expect(other.types(stream) == [.response])
         #expect(next.store.revision == Revision(rawValue: 2))
-        street.cutOff = []
-        for _ in 0..<20 { street.pass(50) }
+        cluster.partitioned = []
+        for _ in 0..<20 { cluster.advance(50) }
         #expect(leader.store.revision == Revision(rawValue: 2))
         #expect(leader.store.digest == next.store.digest)
     }
 
     /// A refusal may cross with a copy that was taken: asking another leader then would double it.
     @Test func aRefusalFreesItForNobodyElse() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         other.put("a", "1")
         let term = other.store.term
         let batch = other.store.proposals.batches[0]
@@ -112,16 +112,16 @@ import Wire
     private let settings = Store::Settings(checkpointBytes: 2_000, trailingLogBytes: 0)
 
     @Test func membersDoNotWriteTheirStateTogether() {
-        let street = Street(3, settings: Store::Settings(checkpointBytes: 12_000))
-        let leader = street.elect()
+        let cluster = TestCluster(3, settings: Store::Settings(checkpointBytes: 12_000))
+        let leader = cluster.elect()
         var begun: [UInt64: [Int]] = [:]
         for number in 0..<600 {
-            let before = street.offices.map(\.checkpoints)
+            let before = cluster.nodes.map(\.checkpoints)
             leader.put("k\(number % 50)", "value \(number)")
-            street.settle()
-            street.pass(60)
-            for (office, count) in zip(street.offices, before) where office.checkpoints > count {
-                begun[office.id, default: []].append(number)
+            cluster.settle()
+            cluster.advance(60)
+            for (node, count) in zip(cluster.nodes, before) where node.checkpoints > count {
+                begun[node.id, default: []].append(number)
             }
         }
         let all = begun.values.joined()
@@ -130,19 +130,19 @@ import Wire
     }
 
     @Test func bringsAMemberUpToDateThatTheLogCannot() throws {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        let away = try #require(street.offices.first { $0.id != leader.id })
-        street.cutOff = [away.id]
-        let watch = away.ask(
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        let away = try #require(cluster.nodes.first { $0.id != leader.id })
+        cluster.partitioned = [away.id]
+        let watch = away.sendRequest(
             .watch, WatchRequest(key: [0], rangeEnd: [0], startRevision: 2).encoded)
         for number in 0..<200 {
             leader.put("k\(number % 50)", "value \(number)")
-            street.settle()
+            cluster.settle()
         }
-        street.pass(60)
-        street.cutOff = []
-        for _ in 0..<40 { street.pass(50) }
+        cluster.advance(60)
+        cluster.partitioned = []
+        for _ in 0..<40 { cluster.advance(50) }
         #expect(away.store.appliedIndex == leader.store.appliedIndex)
         #expect(away.store.digest == leader.store.digest)
         #expect(try away.get("k49") == "value 199")
@@ -155,18 +155,18 @@ import Wire
     }
 
     @Test func leavesWritesOnTheirWayWithAnOpenOutcome() throws {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        let away = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        let away = try #require(cluster.nodes.first { $0.id != leader.id })
         let stream = away.put("lost", "?")
-        street.cutOff = [away.id]
+        cluster.partitioned = [away.id]
         for number in 0..<200 {
             leader.put("k\(number % 50)", "value \(number)")
-            street.settle()
+            cluster.settle()
         }
-        street.pass(60)
-        street.cutOff = []
-        for _ in 0..<40 { street.pass(50) }
+        cluster.advance(60)
+        cluster.partitioned = []
+        for _ in 0..<40 { cluster.advance(50) }
         #expect(away.store.digest == leader.store.digest)
         #expect(try away.code(stream) == .outcomeUnknown)
     }
@@ -175,43 +175,43 @@ import Wire
 /// Transfers that meet with trouble.
 @Suite struct TroubledTransferTests {
     /// A street on which one member lags beyond the log, and who leads.
-    private func street(
+    private func cluster(
         rate: UInt64 = 0, perPart: Int = .max
-    ) throws -> (street: Street, leader: Office, away: Office) {
-        let street = Street(
+    ) throws -> (cluster: TestCluster, leader: TestMember, away: TestMember) {
+        let cluster = TestCluster(
             3,
             settings: Store::Settings(
                 checkpointBytes: 2_000, trailingLogBytes: 0, snapshotRate: rate))
-        for office in street.offices { office.recordsPerPart = perPart }
-        let leader = street.elect()
-        let away = try #require(street.offices.first { $0.id != leader.id })
-        street.cutOff = [away.id]
+        for node in cluster.nodes { node.recordsPerPart = perPart }
+        let leader = cluster.elect()
+        let away = try #require(cluster.nodes.first { $0.id != leader.id })
+        cluster.partitioned = [away.id]
         for number in 0..<100 {
             leader.put("k\(number)", "value \(number)")
-            street.settle()
+            cluster.settle()
         }
-        street.pass(60)
-        return (street, leader, away)
+        cluster.advance(60)
+        return (cluster, leader, away)
     }
 
     @Test func aLostConnectionGoesOnWhereItWas() throws {
-        let (street, leader, away) = try street(rate: 5_000, perPart: 10)
-        street.cutOff = []
+        let (cluster, leader, away) = try cluster(rate: 5_000, perPart: 10)
+        cluster.partitioned = []
         for _ in 0..<100 where (away.store.transfers.incoming?.sequence ?? 0) < 5 {
-            street.pass(50)
+            cluster.advance(50)
         }
         let before = try #require(away.store.transfers.incoming)
         #expect(before.sequence >= 5)
-        street.cutOff = [away.id]
-        for _ in 0..<100 { street.pass(50) }
-        street.cutOff = []
+        cluster.partitioned = [away.id]
+        for _ in 0..<100 { cluster.advance(50) }
+        cluster.partitioned = []
         for _ in 0..<200 where away.store.transfers.incoming?.sequence == before.sequence {
-            street.pass(50)
+            cluster.advance(50)
         }
         let after = try #require(away.store.transfers.incoming)
         #expect(after.id == before.id && after.sequence > before.sequence)
         for _ in 0..<400 where away.store.appliedIndex < leader.store.appliedIndex {
-            street.pass(50)
+            cluster.advance(50)
         }
         #expect(away.store.digest == leader.store.digest)
         #expect(away.abandoned == 0)
@@ -220,27 +220,27 @@ import Wire
     /// Until the one that is away has some parts; who sends them, and the third member.
     private func underWay(
         perPart: Int = 10
-    ) throws -> (street: Street, leader: Office, away: Office, third: Office) {
-        let (street, leader, away) = try street(rate: 5_000, perPart: perPart)
+    ) throws -> (cluster: TestCluster, leader: TestMember, away: TestMember, third: TestMember) {
+        let (cluster, leader, away) = try cluster(rate: 5_000, perPart: perPart)
         let third = try #require(
-            street.offices.first { $0.id != leader.id && $0.id != away.id })
-        for office in [leader, third] {
-            #expect(office.store.appliedIndex == leader.store.appliedIndex)
-            office.store.checkpointing.isDue = true
-            office.turn()
-            office.finishAll()
+            cluster.nodes.first { $0.id != leader.id && $0.id != away.id })
+        for node in [leader, third] {
+            #expect(node.store.appliedIndex == leader.store.appliedIndex)
+            node.store.checkpointing.isDue = true
+            node.turn()
+            node.finishAll()
         }
-        street.cutOff = []
+        cluster.partitioned = []
         for _ in 0..<100 where (away.store.transfers.incoming?.sequence ?? 0) < 5 {
-            street.pass(50)
+            cluster.advance(50)
         }
         #expect(away.store.transfers.incoming?.sequence ?? 0 >= 5)
-        return (street, leader, away, third)
+        return (cluster, leader, away, third)
     }
 
-    private func catchUp(_ street: Street, _ away: Office, with leader: Office) {
+    private func catchUp(_ cluster: TestCluster, _ away: TestMember, with leader: TestMember) {
         for _ in 0..<600 where away.store.appliedIndex < leader.store.appliedIndex {
-            street.pass(50)
+            cluster.advance(50)
         }
         #expect(away.store.digest == leader.store.digest)
     }
@@ -248,10 +248,10 @@ import Wire
     /// What came and was checked outlives the receiver's process. Of the parts that were confirmed the
     /// newest were not durable: the sender goes back to them.
     @Test func aReceiverThatIsStartedAgainGoesOnWhereItWas() throws {
-        let (street, leader, away, _) = try underWay()
+        let (cluster, leader, away, _) = try underWay()
         let before = away.restoredParts
-        let again = street.restart(away.id)
-        catchUp(street, again, with: leader)
+        let again = cluster.restart(away.id)
+        catchUp(cluster, again, with: leader)
         #expect(leader.store.metrics.snapshotsResumed == 1)
         #expect(leader.store.metrics.snapshotsSent == 1)
         #expect(leader.store.metrics.snapshotsFailed == 0)
@@ -261,18 +261,18 @@ import Wire
 
     /// One that lost everything says so, in the middle of a transfer.
     @Test func aReceiverThatHasNothingLeftIsSentItFromTheStart() throws {
-        let (street, leader, away, _) = try underWay()
+        let (cluster, leader, away, _) = try underWay()
         away.loseKept()
-        let again = street.restart(away.id)
-        catchUp(street, again, with: leader)
+        let again = cluster.restart(away.id)
+        catchUp(cluster, again, with: leader)
         #expect(leader.store.metrics.snapshotsSent == 1)
         #expect(leader.store.metrics.snapshotsFailed == 0)
     }
 
     @Test func aNewLeaderWithTheSameRecordsGoesOn() throws {
-        let (street, leader, away, third) = try underWay()
-        leader.ask(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
-        catchUp(street, away, with: third)
+        let (cluster, leader, away, third) = try underWay()
+        leader.sendRequest(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
+        catchUp(cluster, away, with: third)
         #expect(third.store.role == .leader)
         #expect(third.store.metrics.snapshotsResumed == 1)
         #expect(third.store.metrics.snapshotsRestarted == 0)
@@ -281,34 +281,34 @@ import Wire
 
     /// Of the same state, other bytes: they must not be mixed.
     @Test func aNewLeaderWithOtherRecordsBeginsAnewAndSaysSo() throws {
-        let (street, leader, away, third) = try underWay()
+        let (cluster, leader, away, third) = try underWay()
         third.recordsPerPart = 7
-        leader.ask(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
-        catchUp(street, away, with: third)
+        leader.sendRequest(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
+        catchUp(cluster, away, with: third)
         #expect(third.store.metrics.snapshotsResumed == 0)
         #expect(third.store.metrics.snapshotsRestarted == 1)
         #expect(third.notices.count == 1 && third.notices[0].contains("restarting"))
     }
 
     @Test func aNewLeaderWithANewerStateBeginsAnewAndTheReceiverSaysSo() throws {
-        let (street, leader, away, third) = try underWay()
+        let (cluster, leader, away, third) = try underWay()
         leader.put("newer", "state")
-        street.settle()
+        cluster.settle()
         third.store.checkpointing.isDue = true
         third.turn()
         third.finishAll()
-        leader.ask(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
-        catchUp(street, away, with: third)
+        leader.sendRequest(.moveLeader, MoveLeaderRequest(targetID: third.id).encoded)
+        catchUp(cluster, away, with: third)
         #expect(third.store.metrics.snapshotsResumed == 0)
         #expect(away.notices.count == 1 && away.notices[0].contains("restarting"))
     }
 
     /// Each try for want of room comes later than the one before, and one comes when there is room.
     @Test func aMemberWithoutRoomIsTriedMoreAndMoreSeldom() throws {
-        let (street, leader, away) = try street()
+        let (cluster, leader, away) = try cluster()
         away.isFull = true
-        street.cutOff = []
-        for _ in 0..<1_300 { street.pass(50) }
+        cluster.partitioned = []
+        for _ in 0..<1_300 { cluster.advance(50) }
         // After 1, 3, 7, 15, 31 and 63 s.
         #expect((6...8).contains(away.abandoned))
         #expect(leader.store.transfers.withoutRoom(at: leader.now) == [MemberID(away.id)])
@@ -317,7 +317,7 @@ import Wire
         #expect(status.withoutRoom == ["m\(away.id)"])
         away.isFull = false
         for _ in 0..<1_400 where away.store.appliedIndex < leader.store.appliedIndex {
-            street.pass(50)
+            cluster.advance(50)
         }
         #expect(away.store.digest == leader.store.digest)
         #expect(leader.store.transfers.withoutRoom(at: leader.now).isEmpty)
@@ -340,53 +340,53 @@ import Wire
     }
 
     @Test func unconfirmedPartsAreSentAgainMoreAndMoreSeldom() throws {
-        let (street, leader, away) = try street(perPart: 10)
-        street.cutOff = []
-        for _ in 0..<20 where leader.store.transfers.outgoing.isEmpty { street.pass(20) }
-        street.cutOff = [away.id]
-        for office in street.offices { office.finishAll() }
+        let (cluster, leader, away) = try cluster(perPart: 10)
+        cluster.partitioned = []
+        for _ in 0..<20 where leader.store.transfers.outgoing.isEmpty { cluster.advance(20) }
+        cluster.partitioned = [away.id]
+        for node in cluster.nodes { node.finishAll() }
         var sent: [Int] = []
         for _ in 0..<200 {
-            for office in street.offices where office.id != away.id { office.pass(100) }
-            sent.append(leader.mail.filter { $0.to == away.id && $0.bytes.count > 500 }.count)
-            street.settle()
+            for node in cluster.nodes where node.id != away.id { node.advance(100) }
+            sent.append(leader.outbox.filter { $0.to == away.id && $0.bytes.count > 500 }.count)
+            cluster.settle()
         }
         // In 20 s, windows of four: after 0.5, 1.5, 3.5, 7.5 and 15.5 s.
         #expect(sent.reduce(0, +) <= 6 * Store::Limits.snapshotWindow)
     }
 
     @Test func aFullDiskLeavesTheMemberAsItWasAndIsTriedAgain() throws {
-        let (street, leader, away) = try street()
+        let (cluster, leader, away) = try cluster()
         let before = (away.store.digest, away.store.appliedIndex)
         away.isFull = true
-        street.cutOff = []
-        for _ in 0..<60 { street.pass(50) }
+        cluster.partitioned = []
+        for _ in 0..<60 { cluster.advance(50) }
         #expect(away.store.digest == before.0 && away.store.appliedIndex == before.1)
         // What came was given back each time, and tries are a pause apart.
         #expect((1...4).contains(away.abandoned))
         #expect(away.store.transfers.incoming == nil)
         away.isFull = false
-        for _ in 0..<60 { street.pass(50) }
+        for _ in 0..<60 { cluster.advance(50) }
         #expect(away.store.digest == leader.store.digest)
     }
 
     @Test func theRateIsKept() throws {
-        let (street, leader, away) = try street(rate: 2_000, perPart: 5)
-        street.cutOff = []
-        let start = street[1].now
+        let (cluster, leader, away) = try cluster(rate: 2_000, perPart: 5)
+        cluster.partitioned = []
+        let start = cluster[1].now
         for _ in 0..<2000 where away.store.appliedIndex < leader.store.appliedIndex {
-            street.pass(20)
+            cluster.advance(20)
         }
-        let took = street[1].now.since(start)
+        let took = cluster[1].now.since(start)
         // Some 10 kB of records at 2 kB a second.
         #expect(took > .seconds(3) && took < .seconds(20))
         #expect(away.store.digest == leader.store.digest)
     }
 
     @Test func recordsThatWereAlteredOnTheirWayAreRefused() throws {
-        let (street, leader, away) = try street(perPart: 10)
-        street.cutOff = []
-        for _ in 0..<20 where leader.store.transfers.outgoing.isEmpty { street.pass(20) }
+        let (cluster, leader, away) = try cluster(perPart: 10)
+        cluster.partitioned = []
+        for _ in 0..<20 where leader.store.transfers.outgoing.isEmpty { cluster.advance(20) }
         let chunk = SnapshotChunk(
             lastIndex: 1 << 30, lastTerm: 1 << 20, membership: MembershipMessage(clusterID: 7),
             transfer: 99, sequence: 0, last: false, records: [1, 2, 3], digest: 1, recordsHash: 4)
@@ -395,16 +395,16 @@ import Wire
         away.turn()
         away.finishAll()
         #expect(away.abandoned == abandoned + 1)
-        for _ in 0..<60 { street.pass(50) }
+        for _ in 0..<60 { cluster.advance(50) }
         #expect(away.store.digest == leader.store.digest)
     }
 
     /// A chunk whose members cannot be begins nothing, and is no part of what comes in either.
     @Test func whatBeginsNothingIsNotMixedWithWhatComesIn() throws {
-        let (street, leader, away) = try street(rate: 2_000, perPart: 5)
-        street.cutOff = []
+        let (cluster, leader, away) = try cluster(rate: 2_000, perPart: 5)
+        cluster.partitioned = []
         for _ in 0..<400 where away.store.transfers.incoming?.sequence ?? 0 == 0 {
-            street.pass(20)
+            cluster.advance(20)
         }
         let before = try #require(away.store.transfers.incoming)
         let chunk = SnapshotChunk(
@@ -416,7 +416,7 @@ import Wire
         #expect(away.store.transfers.incoming?.id == before.id)
         #expect(away.store.effects.messages.isEmpty)
         for _ in 0..<2000 where away.store.appliedIndex < leader.store.appliedIndex {
-            street.pass(20)
+            cluster.advance(20)
         }
         #expect(away.store.digest == leader.store.digest)
     }
@@ -425,7 +425,7 @@ import Wire
 @Suite struct PaceTests {
     @Test(arguments: [(1_000, 500, 500), (1, 3, 3_000), (1 << 40, 1, 0)])
     func piecesArePaidForByTime(rate: UInt64, bytes: Int, milliseconds: UInt64) {
-        var pace = Pace(rate)
+        var pace = ByteRateLimiter(rate)
         let now = Instant(nanoseconds: 5)
         #expect(pace.allows(at: now))
         pace.spend(bytes, at: now)
@@ -434,10 +434,10 @@ import Wire
     }
 
     @Test func noRateIsNoLimit() {
-        var pace = Pace(0)
+        var pace = ByteRateLimiter(0)
         pace.spend(.max, at: .zero)
         #expect(pace.allows(at: .zero))
-        var slow = Pace(1)
+        var slow = ByteRateLimiter(1)
         slow.spend(.max, at: .zero)
         #expect(!slow.allows(at: .zero + .seconds(1_000_000)))
     }
@@ -445,21 +445,21 @@ import Wire
 
 @Suite struct MembershipTests {
     @Test func answersWhoIsAskedButDoesNotLead() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
-        let stream = other.ask(.memberRemove, MemberRemoveRequest(id: 1).encoded)
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
+        let stream = other.sendRequest(.memberRemove, MemberRemoveRequest(id: 1).encoded)
         #expect(try other.code(stream) == .notLeader)
         let error = try other.last(stream, as: WireError.self)
         #expect(error.leaderID == leader.id && error.leaderAddress == "c\(leader.id)")
     }
 
     @Test func removesAndSaysSo() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
-        let stream = leader.ask(.memberRemove, MemberRemoveRequest(id: other.id).encoded)
-        for _ in 0..<10 { street.pass(50) }
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
+        let stream = leader.sendRequest(.memberRemove, MemberRemoveRequest(id: other.id).encoded)
+        for _ in 0..<10 { cluster.advance(50) }
         #expect(leader.types(stream) == [.response])
         #expect(leader.store.members.map(\.id.rawValue).contains(other.id) == false)
     }
@@ -469,7 +469,7 @@ import Wire
         func membership(_ ids: [UInt64]) -> Membership {
             Membership(members: ids.map { Membership.Member(id: MemberID($0)) })
         }
-        let joiner = Office(4, of: [1, 2, 3])
+        let joiner = TestMember(4, of: [1, 2, 3])
         joiner.store.administrationApplied(
             membership([1, 2]), after: membership([1, 2, 3]), at: LogIndex(rawValue: 1))
         #expect(!joiner.store.effects.removed)
@@ -482,23 +482,23 @@ import Wire
     }
 
     @Test func movesLeadership() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
-        let stream = leader.ask(.moveLeader, MoveLeaderRequest(targetID: other.id).encoded)
-        for _ in 0..<10 { street.pass(20) }
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
+        let stream = leader.sendRequest(.moveLeader, MoveLeaderRequest(targetID: other.id).encoded)
+        for _ in 0..<10 { cluster.advance(20) }
         #expect(other.store.role == .leader)
         #expect(leader.types(stream) == [.response])
     }
 
     @Test func readsOfAFollowerSeeWhatTheLeaderAcknowledged() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         leader.put("a", "1")
-        street.settle()
-        let stream = other.ask(.range, RangeRequest(key: [97]).encoded)
-        for _ in 0..<4 { street.pass(60) }
+        cluster.settle()
+        let stream = other.sendRequest(.range, RangeRequest(key: [97]).encoded)
+        for _ in 0..<4 { cluster.advance(60) }
         let frame = try #require(other.frames(stream).last)
         let response = try RangeResponse(decoding: frame.body.span)
         #expect(response.kvs.first?.value == [49])

@@ -12,124 +12,124 @@ import Wire
         trailingLogBytes: 0, digestEntries: 10, digestInterval: .seconds(5))
 
     /// Changes the state of one member alone, as a fault in its memory would.
-    private func spoil(_ office: Office, _ value: String = "spoilt") {
-        office.store.mvcc.setRecord(.facts, Array("odd".utf8).span, Array(value.utf8))
+    private func spoil(_ node: TestMember, _ value: String = "spoilt") {
+        node.store.mvcc.setRecord(.facts, Array("odd".utf8).span, Array(value.utf8))
     }
 
-    private func write(_ street: Street, _ leader: Office, _ count: Int) {
+    private func write(_ cluster: TestCluster, _ leader: TestMember, _ count: Int) {
         for number in 0..<count {
             leader.put("k\(number)", "v\(number)")
-            street.settle()
+            cluster.settle()
         }
     }
 
-    private func pass(_ street: Street, seconds: Int) {
-        for _ in 0..<seconds * 20 { street.pass(50) }
+    private func pass(_ cluster: TestCluster, seconds: Int) {
+        for _ in 0..<seconds * 20 { cluster.advance(50) }
     }
 
     @Test func equalMembersRaiseNoAlarm() {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        write(street, leader, 25)
-        pass(street, seconds: 1)
-        let notes = street.offices.map(\.store.digests.notes)
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        write(cluster, leader, 25)
+        pass(cluster, seconds: 1)
+        let notes = cluster.nodes.map(\.store.digests.notes)
         #expect(notes[0].count >= 2)
         #expect(notes.allSatisfy { $0 == notes[0] })
         #expect(leader.store.alarms.isEmpty && leader.store.digests.round == nil)
     }
 
     @Test func aMarkIsPutAfterSomeTimeOnlyWhenThereIsTraffic() {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        pass(street, seconds: 12)
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        pass(cluster, seconds: 12)
         let applied = leader.store.appliedIndex
-        pass(street, seconds: 20)
+        pass(cluster, seconds: 20)
         #expect(leader.store.appliedIndex == applied)
-        write(street, leader, 1)
-        pass(street, seconds: 6)
+        write(cluster, leader, 1)
+        pass(cluster, seconds: 6)
         #expect(leader.store.appliedIndex.rawValue == applied.rawValue + 2)
     }
 
     @Test func whoDiffersFromTheMajorityIsMendedByASnapshot() throws {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        let odd = try #require(street.offices.first { $0.id != leader.id })
-        write(street, leader, 5)
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        let odd = try #require(cluster.nodes.first { $0.id != leader.id })
+        write(cluster, leader, 5)
         spoil(odd)
-        write(street, leader, 12)
+        write(cluster, leader, 12)
         #expect(odd.store.health == .suspect)
         #expect(leader.store.alarms.map(\.member) == [odd.id])
         #expect(leader.store.alarms.map(\.kind) == [.corrupt])
-        let asked = odd.ask(.range, RangeRequest(key: [107], serializable: true).encoded)
+        let asked = odd.sendRequest(.range, RangeRequest(key: [107], serializable: true).encoded)
         #expect(try odd.code(asked) == .noLeader)
-        write(street, leader, 3)
-        pass(street, seconds: 8)
+        write(cluster, leader, 3)
+        pass(cluster, seconds: 8)
         #expect(odd.store.health == .sound)
         #expect(odd.store.digest == leader.store.digest)
         #expect(odd.store.appliedIndex == leader.store.appliedIndex)
-        #expect(street.offices.allSatisfy { $0.store.alarms.isEmpty })
+        #expect(cluster.nodes.allSatisfy { $0.store.alarms.isEmpty })
         #expect(try odd.get("k11") == "v11")
     }
 
     @Test func aLeaderThatDiffersHandsOverAndIsMended() throws {
-        let street = Street(3, settings: settings)
-        let odd = street.elect()
-        write(street, odd, 5)
+        let cluster = TestCluster(3, settings: settings)
+        let odd = cluster.elect()
+        write(cluster, odd, 5)
         spoil(odd)
-        write(street, odd, 12)
-        let leader = street.elect()
+        write(cluster, odd, 12)
+        let leader = cluster.elect()
         #expect(leader.id != odd.id && odd.store.health == .suspect)
-        pass(street, seconds: 10)
+        pass(cluster, seconds: 10)
         #expect(odd.store.health == .sound && odd.store.digest == leader.store.digest)
         #expect(leader.store.alarms.isEmpty)
     }
 
     @Test func withoutAMajorityNobodyIsTrustedToMendAnother() throws {
-        let street = Street(2, settings: settings)
-        let leader = street.elect()
-        write(street, leader, 5)
-        spoil(street.offices[1])
-        write(street, leader, 12)
-        pass(street, seconds: 12)
+        let cluster = TestCluster(2, settings: settings)
+        let leader = cluster.elect()
+        write(cluster, leader, 5)
+        spoil(cluster.nodes[1])
+        write(cluster, leader, 12)
+        pass(cluster, seconds: 12)
         #expect(leader.store.alarms.map(\.member) == [0])
-        #expect(street.offices.allSatisfy { $0.store.health == .sound })
+        #expect(cluster.nodes.allSatisfy { $0.store.health == .sound })
     }
 
     @Test func silenceForLongIsAnAlarmAndGoesWithTheSilence() throws {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        let away = try #require(street.offices.first { $0.id != leader.id })
-        street.cutOff = [away.id]
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        let away = try #require(cluster.nodes.first { $0.id != leader.id })
+        cluster.partitioned = [away.id]
         for _ in 0..<64 {
-            write(street, leader, 1)
-            for _ in 0..<50 { street.pass(200) }
+            write(cluster, leader, 1)
+            for _ in 0..<50 { cluster.advance(200) }
         }
         #expect(leader.store.alarms.map(\.kind) == [.digestUnchecked])
         #expect(leader.store.alarms.map(\.member) == [away.id])
-        street.cutOff = []
-        pass(street, seconds: 2)
-        write(street, leader, 11)
-        pass(street, seconds: 12)
+        cluster.partitioned = []
+        pass(cluster, seconds: 2)
+        write(cluster, leader, 11)
+        pass(cluster, seconds: 12)
         #expect(leader.store.alarms.isEmpty)
     }
 
     @Test func aReportThatGotLostIsAskedForAgain() throws {
-        let street = Street(3, settings: settings)
-        let leader = street.elect()
-        write(street, leader, 9)
+        let cluster = TestCluster(3, settings: settings)
+        let leader = cluster.elect()
+        write(cluster, leader, 9)
         leader.put("last", "x")
         for _ in 0..<6 {
-            for office in street.offices { office.finishAll() }
-            street.deliver()
-            for office in street.offices where office.id != leader.id {
-                office.mail.removeAll { letter in
+            for node in cluster.nodes { node.finishAll() }
+            cluster.deliver()
+            for node in cluster.nodes where node.id != leader.id {
+                node.outbox.removeAll { letter in
                     let message = try? PeerMessage(decoding: letter.bytes.span)
                     if case .digestReport? = message?.body { return true }
                     return false
                 }
             }
         }
-        pass(street, seconds: 3)
+        pass(cluster, seconds: 3)
         #expect(!leader.store.digests.notes.isEmpty)
         #expect(leader.store.digests.round == nil && leader.store.alarms.isEmpty)
     }
@@ -137,19 +137,19 @@ import Wire
     /// The alarm outlives the damage for a while. Who starts again meanwhile does not doubt the state that
     /// came from the others: two of three that did could elect nobody.
     @Test func aFreshStateIsBelievedThoughTheAlarmStands() throws {
-        let street = Street(3, settings: .init(trailingLogBytes: 0))
-        let leader = street.elect()
-        let odd = try #require(street.offices.first { $0.id != leader.id })
+        let cluster = TestCluster(3, settings: .init(trailingLogBytes: 0))
+        let leader = cluster.elect()
+        let odd = try #require(cluster.nodes.first { $0.id != leader.id })
         leader.put("a", "1")
-        street.settle()
+        cluster.settle()
         odd.step(.stateDamaged("a record of the state"))
         // No further than to the moment at which it has the new state.
         for _ in 0..<2_000 where odd.store.health != .sound {
-            for office in street.offices {
-                office.pass(10)
-                office.finishAll()
+            for node in cluster.nodes {
+                node.advance(10)
+                node.finishAll()
             }
-            street.deliver()
+            cluster.deliver()
         }
         #expect(odd.store.health == .sound)
         #expect(odd.store.alarms.map(\.member) == [odd.id])
@@ -157,19 +157,19 @@ import Wire
     }
 
     @Test func aSingleMemberIsNeverDoubted() {
-        let office = Office()
-        office.lead()
-        office.store.doubt(since: 1)
-        #expect(office.store.health == .sound)
+        let node = TestMember()
+        node.becomeLeader()
+        node.store.markStateCorrupt(since: 1)
+        #expect(node.store.health == .sound)
     }
 
     /// Any digests, any silences: who is told to differ does, and a majority stands behind it.
     @Test(arguments: UInt64(1)...50) func verdictsNeedAMajority(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "verdict")
-        let voters = (1...(1 + chance.below(7))).map { MemberID($0) }
+        var generator = SeededGenerator(seed: seed, name: "verdict")
+        let voters = (1...(1 + generator.below(7))).map { MemberID($0) }
         var reports: [Digests.Report] = []
-        for member in voters + [MemberID(99)] where chance.below(4) > 0 {
-            reports.append(.init(member: member, digest: chance.below(3)))
+        for member in voters + [MemberID(99)] where generator.below(4) > 0 {
+            reports.append(.init(member: member, digest: generator.below(3)))
         }
         let verdict = DigestVerdict(reports, voters: voters)
         for report in reports {
@@ -191,80 +191,81 @@ import Wire
 
 @Suite struct DigestCallTests {
     @Test func isEqualOnMembersAtARevisionWhateverCameLater() throws {
-        let street = Street(3)
-        let leader = street.elect()
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
         for number in 0..<50 { leader.put("k\(number)", String(repeating: "x", count: 20_000)) }
-        street.settle()
-        street.pass(60)
+        cluster.settle()
+        cluster.advance(60)
         let revision = leader.store.revision.rawValue
-        let other = try #require(street.offices.first { $0.id != leader.id })
+        let other = try #require(cluster.nodes.first { $0.id != leader.id })
         leader.put("later", "y")
-        street.settle()
+        cluster.settle()
         var answers: [DigestResponse] = []
-        for office in [leader, other] {
+        for node in [leader, other] {
             let stream: UInt32 = 7_000
-            office.store.request(
-                session: SessionID(rawValue: 1), stream: stream,
+            node.store.request(
+                connection: ClientConnectionID(rawValue: 1), stream: stream,
                 method: UInt32(bitPattern: Wire::Method.digest.rawValue), deadline: nil,
-                body: DigestRequest(keys: true, revision: revision).encoded.span, at: office.now)
-            office.endTurn()
-            #expect(office.types(stream) == [] && office.store.wantsTurn)
-            office.turn()
-            answers.append(try office.last(stream))
+                body: DigestRequest(keys: true, revision: revision).encoded.span, at: node.now)
+            node.endTurn()
+            #expect(node.types(stream) == [] && node.store.wantsTurn)
+            node.turn()
+            answers.append(try node.last(stream))
         }
         #expect(answers[0].keys == 50 && answers[0].keysDigest == answers[1].keysDigest)
         #expect(answers[0].keysDigest != 0 && answers[0].revision == revision)
     }
 
     @Test func saysWhatItCannotDo() throws {
-        let office = Office()
-        office.lead()
-        var stream = office.ask(.digest, DigestRequest(keys: true, revision: 99).encoded)
-        office.turn()
-        #expect(try office.code(stream) == .futureRevision)
-        stream = office.ask(.digest, DigestRequest(keys: true, revision: -1).encoded)
-        #expect(try office.code(stream) == .invalidArgument)
+        let node = TestMember()
+        node.becomeLeader()
+        var stream = node.sendRequest(.digest, DigestRequest(keys: true, revision: 99).encoded)
+        node.turn()
+        #expect(try node.code(stream) == .futureRevision)
+        stream = node.sendRequest(.digest, DigestRequest(keys: true, revision: -1).encoded)
+        #expect(try node.code(stream) == .invalidArgument)
     }
 
     @Test func onlySoManyAtOneTime() throws {
-        let office = Office()
-        office.lead()
+        let node = TestMember()
+        node.becomeLeader()
         for _ in 0..<30 {
-            office.put(
-                "k\(office.store.revision.rawValue)", "\(String(repeating: "x", count: 60_000))")
-            office.finishAll()
+            node.put(
+                "k\(node.store.revision.rawValue)", "\(String(repeating: "x", count: 60_000))")
+            node.finishAll()
         }
         var last: UInt32 = 0
         for _ in 0...Store::Limits.digestWalks {
             last += 1
-            office.store.request(
-                session: SessionID(rawValue: 1), stream: 1000 + last, method: 129, deadline: nil,
-                body: DigestRequest(keys: true).encoded.span, at: office.now)
+            node.store.request(
+                connection: ClientConnectionID(rawValue: 1), stream: 1000 + last, method: 129,
+                deadline: nil,
+                body: DigestRequest(keys: true).encoded.span, at: node.now)
         }
-        for _ in 0..<10 { office.turn() }
-        #expect(try office.code(1000 + last) == .overloaded)
-        #expect(office.types(1001) == [.response])
+        for _ in 0..<10 { node.turn() }
+        #expect(try node.code(1000 + last) == .overloaded)
+        #expect(node.types(1001) == [.response])
     }
 }
 
 @Suite struct AlarmTests {
     @Test func areListedAndClearedByCall() throws {
-        let office = Office()
-        office.lead()
-        office.store.raise(.disk, 1, "full")
-        office.turn()
-        office.finishAll()
-        var answer: AlarmsResponse = try office.answer(.alarms, AlarmsRequest().encoded)
+        let node = TestMember()
+        node.becomeLeader()
+        node.store.raise(.disk, 1, "full")
+        node.turn()
+        node.finishAll()
+        var answer: AlarmsResponse = try node.answer(.alarms, AlarmsRequest().encoded)
         #expect(answer.alarms.map(\.words) == ["full"] && answer.alarms[0].index > 0)
-        answer = try office.answer(
+        answer = try node.answer(
             .alarms, AlarmsRequest(action: .clear, kind: .disk, member: 1).encoded)
-        #expect(answer.alarms.isEmpty && office.store.alarms.isEmpty)
-        let stream = office.ask(.alarms, AlarmsRequest(action: .clear).encoded)
-        #expect(try office.code(stream) == .invalidArgument)
+        #expect(answer.alarms.isEmpty && node.store.alarms.isEmpty)
+        let stream = node.sendRequest(.alarms, AlarmsRequest(action: .clear).encoded)
+        #expect(try node.code(stream) == .invalidArgument)
     }
 
     @Test func keepTheirAgeWhenTheirWordsChange() {
-        var store = Office().store
+        var store = TestMember().store
         store.changeAlarm(AlarmRecord.command(raise: true, .corrupt, 9, "one").span)
         let since = store.alarms[0].since
         store.mvcc.begin(clusterTime: Instant(nanoseconds: 5_000_000_000))
@@ -273,28 +274,28 @@ import Wire
     }
 
     @Test func haveLimits() {
-        let office = Office()
-        office.lead()
-        office.store.raise(.corrupt, 5, String(repeating: "w", count: 2 * Store::Limits.alarmWords))
-        office.turn()
-        office.finishAll()
-        #expect(office.store.alarms[0].words.utf8.count == Store::Limits.alarmWords)
+        let node = TestMember()
+        node.becomeLeader()
+        node.store.raise(.corrupt, 5, String(repeating: "w", count: 2 * Store::Limits.alarmWords))
+        node.turn()
+        node.finishAll()
+        #expect(node.store.alarms[0].words.utf8.count == Store::Limits.alarmWords)
         for member in 0..<UInt64(Store::Limits.alarms) {
-            office.store.changeAlarm(AlarmRecord.command(raise: true, .disk, member, "w").span)
+            node.store.changeAlarm(AlarmRecord.command(raise: true, .disk, member, "w").span)
         }
-        let count = office.store.alarms.count
-        office.store.raise(.disk, 1 << 40, "one more")
-        office.turn()
-        office.finishAll()
-        #expect(office.store.alarms.count == count)
+        let count = node.store.alarms.count
+        node.store.raise(.disk, 1 << 40, "one more")
+        node.turn()
+        node.finishAll()
+        #expect(node.store.alarms.count == count)
     }
 
     /// Bodies that no leader writes change nothing that cannot be read back.
     @Test(arguments: UInt64(1)...20) func anyCommandIsTakenWithoutHarm(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "alarm")
-        var store = Office().store
+        var generator = SeededGenerator(seed: seed, name: "alarm")
+        var store = TestMember().store
         for _ in 0..<50 {
-            let body = (0..<chance.below(40)).map { _ in UInt8(chance.below(3)) }
+            let body = (0..<generator.below(40)).map { _ in UInt8(generator.below(3)) }
             store.changeAlarm(body.span)
         }
         for alarm in store.alarms { #expect(store.alarm(alarm.kind, alarm.member) == alarm) }

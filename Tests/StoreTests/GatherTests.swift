@@ -13,42 +13,42 @@ import Wire
     private static let usual = 150...300
 
     /// A leader with many keys, all of them in the tables.
-    private func office(buffer: Int = 1 << 20, quota: UInt64 = 0) -> Office {
+    private func node(buffer: Int = 1 << 20, quota: UInt64 = 0) -> TestMember {
         var settings = Store::Settings(checkpointBytes: Self.checkpoint)
         settings.writeBuffer = buffer
         settings.quotaBytes = quota
-        let office = Office(settings: settings)
-        office.lead()
+        let node = TestMember(settings: settings)
+        node.becomeLeader()
         for first in stride(from: 0, to: Self.keys, by: 100) {
             let puts = (first..<first + 100).map {
                 Wire::Operation(operation: .put(PutRequest(key: Array(key($0).utf8), value: [1])))
             }
-            office.ask(.txn, TxnRequest(success: puts).encoded)
-            office.finishAll()
+            node.sendRequest(.txn, TxnRequest(success: puts).encoded)
+            node.finishAll()
         }
-        rest(office)
-        #expect(office.count(.current) == Self.keys)
-        return office
+        rest(node)
+        #expect(node.count(.current) == Self.keys)
+        return node
     }
 
     private func key(_ number: Int) -> String { "key \(10_000 + number % Self.keys)" }
 
-    private func rest(_ office: Office) {
+    private func rest(_ node: TestMember) {
         for _ in 0..<3 {
-            office.pass(1_000)
-            office.finishAll()
+            node.advance(1_000)
+            node.finishAll()
         }
     }
 
     /// Puts keys that are `step` apart until a checkpoint is asked for, or there were `limit`; how many.
     @discardableResult
     private func write(
-        _ office: Office, step: Int = 1_237, limit: Int = keys, value: String = "v"
+        _ node: TestMember, step: Int = 1_237, limit: Int = keys, value: String = "v"
     ) -> Int {
         var count = 0
-        while office.stateJobs.isEmpty, count < limit {
-            office.put(key(count * step), value)
-            while office.finishLogJob() {}
+        while node.stateJobs.isEmpty, count < limit {
+            node.put(key(count * step), value)
+            while node.finishLogJob() {}
             count += 1
         }
         return count
@@ -56,88 +56,88 @@ import Wire
 
     @Test func untilTheyAreAShareOfTheKeys() {
         let share = Self.keys / MVCC::Limits.keysPerWrite
-        #expect((share...share + Self.usual.upperBound).contains(write(office())))
+        #expect((share...share + Self.usual.upperBound).contains(write(node())))
     }
 
     @Test func notThoseThatLieSideBySide() {
-        #expect(Self.usual.contains(write(office(), step: 1)))
+        #expect(Self.usual.contains(write(node(), step: 1)))
     }
 
     @Test func notThoseThatFillPagesByThemselves() {
         let value = String(repeating: "v", count: MVCC::Limits.smallWrite)
-        #expect(write(office(), value: value) <= Self.checkpoint / value.count + 1)
+        #expect(write(node(), value: value) <= Self.checkpoint / value.count + 1)
     }
 
     @Test(arguments: [0, 3 * checkpoint + 2_000]) func noMoreThanTheBufferHolds(_ buffer: Int) {
-        let office = office(buffer: buffer)
-        write(office)
+        let node = node(buffer: buffer)
+        write(node)
         let most = max(buffer, Self.checkpoint)
-        #expect((most - 3_000...most + 3_000).contains(office.store.mvcc.frozenBytes))
+        #expect((most - 3_000...most + 3_000).contains(node.store.mvcc.frozenBytes))
     }
 
     @Test func notNearTheQuota() {
-        let office = office(quota: 1 << 30)
-        office.store.process.stateBytes = 1 << 30 - Int64(3 * Self.checkpoint)
-        #expect(Self.usual.contains(write(office)))
+        let node = node(quota: 1 << 30)
+        node.store.process.stateBytes = 1 << 30 - Int64(3 * Self.checkpoint)
+        #expect(Self.usual.contains(write(node)))
     }
 
     @Test(arguments: [false, true]) func onlyWithRoomForAllPagesTwice(_ hasRoom: Bool) {
-        let office = office()
-        office.store.process.stateBytes = 1 << 30
-        office.store.process.fileBytes = 1 << 30
-        office.store.process.freeBytes = hasRoom ? 2 << 30 : 1 << 30
-        #expect(Self.usual.contains(write(office)) != hasRoom)
+        let node = node()
+        node.store.process.stateBytes = 1 << 30
+        node.store.process.fileBytes = 1 << 30
+        node.store.process.freeBytes = hasRoom ? 2 << 30 : 1 << 30
+        #expect(Self.usual.contains(write(node)) != hasRoom)
     }
 
     @Test func notForLongThoughMoreTrickleIn() {
-        let office = office()
-        let began = office.store.checkpointing.began
-        #expect(write(office, limit: 400) == 400)
-        while office.stateJobs.isEmpty {
-            office.pass(500)
-            write(office, limit: 1)
+        let node = node()
+        let began = node.store.checkpointing.began
+        #expect(write(node, limit: 400) == 400)
+        while node.stateJobs.isEmpty {
+            node.advance(500)
+            write(node, limit: 1)
         }
-        let waited = office.now.since(began)
+        let waited = node.now.since(began)
         #expect(waited >= Store::Limits.gatherTime && waited <= .seconds(31))
     }
 
     @Test func notWhenNoMoreCome() {
-        let office = office()
-        #expect(write(office, limit: 400) == 400)
-        rest(office)
-        #expect(office.store.mvcc.overlayBytes == 0)
+        let node = node()
+        #expect(write(node, limit: 400) == 400)
+        rest(node)
+        #expect(node.store.mvcc.overlayBytes == 0)
     }
 
     /// What was compacted leaves with the checkpoint that comes anyway.
     @Test func compactionDoesNotCutItShort() {
-        let office = office()
-        write(office, limit: 400)
-        office.ask(.compact, CompactRequest(revision: office.store.revision.rawValue).encoded)
-        office.finishAll()
-        office.pass(300)
-        #expect(office.stateJobs.isEmpty && office.store.mvcc.awaitsRemoval)
+        let node = node()
+        write(node, limit: 400)
+        node.sendRequest(.compact, CompactRequest(revision: node.store.revision.rawValue).encoded)
+        node.finishAll()
+        node.advance(300)
+        #expect(node.stateJobs.isEmpty && node.store.mvcc.awaitsRemoval)
         // Each takes a bounded part.
-        for _ in 0..<2 { rest(office) }
-        #expect(!office.store.mvcc.awaitsRemoval)
+        for _ in 0..<2 { rest(node) }
+        #expect(!node.store.mvcc.awaitsRemoval)
     }
 
     /// Else no writes would get far enough to be gathered again.
     @Test func asManyMayComeWhileTheyAreWritten() {
-        let office = office()
-        office.isStateSlow = true
-        let count = write(office)
+        let node = node()
+        node.isStateSlow = true
+        let count = write(node)
         let streams = (0..<count * 9 / 10).map { number in
-            defer { while office.finishLogJob() {} }
-            return office.put(key(number), "w")
+            defer { while node.finishLogJob() {} }
+            return node.put(key(number), "w")
         }
-        #expect(office.store.checkpointing.speed > 0 && office.store.writesDue == .zero)
-        #expect(office.types(streams[streams.count - 1]) == [.response])
+        #expect(node.store.checkpointing.speed > 0 && node.store.writesDue == .zero)
+        #expect(node.types(streams[streams.count - 1]) == [.response])
     }
 
     @Test func aRecordingKnowsTheBuffer() throws {
         var settings = Store::Settings()
         settings.writeBuffer = 1 << 30
-        let recording = try Recording(Office(settings: settings).store.recording)
+        let recording = try Recording(TestMember(settings: settings).store.recording)
         #expect(recording.head.settings == settings)
     }
 }

@@ -7,34 +7,35 @@ import Wire
 
 /// Who follows the members, at any of them.
 @Suite struct MemberWatchTests {
-    private func follow(_ office: Office, session: UInt64 = 1) -> UInt32 {
-        office.ask(.memberWatch, MemberWatchRequest().encoded, session: session)
+    private func follow(_ node: TestMember, session: UInt64 = 1) -> UInt32 {
+        node.sendRequest(.memberWatch, MemberWatchRequest().encoded, session: session)
     }
 
-    private func lists(_ office: Office, _ stream: UInt32) throws -> [MemberListResponse] {
-        try office.frames(stream).filter { $0.type == .stream }.map {
+    private func lists(_ node: TestMember, _ stream: UInt32) throws -> [MemberListResponse] {
+        try node.frames(stream).filter { $0.type == .stream }.map {
             try MemberListResponse(decoding: $0.body.span)
         }
     }
 
     @Test func everyChangeIsToldByEveryMember() throws {
-        let street = Street(3)
-        let leader = street.settled()
-        let follower = street.others(than: leader)[0]
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let follower = cluster.others(than: leader)[0]
         let streams = [leader, follower].map { ($0, follow($0)) }
-        for (office, stream) in streams {
-            let first = try #require(try lists(office, stream).last)
+        for (node, stream) in streams {
+            let first = try #require(try lists(node, stream).last)
             #expect(first.members.map(\.name) == ["m1", "m2", "m3"])
             #expect(first.leaderID == leader.id && first.appliedIndex > 0)
         }
         _ = leader.add(4)
-        street.build(4, of: [1, 2, 3])
-        #expect(street.wait { leader.voters == [1, 2, 3, 4] })
+        cluster.addMember(4, of: [1, 2, 3])
+        #expect(cluster.wait { leader.voters == [1, 2, 3, 4] })
         let update = MemberUpdateRequest(id: 4, peerAddress: "q4").encoded
-        #expect(street.wait { leader.types(leader.ask(.memberUpdate, update)).last != .error })
-        street.pass(50)
-        for (office, stream) in streams {
-            let all = try lists(office, stream)
+        #expect(
+            cluster.wait { leader.types(leader.sendRequest(.memberUpdate, update)).last != .error })
+        cluster.advance(50)
+        for (node, stream) in streams {
+            let all = try lists(node, stream)
             let fourth = all.compactMap { list in list.members.first { $0.id == 4 } }
             #expect(fourth.first?.learner == true && fourth.last?.learner == false)
             #expect(fourth.last?.peerAddress == "q4")
@@ -44,53 +45,53 @@ import Wire
     }
 
     @Test func anotherLeaderIsTold() throws {
-        let street = Street(3)
-        let old = street.settled()
-        let watched = street.others(than: old)[0]
+        let cluster = TestCluster(3)
+        let old = cluster.settled()
+        let watched = cluster.others(than: old)[0]
         let stream = follow(watched)
-        _ = old.ask(.moveLeader, MoveLeaderRequest().encoded)
-        #expect(street.wait { old.store.role != .leader && street.elect().id != old.id })
-        let new = street.elect()
-        #expect(street.wait { (try? lists(watched, stream).last?.leaderID) == new.id })
+        _ = old.sendRequest(.moveLeader, MoveLeaderRequest().encoded)
+        #expect(cluster.wait { old.store.role != .leader && cluster.elect().id != old.id })
+        let new = cluster.elect()
+        #expect(cluster.wait { (try? lists(watched, stream).last?.leaderID) == new.id })
         let terms = try lists(watched, stream).map { $0.header?.raftTerm ?? 0 }
         #expect(terms.count == 2 && terms[0] < terms[1])
     }
 
     /// Nothing is told of what nobody decided, and who waits for long is sent to others.
     @Test func whoIsCutOffSendsItsCallersAway() throws {
-        let street = Street(3)
-        let leader = street.settled()
-        let alone = street.others(than: leader)[0]
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let alone = cluster.others(than: leader)[0]
         let stream = follow(alone)
         let before = try lists(alone, stream).count
-        street.cutOff = [alone.id]
-        for _ in 0..<100 { street.pass(50) }
+        cluster.partitioned = [alone.id]
+        for _ in 0..<100 { cluster.advance(50) }
         #expect(alone.types(stream).last == .stream)
-        #expect(street.wait { alone.types(stream).last == .error })
+        #expect(cluster.wait { alone.types(stream).last == .error })
         #expect(try alone.code(stream) == .noLeader)
         #expect(try lists(alone, stream).count == before)
         #expect(alone.store.memberWatches.open.isEmpty)
     }
 
     @Test func whoTakesNothingHearsTheNewestLater() throws {
-        let office = Office()
-        office.lead()
-        office.open(2, streamCredit: 200, connectionCredit: 1 << 20)
-        let stream = follow(office, session: 2)
-        #expect(try lists(office, stream).count == 1)
+        let node = TestMember()
+        node.becomeLeader()
+        node.open(2, streamCredit: 200, connectionCredit: 1 << 20)
+        let stream = follow(node, session: 2)
+        #expect(try lists(node, stream).count == 1)
         for name in ["one", "two", "three"] {
             let update = MemberUpdateRequest(id: 1, name: name).encoded
-            let _: MemberListResponse = try office.answer(.memberUpdate, update)
+            let _: MemberListResponse = try node.answer(.memberUpdate, update)
         }
-        let early = try lists(office, stream).count
+        let early = try lists(node, stream).count
         #expect(early < 4)
-        office.credit(stream, 1_000, session: 2)
-        #expect(try lists(office, stream).last?.members.map(\.name) == ["three"])
-        office.step(.cancelled(SessionID(rawValue: 2), stream: stream))
-        #expect(try office.code(stream) == .cancelled)
-        let again = follow(office, session: 2)
-        #expect(try lists(office, again).count == 1)
-        office.step(.closed(SessionID(rawValue: 2)))
-        #expect(office.store.memberWatches.open.isEmpty)
+        node.credit(stream, 1_000, session: 2)
+        #expect(try lists(node, stream).last?.members.map(\.name) == ["three"])
+        node.step(.cancelled(ClientConnectionID(rawValue: 2), stream: stream))
+        #expect(try node.code(stream) == .cancelled)
+        let again = follow(node, session: 2)
+        #expect(try lists(node, again).count == 1)
+        node.step(.closed(ClientConnectionID(rawValue: 2)))
+        #expect(node.store.memberWatches.open.isEmpty)
     }
 }

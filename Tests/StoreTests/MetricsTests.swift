@@ -59,20 +59,20 @@ import Wire
 }
 
 @Suite struct MetricsTests {
-    static func lines(_ office: Office) throws -> Set<Substring> {
-        let response: MetricsResponse = try office.answer(.metrics, MetricsRequest().encoded)
+    static func lines(_ node: TestMember) throws -> Set<Substring> {
+        let response: MetricsResponse = try node.answer(.metrics, MetricsRequest().encoded)
         return Set(String(decoding: response.text, as: UTF8.self).split(separator: "\n"))
     }
 
     @Test func tellsWhatEtcdsUsersKnow() throws {
-        let office = Office()
-        office.lead()
-        for number in 0..<3 { office.put("k\(number)", "v") }
-        office.finishAll()
-        _ = try office.get("k0", serializable: false)
-        office.ask(.deleteRange, DeleteRangeRequest(key: [99]).encoded)
-        office.finishAll()
-        let lines = try MetricsTests.lines(office)
+        let node = TestMember()
+        node.becomeLeader()
+        for number in 0..<3 { node.put("k\(number)", "v") }
+        node.finishAll()
+        _ = try node.get("k0", serializable: false)
+        node.sendRequest(.deleteRange, DeleteRangeRequest(key: [99]).encoded)
+        node.finishAll()
+        let lines = try MetricsTests.lines(node)
         for line in [
             "etcd_server_has_leader 1", "etcd_server_is_leader 1",
             "etcd_server_leader_changes_seen_total 1", "etcd_server_proposals_pending 0",
@@ -89,9 +89,9 @@ import Wire
 
     /// The names of facts that dashboards are made with, each with help and type.
     @Test func everyFamilyIsDescribedOnce() throws {
-        let office = Office()
-        office.lead()
-        let response: MetricsResponse = try office.answer(.metrics, MetricsRequest().encoded)
+        let node = TestMember()
+        node.becomeLeader()
+        let response: MetricsResponse = try node.answer(.metrics, MetricsRequest().encoded)
         let lines = String(decoding: response.text, as: UTF8.self).split(separator: "\n")
         let types = lines.filter { $0.hasPrefix("# TYPE ") }
             .map { $0.split(separator: " ")[2] }
@@ -119,13 +119,13 @@ import Wire
     }
 
     @Test func refusalsAreCountedByMethodAndOutcome() throws {
-        let office = Office()
-        office.lead()
-        office.put("", "v")
-        office.put("", "v")
-        office.ask(.leaseRevoke, LeaseRevokeRequest(id: 9).encoded)
-        office.finishAll()
-        let lines = try MetricsTests.lines(office)
+        let node = TestMember()
+        node.becomeLeader()
+        node.put("", "v")
+        node.put("", "v")
+        node.sendRequest(.leaseRevoke, LeaseRevokeRequest(id: 9).encoded)
+        node.finishAll()
+        let lines = try MetricsTests.lines(node)
         #expect(
             lines.contains("martlet_store_requests_total{method=\"put\",outcome=\"key_empty\"} 2"))
         #expect(
@@ -136,24 +136,24 @@ import Wire
 
     /// A watch without credit is a cursor until it has caught up.
     @Test func watchesThatAreBehindAreCounted() throws {
-        let office = Office()
-        office.lead()
-        office.open(2, streamCredit: 60)
-        let watch = office.ask(.watch, WatchRequest(key: [97]).encoded, session: 2)
-        #expect(office.store.watches.cursorCount == 0)
-        for _ in 0..<5 { office.put("a", "0123456789") }
-        office.finishAll()
-        #expect(try MetricsTests.lines(office).contains("martlet_store_watch_cursors 1"))
-        office.credit(watch, 10_000, session: 2)
-        #expect(office.store.watches.cursorCount == 0)
-        office.step(.closed(SessionID(rawValue: 2)))
-        #expect(office.store.watches.liveCount == 0)
+        let node = TestMember()
+        node.becomeLeader()
+        node.open(2, streamCredit: 60)
+        let watch = node.sendRequest(.watch, WatchRequest(key: [97]).encoded, session: 2)
+        #expect(node.store.watches.cursorCount == 0)
+        for _ in 0..<5 { node.put("a", "0123456789") }
+        node.finishAll()
+        #expect(try MetricsTests.lines(node).contains("martlet_store_watch_cursors 1"))
+        node.credit(watch, 10_000, session: 2)
+        #expect(node.store.watches.cursorCount == 0)
+        node.step(.closed(ClientConnectionID(rawValue: 2)))
+        #expect(node.store.watches.liveCount == 0)
     }
 
     @Test func methodsOfANewerProtocolShareAName() {
         var metrics = Metrics()
         metrics.left(.response, 70_000, 1)
-        metrics.refused(.max, .unknownMethod)
+        metrics.countError(.max, .unknownMethod)
         #expect(metrics.answered[0] == 1)
         #expect(Metrics.name(of: 0) == "unknown")
         #expect(Metrics.name(of: 255) == "unknown")
@@ -170,13 +170,13 @@ import Wire
     /// A put that waits 20 ms for the disk: all of it is sync, and replication, as one member is a
     /// majority, ends with it.
     @Test func oneMemberWaitsForItsDisk() {
-        let office = Office()
-        office.lead()
-        let before = office.store.metrics
-        office.put("a", "1")
-        office.pass(20)
-        office.finishAll()
-        let metrics = office.store.metrics
+        let node = TestMember()
+        node.becomeLeader()
+        let before = node.store.metrics
+        node.put("a", "1")
+        node.advance(20)
+        node.finishAll()
+        let metrics = node.store.metrics
         #expect(metrics.sync.count == before.sync.count + 1)
         #expect(metrics.sync.sum - before.sync.sum == 20_000_000)
         #expect(metrics.replicate.sum - before.replicate.sum == 20_000_000)
@@ -187,38 +187,38 @@ import Wire
 
     /// Behind another group on its way to the disk: that wait is the queue's.
     @Test func theSecondGroupQueues() {
-        let office = Office()
-        office.lead()
-        let before = office.store.metrics
-        office.put("a", "1")
-        office.put("b", "2")
-        office.pass(7)
-        office.finishLogJob()
-        office.pass(5)
-        office.finishAll()
-        let metrics = office.store.metrics
+        let node = TestMember()
+        node.becomeLeader()
+        let before = node.store.metrics
+        node.put("a", "1")
+        node.put("b", "2")
+        node.advance(7)
+        node.finishLogJob()
+        node.advance(5)
+        node.finishAll()
+        let metrics = node.store.metrics
         #expect(metrics.queue.count == before.queue.count + 2)
         #expect(metrics.queue.sum - before.queue.sum == 7_000_000)
         #expect(metrics.sync.sum - before.sync.sum == 12_000_000)
     }
 
     @Test func withoutALeaderItQueues() {
-        let office = Office()
-        office.put("a", "1")
-        office.lead()
-        #expect(office.store.metrics.queue.sum >= 100_000_000)
+        let node = TestMember()
+        node.put("a", "1")
+        node.becomeLeader()
+        #expect(node.store.metrics.queue.sum >= 100_000_000)
     }
 
     @Test func roundTripsOfHeartbeats() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        for _ in 0..<10 { street.pass(50) }
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        for _ in 0..<10 { cluster.advance(50) }
         let metrics = leader.store.metrics
         #expect(metrics.peers.map(\.id.rawValue) == [1, 2, 3].filter { $0 != leader.id })
         #expect(metrics.peers.allSatisfy { $0.roundTrip.count > 0 && $0.sent > 0 })
         #expect(metrics.unansweredHeartbeats == 0)
-        street.cutOff = [leader.id % 3 + 1]
-        for _ in 0..<4 { street.pass(50) }
+        cluster.partitioned = [leader.id % 3 + 1]
+        for _ in 0..<4 { cluster.advance(50) }
         #expect(leader.store.metrics.unansweredHeartbeats > 0)
     }
 
@@ -245,23 +245,23 @@ import Wire
 
 @Suite struct HealthTests {
     @Test func aMajorityConfirmsAProbe() {
-        let office = Office()
-        office.lead()
-        office.store.probe(stream: 5, deadline: office.now + .seconds(2), at: office.now)
-        office.turn()
-        let answers = office.frames.filter { $0.session == SessionID.probe.rawValue }
+        let node = TestMember()
+        node.becomeLeader()
+        node.store.probe(stream: 5, deadline: node.now + .seconds(2), at: node.now)
+        node.turn()
+        let answers = node.frames.filter { $0.session == ClientConnectionID.probe.rawValue }
         #expect(answers.map(\.type) == [.response])
         #expect(answers.map(\.stream) == [5])
-        #expect(office.store.leaderCheck.fault == nil)
+        #expect(node.store.leaderCheck.fault == nil)
     }
 
     @Test func withoutALeaderAProbeFailsInTime() {
-        let office = Office()
-        office.store.probe(stream: 1, deadline: office.now + .milliseconds(1), at: office.now)
-        office.turn()
-        office.pass(2)
-        let answers = office.frames.filter { $0.session == SessionID.probe.rawValue }
+        let node = TestMember()
+        node.store.probe(stream: 1, deadline: node.now + .milliseconds(1), at: node.now)
+        node.turn()
+        node.advance(2)
+        let answers = node.frames.filter { $0.session == ClientConnectionID.probe.rawValue }
         #expect(answers.map(\.type) == [.error])
-        #expect(office.store.leaderCheck.fault != nil)
+        #expect(node.store.leaderCheck.fault != nil)
     }
 }

@@ -11,85 +11,85 @@ import Wire
     }
 
     /// Puts these keys with values of so many bytes.
-    private func fill(_ office: Office, _ numbers: Range<Int>, size: Int = 10) {
+    private func fill(_ node: TestMember, _ numbers: Range<Int>, size: Int = 10) {
         for number in numbers {
             let value = [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: size)
-            office.ask(.put, PutRequest(key: key(number), value: value).encoded)
-            if number % 64 == 0 { office.finishAll() }
+            node.sendRequest(.put, PutRequest(key: key(number), value: value).encoded)
+            if number % 64 == 0 { node.finishAll() }
         }
-        office.finishAll()
+        node.finishAll()
     }
 
     /// All pairs that a chunked answer brings, and its end.
     private func chunks(
-        _ office: Office, _ request: RangeRequest
+        _ node: TestMember, _ request: RangeRequest
     ) throws -> (pairs: [KeyValue], end: RangeResponse) {
         var request = request
         request.chunked = true
-        let stream = office.ask(.range, request.encoded)
-        office.finishAll()
+        let stream = node.sendRequest(.range, request.encoded)
+        node.finishAll()
         var paid = 0
-        while paid < office.frames(stream).count {
-            let frame = office.frames(stream)[paid]
+        while paid < node.frames(stream).count {
+            let frame = node.frames(stream)[paid]
             paid += 1
             guard frame.type == .stream else { break }
-            office.credit(0, frame.body.count)
-            office.credit(stream, frame.body.count)
+            node.credit(0, frame.body.count)
+            node.credit(stream, frame.body.count)
         }
-        let frames = office.frames(stream)
+        let frames = node.frames(stream)
         #expect(frames.last?.type == .response)
         let parts = try frames.dropLast().map { try RangeResponse(decoding: $0.body.span) }
-        return (parts.flatMap(\.kvs), try office.last(stream))
+        return (parts.flatMap(\.kvs), try node.last(stream))
     }
 
     private var all: RangeRequest { RangeRequest(key: [107], rangeEnd: [108]) }
 
     /// Whatever is written between them, and whenever the state is put on the disk.
     @Test func answersAreThoseOfReadingAnew() throws {
-        let office = Office(settings: .init(checkpointBytes: 40_000, trailingLogBytes: 0))
-        office.lead()
-        fill(office, 0..<1_200)
-        var chance = Chance(seed: 9, name: "ranges")
+        let node = TestMember(settings: .init(checkpointBytes: 40_000, trailingLogBytes: 0))
+        node.becomeLeader()
+        fill(node, 0..<1_200)
+        var generator = SeededGenerator(seed: 9, name: "ranges")
         var cached = 0
         for round in 0..<300 {
-            let places = (Int(chance.below(1_300)), Int(chance.below(1_300)))
+            let places = (Int(generator.below(1_300)), Int(generator.below(1_300)))
             let ends = [key(places.0), key(places.1)]
-            let isBounded = chance.below(2) == 0 && places.0 < places.1
+            let isBounded = generator.below(2) == 0 && places.0 < places.1
             var request = RangeRequest(key: ends[0], rangeEnd: isBounded ? ends[1] : [0])
-            if chance.below(2) == 0 { request.limit = Int64(chance.below(900)) }
+            if generator.below(2) == 0 { request.limit = Int64(generator.below(900)) }
             var anew = request
             // Whoever counts bytes is answered by reading.
             anew.limitBytes = 1 << 30
-            let told: RangeResponse = try office.answer(.range, request.encoded)
-            let expected: RangeResponse = try office.answer(.range, anew.encoded)
+            let told: RangeResponse = try node.answer(.range, request.encoded)
+            let expected: RangeResponse = try node.answer(.range, anew.encoded)
             #expect(told == expected, "round \(round)")
-            let (pairs, end) = try chunks(office, request)
+            let (pairs, end) = try chunks(node, request)
             #expect(pairs == expected.kvs && end.count == expected.count, "round \(round)")
             #expect(end.more == expected.more)
-            cached += office.store.rangeCache.byteCount > 0 ? 1 : 0
-            guard chance.below(3) == 0 else { continue }
-            if chance.below(4) == 0 {
+            cached += node.store.rangeCache.byteCount > 0 ? 1 : 0
+            guard generator.below(3) == 0 else { continue }
+            if generator.below(4) == 0 {
                 let range = DeleteRangeRequest(key: ends[0], rangeEnd: isBounded ? ends[1] : [])
-                office.ask(.deleteRange, range.encoded)
+                node.sendRequest(.deleteRange, range.encoded)
             }
-            let first = Int(chance.below(1_200))
-            fill(office, first..<first + Int(chance.below(40)), size: Int(chance.below(60)))
+            let first = Int(generator.below(1_200))
+            fill(node, first..<first + Int(generator.below(40)), size: Int(generator.below(60)))
         }
-        #expect(cached > 150 && office.checkpoints > 5)
+        #expect(cached > 150 && node.checkpoints > 5)
     }
 
     /// Whoever asks on from the last key gets all of them, however much of it is kept.
     @Test func longAnswersAreCut() throws {
-        let office = Office()
-        office.lead()
-        fill(office, 0..<1_200, size: 3_000)
+        let node = TestMember()
+        node.becomeLeader()
+        fill(node, 0..<1_200, size: 3_000)
         for round in 0..<8 {
             var request = all
             request.key = key(round * 7)
             var keys: [[UInt8]] = []
             var answers = 0
             while true {
-                let answer: RangeResponse = try office.answer(.range, request.encoded)
+                let answer: RangeResponse = try node.answer(.range, request.encoded)
                 #expect(answer.encoded.count < Store::Limits.answer + 4_000)
                 keys += answer.kvs.map(\.key)
                 answers += 1
@@ -100,24 +100,24 @@ import Wire
             }
             #expect(keys == (round * 7..<1_200).map(key) && answers == 3)
         }
-        #expect(office.store.rangeCache.byteCount > 2_000_000)
+        #expect(node.store.rangeCache.byteCount > 2_000_000)
     }
 
     /// A part that goes out after others were written is as all of it was when it was asked for.
     @Test func chunksAreOfOneRevision() throws {
-        let office = Office()
-        office.lead()
-        fill(office, 0..<300, size: 100)
-        for _ in 0..<3 { _ = try office.answer(.range, all.encoded, as: RangeResponse.self) }
-        #expect(office.store.rangeCache.byteCount > 0)
-        office.open(2, streamCredit: 5_000, connectionCredit: 1 << 20)
+        let node = TestMember()
+        node.becomeLeader()
+        fill(node, 0..<300, size: 100)
+        for _ in 0..<3 { _ = try node.answer(.range, all.encoded, as: RangeResponse.self) }
+        #expect(node.store.rangeCache.byteCount > 0)
+        node.open(2, streamCredit: 5_000, connectionCredit: 1 << 20)
         var request = all
         request.chunked = true
-        let stream = office.ask(.range, request.encoded, session: 2)
-        fill(office, 0..<300, size: 7)
-        let _: RangeResponse = try office.answer(.range, all.encoded)
-        for _ in 0..<20 { office.credit(stream, 5_000, session: 2) }
-        let parts = try office.frames(stream).dropLast().map {
+        let stream = node.sendRequest(.range, request.encoded, session: 2)
+        fill(node, 0..<300, size: 7)
+        let _: RangeResponse = try node.answer(.range, all.encoded)
+        for _ in 0..<20 { node.credit(stream, 5_000, session: 2) }
+        let parts = try node.frames(stream).dropLast().map {
             try RangeResponse(decoding: $0.body.span)
         }
         let pairs = parts.flatMap(\.kvs)
@@ -126,17 +126,17 @@ import Wire
     }
 
     @Test func anEarlierRevisionHasWhatIsGoneFromTheKept() throws {
-        let office = Office()
-        office.lead()
-        fill(office, 0..<20)
-        let before: RangeResponse = try office.answer(.range, all.encoded)
-        office.ask(.deleteRange, DeleteRangeRequest(key: key(5), rangeEnd: key(20)).encoded)
-        office.finishAll()
-        for _ in 0..<3 { _ = try office.answer(.range, all.encoded, as: RangeResponse.self) }
-        #expect(office.store.rangeCache.pages.map(\.pairs?.count) == [5])
+        let node = TestMember()
+        node.becomeLeader()
+        fill(node, 0..<20)
+        let before: RangeResponse = try node.answer(.range, all.encoded)
+        node.sendRequest(.deleteRange, DeleteRangeRequest(key: key(5), rangeEnd: key(20)).encoded)
+        node.finishAll()
+        for _ in 0..<3 { _ = try node.answer(.range, all.encoded, as: RangeResponse.self) }
+        #expect(node.store.rangeCache.pages.map(\.pairs?.count) == [5])
         var request = all
         request.revision = try #require(before.kvs.last).modRevision
-        #expect(try chunks(office, request).pairs == before.kvs)
+        #expect(try chunks(node, request).pairs == before.kvs)
     }
 
     private func pairs(_ size: Int) -> RangeCache.Pairs {

@@ -75,86 +75,86 @@ import Wire
     private static let wide = Int64(1) << 40
 
     /// Shells measured their disks.
-    private func measure(_ office: Office, free: Int64 = wide, state: Int64 = 1 << 30) {
-        office.store.process.stateBytes = state
-        office.store.process.fileBytes = state
-        office.store.process.freeBytes = free
+    private func measure(_ node: TestMember, free: Int64 = wide, state: Int64 = 1 << 30) {
+        node.store.process.stateBytes = state
+        node.store.process.fileBytes = state
+        node.store.process.freeBytes = free
     }
 
     /// Asks anywhere and waits until it is answered.
     private func call(
-        _ street: Street, _ office: Office, _ method: Wire::Method, _ body: [UInt8]
+        _ cluster: TestCluster, _ node: TestMember, _ method: Wire::Method, _ body: [UInt8]
     ) -> UInt32 {
-        let stream = office.ask(method, body)
-        _ = street.wait { !office.frames(stream).isEmpty }
+        let stream = node.sendRequest(method, body)
+        _ = cluster.wait { !node.frames(stream).isEmpty }
         return stream
     }
 
     private func put(
-        _ street: Street, _ office: Office, _ key: String, _ value: String
+        _ cluster: TestCluster, _ node: TestMember, _ key: String, _ value: String
     ) -> UInt32 {
         let request = PutRequest(key: Array(key.utf8), value: Array(value.utf8))
-        return call(street, office, .put, request.encoded)
+        return call(cluster, node, .put, request.encoded)
     }
 
-    private func told(_ office: Office, _ stream: UInt32) throws -> [WatchResponse] {
-        try office.frames(stream).filter { $0.type == .stream }.map {
+    private func told(_ node: TestMember, _ stream: UInt32) throws -> [WatchResponse] {
+        try node.frames(stream).filter { $0.type == .stream }.map {
             try WatchResponse(decoding: $0.body.span)
         }
     }
 
-    private func revisions(_ office: Office, _ stream: UInt32) throws -> [Int64] {
-        try told(office, stream).flatMap(\.events).map { $0.kv?.modRevision ?? 0 }
+    private func revisions(_ node: TestMember, _ stream: UInt32) throws -> [Int64] {
+        try told(node, stream).flatMap(\.events).map { $0.kv?.modRevision ?? 0 }
     }
 
-    private func isOfOneMind(_ street: Street) -> Bool {
-        street.wait { Set(street.offices.map(\.store.digest)).count == 1 }
+    private func isOfOneMind(_ cluster: TestCluster) -> Bool {
+        cluster.wait { Set(cluster.nodes.map(\.store.digest)).count == 1 }
     }
 
     // MARK: Space and start
 
     @Test func manyGibibytesAreNoAlarm() {
-        let office = Office()
-        office.lead()
-        measure(office, state: 100 << 30)
-        for _ in 0..<12 { office.pass(100) }
-        let put = office.put("a", "1")
-        office.finishAll()
-        #expect(office.store.alarms.isEmpty && office.types(put) == [.response])
+        let node = TestMember()
+        node.becomeLeader()
+        measure(node, state: 100 << 30)
+        for _ in 0..<12 { node.advance(100) }
+        let put = node.put("a", "1")
+        node.finishAll()
+        #expect(node.store.alarms.isEmpty && node.types(put) == [.response])
     }
 
     @Test func aFullDiskTakesDeletionsAndReadsAndClearsByItself() throws {
-        let street = Street(3)
-        let leader = street.settled()
-        let full = street.others(than: leader)[0]
-        for number in 0..<3 { _ = put(street, leader, "k\(number)", "1") }
-        for office in street.offices { measure(office) }
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let full = cluster.others(than: leader)[0]
+        for number in 0..<3 { _ = put(cluster, leader, "k\(number)", "1") }
+        for node in cluster.nodes { measure(node) }
         measure(full, free: Int64(full.store.settings.spaceFloor) - 1)
-        #expect(street.wait { street.offices.allSatisfy { !$0.store.alarms.isEmpty } })
-        for (number, office) in street.offices.enumerated() {
-            #expect(try office.code(put(street, office, "new", "1")) == .noSpace)
+        #expect(cluster.wait { cluster.nodes.allSatisfy { !$0.store.alarms.isEmpty } })
+        for (number, node) in cluster.nodes.enumerated() {
+            #expect(try node.code(put(cluster, node, "new", "1")) == .noSpace)
             let key = Array("k\(number)".utf8)
-            let read = call(street, office, .range, RangeRequest(key: key).encoded)
-            let found: RangeResponse = try office.last(read)
+            let read = call(cluster, node, .range, RangeRequest(key: key).encoded)
+            let found: RangeResponse = try node.last(read)
             #expect(found.kvs.count == 1)
             let request = DeleteRangeRequest(key: key)
-            let deletion: DeleteRangeResponse = try office.last(
-                call(street, office, .deleteRange, request.encoded))
+            let deletion: DeleteRangeResponse = try node.last(
+                call(cluster, node, .deleteRange, request.encoded))
             #expect(deletion.deleted == 1)
         }
         let revision = leader.store.revision.rawValue
         let compact = CompactRequest(revision: Int64(revision)).encoded
-        #expect(full.types(call(street, full, .compact, compact)) == [.response])
+        #expect(full.types(call(cluster, full, .compact, compact)) == [.response])
         // Whoever asks whether it lives is told yes, and whoever asks how it is hears of the disk.
         #expect(full.store.localReadCheck.fault == nil && full.store.leaderCheck.fault == nil)
         #expect(full.store.alarmChecks(except: []).map(\.fault) == ["ALARM NOSPACE"])
         #expect(full.store.alarmChecks(except: ["NOSPACE"]).isEmpty)
         measure(full)
-        #expect(street.wait { street.offices.allSatisfy(\.store.alarms.isEmpty) })
-        for office in street.offices {
-            #expect(office.types(put(street, office, "new", "1")) == [.response])
+        #expect(cluster.wait { cluster.nodes.allSatisfy(\.store.alarms.isEmpty) })
+        for node in cluster.nodes {
+            #expect(node.types(put(cluster, node, "new", "1")) == [.response])
         }
-        #expect(isOfOneMind(street))
+        #expect(isOfOneMind(cluster))
     }
 
     /// Tables that count what is read of them.
@@ -197,65 +197,65 @@ import Wire
     // MARK: Slow disks
 
     @Test func aDiskThatStallsForAWhileMeansNoElection() throws {
-        let street = Street(3)
-        let leader = street.settled()
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
         let (term, writes) = (leader.store.term, leader.store.revision.rawValue)
-        street.stalled = [leader.id]
-        let first = put(street, leader, "a", "1")
+        cluster.stalled = [leader.id]
+        let first = put(cluster, leader, "a", "1")
         let turns = Store::Limits.stalledDisk.nanoseconds / 50_000_000
-        for _ in 2..<turns { street.pass(50) }
+        for _ in 2..<turns { cluster.advance(50) }
         #expect(leader.store.role == .leader && leader.store.term == term)
         // The others are a majority: what is durable with them is committed.
-        let others = street.others(than: leader)
+        let others = cluster.others(than: leader)
         #expect(others.allSatisfy { $0.store.revision.rawValue == writes + 1 })
-        street.stalled = []
-        #expect(street.wait { leader.types(first) == [.response] })
-        #expect(leader.store.term == term && isOfOneMind(street))
+        cluster.stalled = []
+        #expect(cluster.wait { leader.types(first) == [.response] })
+        #expect(leader.store.term == term && isOfOneMind(cluster))
     }
 
     @Test func aLeaderWhoseDiskStallsHandsTheLeadOver() throws {
-        let street = Street(3)
-        let leader = street.settled()
-        street.stalled = [leader.id]
-        let first = put(street, leader, "a", "1")
-        let others = street.others(than: leader)
-        for _ in 0..<100 { street.pass(50) }
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        cluster.stalled = [leader.id]
+        let first = put(cluster, leader, "a", "1")
+        let others = cluster.others(than: leader)
+        for _ in 0..<100 { cluster.advance(50) }
         let next = try #require(others.first { $0.store.role == .leader })
-        #expect(next.types(put(street, next, "b", "2")) == [.response])
-        street.stalled = []
-        #expect(street.wait { leader.types(first) == [.response] })
-        #expect(next.store.role == .leader && isOfOneMind(street))
+        #expect(next.types(put(cluster, next, "b", "2")) == [.response])
+        cluster.stalled = []
+        #expect(cluster.wait { leader.types(first) == [.response] })
+        #expect(next.store.role == .leader && isOfOneMind(cluster))
     }
 
     @Test func aStalledDiskOfAFollowerHoldsNobodyUp() throws {
-        let street = Street(3)
-        let leader = street.settled()
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
         let term = leader.store.term
-        let slow = street.others(than: leader)[0]
-        street.stalled = [slow.id]
+        let slow = cluster.others(than: leader)[0]
+        cluster.stalled = [slow.id]
         for number in 0..<50 {
-            #expect(leader.types(put(street, leader, "a", "\(number)")) == [.response])
+            #expect(leader.types(put(cluster, leader, "a", "\(number)")) == [.response])
         }
-        for _ in 0..<600 { street.pass(50) }
+        for _ in 0..<600 { cluster.advance(50) }
         #expect(leader.store.role == .leader && leader.store.term == term)
-        street.stalled = []
-        #expect(street.wait { slow.store.appliedIndex == leader.store.appliedIndex })
-        #expect(leader.store.term == term && isOfOneMind(street))
+        cluster.stalled = []
+        #expect(cluster.wait { slow.store.appliedIndex == leader.store.appliedIndex })
+        #expect(leader.store.term == term && isOfOneMind(cluster))
     }
 
     // MARK: Leases and clocks
 
     @Test func aStuckOldLeaderKeepsNoLease() throws {
-        let street = Street(3)
-        let old = street.settled()
-        try grant(5, ttl: 10, at: old, street)
-        street.cutOff = [old.id]
-        let stream = old.ask(.leaseKeepAlive, LeaseKeepAliveRequest(id: 5).encoded)
-        for _ in 0..<300 { street.pass(50) }
-        let new = street.elect()
+        let cluster = TestCluster(3)
+        let old = cluster.settled()
+        try grant(5, ttl: 10, at: old, cluster)
+        cluster.partitioned = [old.id]
+        let stream = old.sendRequest(.leaseKeepAlive, LeaseKeepAliveRequest(id: 5).encoded)
+        for _ in 0..<300 { cluster.advance(50) }
+        let new = cluster.elect()
         #expect(new.store.mvcc.leaseCount == 0)
-        street.cutOff = []
-        #expect(isOfOneMind(street))
+        cluster.partitioned = []
+        #expect(isOfOneMind(cluster))
         #expect(old.store.mvcc.leaseCount == 0)
         for frame in old.frames(stream) where frame.type == .response {
             let kept = try LeaseKeepAliveResponse(decoding: frame.body.span)
@@ -265,80 +265,80 @@ import Wire
 
     @Test(arguments: [UInt64(3_600_000_000_000), 0 &- 3_600_000_000_000])
     func aWallClockThatJumpsMovesNoLease(by jump: UInt64) throws {
-        let street = Street(3)
-        let leader = street.settled()
-        for office in street.offices { office.store.process.wallClock = 1_800_000_000_000_000_000 }
-        try grant(5, ttl: 10, at: leader, street)
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        for node in cluster.nodes { node.store.process.wallClock = 1_800_000_000_000_000_000 }
+        try grant(5, ttl: 10, at: leader, cluster)
         leader.store.process.wallClock &+= jump
-        for _ in 0..<170 { street.pass(50) }
-        _ = put(street, leader, "a", "1")
-        #expect(street.offices.allSatisfy { $0.store.mvcc.leaseCount == 1 })
-        for _ in 0..<40 { street.pass(50) }
-        #expect(street.offices.allSatisfy { $0.store.mvcc.leaseCount == 0 })
-        #expect(street.elect() === leader && isOfOneMind(street))
+        for _ in 0..<170 { cluster.advance(50) }
+        _ = put(cluster, leader, "a", "1")
+        #expect(cluster.nodes.allSatisfy { $0.store.mvcc.leaseCount == 1 })
+        for _ in 0..<40 { cluster.advance(50) }
+        #expect(cluster.nodes.allSatisfy { $0.store.mvcc.leaseCount == 0 })
+        #expect(cluster.elect() === leader && isOfOneMind(cluster))
     }
 
     @Test func aMemberThatSleptForAnHourUnseatsNobody() throws {
-        let street = Street(3)
-        let leader = street.settled()
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
         let term = leader.store.term
-        let sleeper = street.others(than: leader)[0]
+        let sleeper = cluster.others(than: leader)[0]
         sleeper.now = sleeper.now + .seconds(3_600)
         sleeper.step(.tick)
-        for _ in 0..<40 { street.pass(50) }
+        for _ in 0..<40 { cluster.advance(50) }
         #expect(leader.store.role == .leader && leader.store.term == term)
-        let answer = put(street, sleeper, "a", "1")
-        #expect(sleeper.types(answer) == [.response] && isOfOneMind(street))
+        let answer = put(cluster, sleeper, "a", "1")
+        #expect(sleeper.types(answer) == [.response] && isOfOneMind(cluster))
     }
 
     // MARK: Members
 
     @Test func aMemberIsAddedWhileAnotherIsDown() {
-        let street = Street(3)
-        let leader = street.settled()
-        let down = street.others(than: leader)[0]
-        street.cutOff = [down.id]
-        for _ in 0..<12 { street.pass(50) }
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let down = cluster.others(than: leader)[0]
+        cluster.partitioned = [down.id]
+        for _ in 0..<12 { cluster.advance(50) }
         _ = leader.add(4)
-        street.build(4, of: [1, 2, 3])
-        #expect(street.wait { leader.voters == [1, 2, 3, 4] })
-        street.cutOff = []
-        #expect(street.wait { down.voters == [1, 2, 3, 4] })
+        cluster.addMember(4, of: [1, 2, 3])
+        #expect(cluster.wait { leader.voters == [1, 2, 3, 4] })
+        cluster.partitioned = []
+        #expect(cluster.wait { down.voters == [1, 2, 3, 4] })
     }
 
     @Test func thereIsOneListOfMembers() throws {
-        let street = Street(3, settings: Store::Settings(checkpointBytes: 2_000))
-        let leader = street.settled()
-        let gone = street.others(than: leader)[0]
+        let cluster = TestCluster(3, settings: Store::Settings(checkpointBytes: 2_000))
+        let leader = cluster.settled()
+        let gone = cluster.others(than: leader)[0]
         _ = leader.add(4)
-        street.build(4, of: [1, 2, 3])
-        #expect(street.wait { street[4].voters.count == 4 })
-        _ = leader.ask(.memberRemove, MemberRemoveRequest(id: gone.id).encoded)
-        #expect(street.wait { !leader.everybody.contains(gone.id) })
+        cluster.addMember(4, of: [1, 2, 3])
+        #expect(cluster.wait { cluster[4].voters.count == 4 })
+        _ = leader.sendRequest(.memberRemove, MemberRemoveRequest(id: gone.id).encoded)
+        #expect(cluster.wait { !leader.memberIDs.contains(gone.id) })
         // Checkpoints are made, logs are forgotten, and still nobody remembers it.
-        for number in 0..<200 { _ = put(street, leader, "k\(number % 9)", "value \(number)") }
-        let rest = street.offices.filter { $0.id != gone.id }
-        #expect(street.wait { Set(rest.map(\.store.digest)).count == 1 })
-        for office in rest {
-            #expect(office.everybody == rest.map(\.id))
-            #expect(office.store.raft.membership.members.map(\.id.rawValue) == rest.map(\.id))
+        for number in 0..<200 { _ = put(cluster, leader, "k\(number % 9)", "value \(number)") }
+        let rest = cluster.nodes.filter { $0.id != gone.id }
+        #expect(cluster.wait { Set(rest.map(\.store.digest)).count == 1 })
+        for node in rest {
+            #expect(node.memberIDs == rest.map(\.id))
+            #expect(node.store.raft.membership.members.map(\.id.rawValue) == rest.map(\.id))
         }
     }
 
     // MARK: Reads and watches
 
     @Test func aReadOverAnElectionIsNotOfThePast() throws {
-        let street = Street(3)
-        let old = street.settled()
-        _ = put(street, old, "a", "old")
-        street.cutOff = [old.id]
-        let read = old.ask(.range, RangeRequest(key: [97]).encoded)
-        let new = street.elect()
+        let cluster = TestCluster(3)
+        let old = cluster.settled()
+        _ = put(cluster, old, "a", "old")
+        cluster.partitioned = [old.id]
+        let read = old.sendRequest(.range, RangeRequest(key: [97]).encoded)
+        let new = cluster.elect()
         #expect(new.id != old.id)
-        _ = put(street, new, "a", "new")
+        _ = put(cluster, new, "a", "new")
         #expect(old.frames(read).isEmpty)
-        street.cutOff = []
-        #expect(street.wait { !old.frames(read).isEmpty })
+        cluster.partitioned = []
+        #expect(cluster.wait { !old.frames(read).isEmpty })
         for frame in old.frames(read) where frame.type == .response {
             let answer = try RangeResponse(decoding: frame.body.span)
             #expect(answer.kvs.map(\.value) == [Array("new".utf8)])
@@ -346,50 +346,50 @@ import Wire
     }
 
     @Test func aWatchThatTakesNothingHoldsNobodyUp() throws {
-        let office = Office()
-        office.lead()
-        office.open(2, streamCredit: 300, connectionCredit: 1 << 20)
-        let lazy = office.ask(.watch, WatchRequest(key: [97]).encoded, session: 2)
-        let eager = office.ask(.watch, WatchRequest(key: [97]).encoded)
+        let node = TestMember()
+        node.becomeLeader()
+        node.open(2, streamCredit: 300, connectionCredit: 1 << 20)
+        let lazy = node.sendRequest(.watch, WatchRequest(key: [97]).encoded, session: 2)
+        let eager = node.sendRequest(.watch, WatchRequest(key: [97]).encoded)
         for number in 0..<2_000 {
-            let put = office.put("a", "\(number)")
-            office.finishAll()
-            #expect(office.types(put) == [.response])
+            let put = node.put("a", "\(number)")
+            node.finishAll()
+            #expect(node.types(put) == [.response])
         }
-        #expect(try revisions(office, eager) == Array(2...2_001))
-        #expect(try revisions(office, lazy).count < 20)
-        for _ in 0..<20 { office.credit(lazy, 64 << 10, session: 2) }
-        #expect(try revisions(office, lazy) == Array(2...2_001))
+        #expect(try revisions(node, eager) == Array(2...2_001))
+        #expect(try revisions(node, lazy).count < 20)
+        for _ in 0..<20 { node.credit(lazy, 64 << 10, session: 2) }
+        #expect(try revisions(node, lazy) == Array(2...2_001))
     }
 
     @Test func aWatchOfTheFutureHearsNothingEarlier() throws {
-        let office = Office()
-        office.lead()
-        for number in 0..<3 { office.put("a", "\(number)") }
-        office.finishAll()
+        let node = TestMember()
+        node.becomeLeader()
+        for number in 0..<3 { node.put("a", "\(number)") }
+        node.finishAll()
         let request = WatchRequest(key: [97], startRevision: 10, progress: true)
-        let watch = office.ask(.watch, request.encoded)
+        let watch = node.sendRequest(.watch, request.encoded)
         for number in 0..<10 {
-            office.put("a", "\(number)")
-            office.finishAll()
-            office.ask(.watchProgress, WatchProgressRequest(stream: watch).encoded)
+            node.put("a", "\(number)")
+            node.finishAll()
+            node.sendRequest(.watchProgress, WatchProgressRequest(stream: watch).encoded)
         }
-        #expect(try revisions(office, watch) == Array(10...14))
+        #expect(try revisions(node, watch) == Array(10...14))
     }
 
     @Test func aDeletionAtTheCompactedRevisionIsNotPassedOver() throws {
-        let office = Office()
-        office.lead()
-        office.put("a", "1")
-        office.ask(.deleteRange, DeleteRangeRequest(key: [97]).encoded)
-        office.finishAll()
-        let _: CompactResponse = try office.answer(.compact, CompactRequest(revision: 3).encoded)
+        let node = TestMember()
+        node.becomeLeader()
+        node.put("a", "1")
+        node.sendRequest(.deleteRange, DeleteRangeRequest(key: [97]).encoded)
+        node.finishAll()
+        let _: CompactResponse = try node.answer(.compact, CompactRequest(revision: 3).encoded)
         // With the rubbish still there, and without it.
         for _ in 0..<2 {
-            let watch = office.ask(.watch, WatchRequest(key: [97], startRevision: 3).encoded)
-            #expect(try office.code(watch) == .compacted)
+            let watch = node.sendRequest(.watch, WatchRequest(key: [97], startRevision: 3).encoded)
+            #expect(try node.code(watch) == .compacted)
             var kinds: [EventKind] = []
-            try office.store.mvcc.events(
+            try node.store.mvcc.events(
                 from: Revision(rawValue: 3), through: Revision(rawValue: 3)
             ) {
                 kinds.append($0.kind)
@@ -397,43 +397,43 @@ import Wire
             }
             #expect(kinds == [.delete])
             for _ in 0..<10 {
-                office.pass(100)
-                office.finishAll()
+                node.advance(100)
+                node.finishAll()
             }
-            #expect(!office.store.mvcc.awaitsRemoval)
+            #expect(!node.store.mvcc.awaitsRemoval)
         }
     }
 
     @Test func aReaderOvertakenByCompactionIsToldSo() throws {
-        let office = Office()
-        office.lead()
-        office.open(2, streamCredit: 300, connectionCredit: 1 << 20)
-        let watch = office.ask(.watch, WatchRequest(key: [97]).encoded, session: 2)
-        for number in 0..<100 { office.put("a", "value \(number)") }
-        office.finishAll()
-        let heard = try revisions(office, watch)
-        let _: CompactResponse = try office.answer(.compact, CompactRequest(revision: 90).encoded)
-        for _ in 0..<20 { office.credit(watch, 1 << 10, session: 2) }
+        let node = TestMember()
+        node.becomeLeader()
+        node.open(2, streamCredit: 300, connectionCredit: 1 << 20)
+        let watch = node.sendRequest(.watch, WatchRequest(key: [97]).encoded, session: 2)
+        for number in 0..<100 { node.put("a", "value \(number)") }
+        node.finishAll()
+        let heard = try revisions(node, watch)
+        let _: CompactResponse = try node.answer(.compact, CompactRequest(revision: 90).encoded)
+        for _ in 0..<20 { node.credit(watch, 1 << 10, session: 2) }
         // Without a gap as far as it goes; and then it is said where to begin again.
-        #expect(try revisions(office, watch) == Array(2..<Int64(heard.count) + 2))
-        #expect(try office.code(watch) == .compacted)
-        #expect(try office.last(watch, as: WireError.self).revision == 90)
+        #expect(try revisions(node, watch) == Array(2..<Int64(heard.count) + 2))
+        #expect(try node.code(watch) == .compacted)
+        #expect(try node.last(watch, as: WireError.self).revision == 90)
     }
 
     /// One member removes what was compacted at once, another has not begun to.
     @Test func whenRubbishIsRemovedIsNotSeen() throws {
-        let offices = [Office(), Office()]
-        for office in offices { office.lead() }
+        let offices = [TestMember(), TestMember()]
+        for node in offices { node.becomeLeader() }
         for number in 0..<30 {
-            for office in offices { office.put("k\(number % 3)", "\(number)") }
+            for node in offices { node.put("k\(number % 3)", "\(number)") }
         }
-        for office in offices {
-            office.finishAll()
-            office.ask(.compact, CompactRequest(revision: 20).encoded)
-            while office.finishLogJob() {}
+        for node in offices {
+            node.finishAll()
+            node.sendRequest(.compact, CompactRequest(revision: 20).encoded)
+            while node.finishLogJob() {}
         }
         for _ in 0..<10 {
-            offices[0].pass(100)
+            offices[0].advance(100)
             offices[0].finishAll()
         }
         #expect(!offices[0].store.mvcc.awaitsRemoval && offices[1].store.mvcc.awaitsRemoval)
@@ -442,10 +442,10 @@ import Wire
             let request = TxnRequest(success: [
                 .init(operation: .range(range)), .init(operation: .put(PutRequest(key: [97]))),
             ])
-            let answers = try offices.map { office in
-                let stream = office.ask(.txn, request.encoded)
-                while office.finishLogJob() {}
-                return try #require(office.frames(stream).last).body
+            let answers = try offices.map { node in
+                let stream = node.sendRequest(.txn, request.encoded)
+                while node.finishLogJob() {}
+                return try #require(node.frames(stream).last).body
             }
             #expect(answers[0] == answers[1])
         }

@@ -13,8 +13,8 @@ import Wire
     private static func way(
         led: UInt64 = 0, taken: UInt64 = 0, handed: UInt64? = 0, committed: UInt64?,
         last: UInt64? = nil, leads: Bool = true, applied: UInt64
-    ) -> SlowOperation.Way {
-        SlowOperation.Way(
+    ) -> SlowOperation.Timeline {
+        SlowOperation.Timeline(
             arrived: at(0), led: at(led), taken: at(taken),
             trail: committed.map {
                 Stages.Trail(
@@ -34,8 +34,8 @@ import Wire
             (way(committed: nil, leads: false, applied: 250), .quorum(nil), 250),
             (way(taken: 180, committed: 250, leads: false, applied: 250), .queue, 180),
             (way(committed: 10, applied: 300), .work(commands: 0, reads: 0), 290),
-        ] as [(SlowOperation.Way, SlowOperation.Cause, UInt64)]) func isWhatTookLongest(
-            way: SlowOperation.Way, cause: SlowOperation.Cause, waited: UInt64
+        ] as [(SlowOperation.Timeline, SlowOperation.Cause, UInt64)]) func isWhatTookLongest(
+            way: SlowOperation.Timeline, cause: SlowOperation.Cause, waited: UInt64
         )
     {
         #expect(way.cause.0 == cause)
@@ -44,8 +44,8 @@ import Wire
 }
 
 @Suite struct SlowOperationTests {
-    private func told(_ office: Office) throws -> SlowOperationsResponse {
-        try office.answer(.slowOperations, SlowOperationsRequest().encoded)
+    private func told(_ node: TestMember) throws -> SlowOperationsResponse {
+        try node.answer(.slowOperations, SlowOperationsRequest().encoded)
     }
 
     private func operation(_ milliseconds: UInt64) -> SlowOperation {
@@ -55,12 +55,12 @@ import Wire
     }
 
     @Test func aSlowDiskIsNamed() throws {
-        let office = Office()
-        office.lead()
-        office.put("a", "1")
-        office.pass(150)
-        office.finishAll()
-        let answer = try told(office)
+        let node = TestMember()
+        node.becomeLeader()
+        node.put("a", "1")
+        node.advance(150)
+        node.finishAll()
+        let answer = try told(node)
         #expect(answer.limitUs == 100_000)
         let info = try #require(answer.operations.last)
         #expect(info.cause == .slowSync && info.totalUs == 150_000 && info.waitedUs == 150_000)
@@ -71,78 +71,78 @@ import Wire
     }
 
     @Test func whatIsQuickIsNot() throws {
-        let office = Office()
-        office.lead()
-        let before = try told(office).operations.count
-        office.put("a", "1")
-        office.pass(99)
-        office.finishAll()
-        #expect(try told(office).operations.count == before)
+        let node = TestMember()
+        node.becomeLeader()
+        let before = try told(node).operations.count
+        node.put("a", "1")
+        node.advance(99)
+        node.finishAll()
+        #expect(try told(node).operations.count == before)
     }
 
     /// It is made sure that it is their turn, which is quick, however long they waited for it.
     @Test func whoStoodInLineIsNot() throws {
-        let office = Office()
-        office.lead()
-        for id: Int64 in [10, 11] { try office.grant(id, 3600) }
-        let held: LockResponse = try office.last(office.lock("door", 10))
-        let second = office.lock("door", 11)
-        office.pass(5_000)
-        let before = try told(office).operations.count
-        office.unlock(held.key)
-        let _: LockResponse = try office.last(second)
-        #expect(try told(office).operations.count == before)
+        let node = TestMember()
+        node.becomeLeader()
+        for id: Int64 in [10, 11] { try node.grant(id, 3600) }
+        let held: LockResponse = try node.last(node.lock("door", 10))
+        let second = node.lock("door", 11)
+        node.advance(5_000)
+        let before = try told(node).operations.count
+        node.unlock(held.key)
+        let _: LockResponse = try node.last(second)
+        #expect(try told(node).operations.count == before)
     }
 
     @Test func withoutALeader() throws {
-        let office = Office()
-        office.put("a", "1")
-        office.lead()
-        let info = try #require(try told(office).operations.last)
+        let node = TestMember()
+        node.put("a", "1")
+        node.becomeLeader()
+        let info = try #require(try told(node).operations.last)
         #expect(info.cause == .slowNoLeader)
         #expect(info.words.hasSuffix("waiting for a leader"))
     }
 
     @Test func theLastOfTheMajorityIsNamed() throws {
-        let street = Street(3)
-        let leader = street.elect()
-        for _ in 0..<4 { street.pass(50) }
-        let others = street.offices.filter { $0.id != leader.id }
-        street.cutOff = Set(others.map(\.id))
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        for _ in 0..<4 { cluster.advance(50) }
+        let others = cluster.nodes.filter { $0.id != leader.id }
+        cluster.partitioned = Set(others.map(\.id))
         leader.put("k", "v")
         leader.finishAll()
-        leader.pass(120)
-        street.cutOff = [others[0].id]
-        for _ in 0..<15 { street.pass(20) }
+        leader.advance(120)
+        cluster.partitioned = [others[0].id]
+        for _ in 0..<15 { cluster.advance(20) }
         let info = try #require(try told(leader).operations.last)
         #expect(info.cause == .slowQuorum && info.memberID == others[1].id)
         #expect(info.words.contains("member 'm\(others[1].id)' completed"))
     }
 
     @Test func aReaderThatGivesNoCredit() throws {
-        let office = Office()
-        office.lead()
-        for number in 0..<4 { office.put("k\(number)", String(repeating: "v", count: 100)) }
-        office.finishAll()
-        office.open(2, streamCredit: 200)
+        let node = TestMember()
+        node.becomeLeader()
+        for number in 0..<4 { node.put("k\(number)", String(repeating: "v", count: 100)) }
+        node.finishAll()
+        node.open(2, streamCredit: 200)
         let request = RangeRequest(key: [0], rangeEnd: [0], serializable: true, chunked: true)
-        let stream = office.ask(.range, request.encoded, session: 2)
-        office.pass(500)
-        for _ in 0..<4 { office.credit(stream, 1 << 20, session: 2) }
-        #expect(office.types(stream).last == .response)
-        let info = try #require(try told(office).operations.last)
+        let stream = node.sendRequest(.range, request.encoded, session: 2)
+        node.advance(500)
+        for _ in 0..<4 { node.credit(stream, 1 << 20, session: 2) }
+        #expect(node.types(stream).last == .response)
+        let info = try #require(try told(node).operations.last)
         #expect(info.cause == .slowCredit && info.waitedUs == 500_000)
     }
 
     @Test func aTurnThatTookLong() throws {
-        let office = Office()
-        office.lead()
-        office.put("a", "1")
-        office.finishLogJob()
-        office.store.took(.milliseconds(250), at: office.now)
-        let info = try #require(try told(office).operations.last)
+        let node = TestMember()
+        node.becomeLeader()
+        node.put("a", "1")
+        node.finishLogJob()
+        node.store.took(.milliseconds(250), at: node.now)
+        let info = try #require(try told(node).operations.last)
         #expect(info.cause == .slowWork && info.commands == 1 && info.totalUs == 250_000)
-        #expect(office.store.metrics.slowTurns == 1)
+        #expect(node.store.metrics.slowTurns == 1)
     }
 
     @Test func theLogIsSparedAndToldHowMuch() {

@@ -31,7 +31,7 @@ import WAL
             identity: Identity(cluster: 7, member: MemberID(1), name: "m1", version: "0"),
             settings: Settings(),
             recovered: Recovered(
-                journal: journal, records: records,
+                wal: journal, records: records,
                 hardState: HardState(term: Term(3), vote: nil), tables: tables),
             incarnation: 1, seed: 1, now: .zero)
     }
@@ -42,7 +42,7 @@ import WAL
         #expect(store.raft.lastIndex == LogIndex(5))
         #expect(store.raft.lastTerm == Term(3))
         store.endTurn(at: .zero)
-        #expect(store.journal.lastIndex == 5)
+        #expect(store.wal.lastIndex == 5)
         #expect(store.effects.log.count == 1)
     }
 

@@ -16,25 +16,25 @@ import Wire
 
     /// Members of 0.2 beside one of 0.1, until that one is upgraded.
     @Test func aMixedClusterHoldsBackWhatIsNew() throws {
-        let street = Street(3)
-        street.restart(3, settings(1))
-        let leader = street.electOne(of: [1, 2])
-        for _ in 0..<6 { street.pass(50) }
-        #expect(street.offices.allSatisfy { $0.store.clusterVersion == .first })
+        let cluster = TestCluster(3)
+        cluster.restart(3, settings(1))
+        let leader = cluster.electOne(of: [1, 2])
+        for _ in 0..<6 { cluster.advance(50) }
+        #expect(cluster.nodes.allSatisfy { $0.store.clusterVersion == .first })
         let put = leader.put("a", "1")
         let request = MemberReplaceRequest(oldID: 3, name: "n", peerAddress: "pn")
-        let early = leader.ask(.memberReplace, request.encoded)
-        for _ in 0..<4 { street.pass(50) }
+        let early = leader.sendRequest(.memberReplace, request.encoded)
+        for _ in 0..<4 { cluster.advance(50) }
         #expect(leader.types(put) == [.response])
         #expect(try leader.code(early) == .versionTooLow)
-        #expect(Set(street.offices.map(\.store.digest)).count == 1)
+        #expect(Set(cluster.nodes.map(\.store.digest)).count == 1)
 
-        street.restart(3, settings(2))
-        #expect(street.wait { street.offices.allSatisfy { $0.store.clusterVersion == .second } })
-        let late = street.elect().ask(.memberReplace, request.encoded)
-        for _ in 0..<4 { street.pass(50) }
-        #expect(street.elect().types(late) == [.response])
-        #expect(Set(street.offices.map(\.store.digest)).count == 1)
+        cluster.restart(3, settings(2))
+        #expect(cluster.wait { cluster.nodes.allSatisfy { $0.store.clusterVersion == .second } })
+        let late = cluster.elect().sendRequest(.memberReplace, request.encoded)
+        for _ in 0..<4 { cluster.advance(50) }
+        #expect(cluster.elect().types(late) == [.response])
+        #expect(Set(cluster.nodes.map(\.store.digest)).count == 1)
     }
 
     /// Whatever members of 0.2 want by themselves, and whatever is asked of them: none of it comes
@@ -42,9 +42,9 @@ import Wire
     @Test func aMemberOf01SeesNothingThatItDoesNotKnow() throws {
         var settings = Store::Settings()
         settings.digestEntries = 2
-        let street = Street(3, settings: settings, births: true)
-        street.restart(3, self.settings(1))
-        let leader = street.electOne(of: [1, 2])
+        let cluster = TestCluster(3, settings: settings, births: true)
+        cluster.restart(3, self.settings(1))
+        let leader = cluster.electOne(of: [1, 2])
         let range = RangeRequest(key: [97], rangeEnd: [99])
         var sorted = [range, range, range, range]
         sorted[0].sortOrder = .descending
@@ -66,34 +66,34 @@ import Wire
                 (.leaseKeepAliveMany, LeaseKeepAliveManyRequest(ids: [1]).encoded),
                 (.roleAdd, RoleAddRequest(name: "a").encoded),
             ]
-        let refused = asked.map { leader.ask($0.0, $0.1) }
-        let plain = leader.ask(.txn, txn(range))
+        let refused = asked.map { leader.sendRequest($0.0, $0.1) }
+        let plain = leader.sendRequest(.txn, txn(range))
         for number in 0..<20 {
             leader.put("a", "\(number)")
-            street.pass(100)
+            cluster.advance(100)
         }
         for stream in refused { #expect(try leader.code(stream) == .versionTooLow) }
         #expect(leader.types(plain) == [.response])
-        #expect(street.offices.allSatisfy { $0.store.clusterVersion == .first })
-        for office in street.offices {
-            #expect(office.store.appliedIndex.rawValue > 20)
-            #expect(office.commands.allSatisfy { ClusterVersion.since($0.method) == .first })
+        #expect(cluster.nodes.allSatisfy { $0.store.clusterVersion == .first })
+        for node in cluster.nodes {
+            #expect(node.store.appliedIndex.rawValue > 20)
+            #expect(node.commands.allSatisfy { ClusterVersion.since($0.method) == .first })
         }
         #expect(leader.store.digestDeadline == .never)
 
-        street.restart(3, self.settings(2))
-        #expect(street.wait { street.offices.allSatisfy { $0.store.clusterVersion == .second } })
-        let late = street.elect().ask(.txn, txn(sorted[0]))
-        for _ in 0..<4 { street.pass(100) }
-        #expect(street.elect().types(late) == [.response])
+        cluster.restart(3, self.settings(2))
+        #expect(cluster.wait { cluster.nodes.allSatisfy { $0.store.clusterVersion == .second } })
+        let late = cluster.elect().sendRequest(.txn, txn(sorted[0]))
+        for _ in 0..<4 { cluster.advance(100) }
+        #expect(cluster.elect().types(late) == [.response])
         #expect(
-            street.wait { leader.commands.contains { $0.method == InternalMethod.digestMark } })
-        #expect(Set(street.offices.map(\.store.digest)).count == 1)
+            cluster.wait { leader.commands.contains { $0.method == InternalMethod.digestMark } })
+        #expect(Set(cluster.nodes.map(\.store.digest)).count == 1)
     }
 
     /// It came into the log all the same: by the word of the log nobody carries it out.
     @Test func whatIsTooNewIsNotCarriedOut() throws {
-        let office = Office(1, of: [1, 2], settings: settings(1))
+        let node = TestMember(1, of: [1, 2], settings: settings(1))
         var range = RangeRequest(key: [97])
         range.sortOrder = .descending
         let request = TxnRequest(success: [
@@ -104,33 +104,33 @@ import Wire
         batch.append(Wire::Method.txn.number, request.encoded.span)
         batch.append(Wire::Method.put.number, PutRequest(key: [99], value: [1]).encoded.span)
         let payload = batch.close(origin: 5, first: 1)
-        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: office)
-        #expect(office.store.appliedIndex.rawValue == 1)
-        #expect(try office.get("b") == nil && office.get("c") == "\u{1}")
+        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: node)
+        #expect(node.store.appliedIndex.rawValue == 1)
+        #expect(try node.get("b") == nil && node.get("c") == "\u{1}")
     }
 
     @Test func isKeptOverARestartAndASnapshot() {
-        let office = Office()
-        office.lead()
-        #expect(office.store.clusterVersion == .second)
-        let again = office.restarted(.init())
-        again.lead()
+        let node = TestMember()
+        node.becomeLeader()
+        #expect(node.store.clusterVersion == .second)
+        let again = node.restarted(.init())
+        again.becomeLeader()
         #expect(again.store.clusterVersion == .second)
     }
 
     /// A member that was left out when the version rose is not listened to.
     @Test func anOlderMemberIsTurnedAway() {
-        let street = Street(3)
-        let leader = street.settled()
-        let old = street.others(than: leader)[0]
-        street.restart(old.id, settings(1))
-        for _ in 0..<10 { street.pass(50) }
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let old = cluster.others(than: leader)[0]
+        cluster.restart(old.id, settings(1))
+        for _ in 0..<10 { cluster.advance(50) }
         #expect(leader.dismissals.contains { $0.code == .versionTooLow })
     }
 
     @Test func tellsWhoKnowsWhat() throws {
-        let street = Street(3)
-        let leader = street.settled()
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
         let answer: ClusterVersionResponse = try leader.answer(
             .clusterVersion, ClusterVersionRequest(downgradeTo: 1).encoded)
         #expect(answer.clusterVersion == 2)
@@ -143,26 +143,26 @@ import Wire
 
     // MARK: What this program does not know
 
-    private func append(_ entries: [EntryMessage], to office: Office) {
+    private func append(_ entries: [EntryMessage], to node: TestMember) {
         let message = PeerMessage(
             from: 2, to: 1, term: 1, version: 2,
             body: .appendRequest(Wire::AppendRequest(commit: 1, entries: entries)))
-        office.store.receive(message.encoded.span, at: office.now)
-        office.turn()
-        office.finishAll()
+        node.store.receive(message.encoded.span, at: node.now)
+        node.turn()
+        node.finishAll()
     }
 
     @Test func anEntryOfAnUnknownKindStopsTheMember() throws {
-        let office = Office(1, of: [1, 2])
-        append([EntryMessage(term: 1, index: 1, kind: .unrecognized(9))], to: office)
-        let words = try #require(office.halted)
+        let node = TestMember(1, of: [1, 2])
+        append([EntryMessage(term: 1, index: 1, kind: .unrecognized(9))], to: node)
+        let words = try #require(node.halted)
         #expect(words.contains("entry 1") && words.contains("entry type 9"))
-        #expect(office.store.appliedIndex == .zero)
+        #expect(node.store.appliedIndex == .zero)
     }
 
     /// Numbers that no cluster comes to would overflow when one is added.
     @Test func placesThatCannotBeAreDropped() throws {
-        let office = Office(1, of: [1, 2])
+        let node = TestMember(1, of: [1, 2])
         let far = UInt64.max
         for body: PeerMessage.Choice in [
             .appendRequest(
@@ -176,54 +176,54 @@ import Wire
             .snapshotChunk(SnapshotChunk(lastIndex: far)),
         ] {
             let message = PeerMessage(from: 2, to: 1, term: 1, version: 2, body: body)
-            office.store.receive(message.encoded.span, at: office.now)
+            node.store.receive(message.encoded.span, at: node.now)
         }
         let message = PeerMessage(
             from: 2, to: 1, term: far, version: 2, body: .heartbeat(Wire::Heartbeat()))
-        office.store.receive(message.encoded.span, at: office.now)
-        office.turn()
-        office.finishAll()
-        #expect(office.store.term == .zero && office.store.leader == nil)
+        node.store.receive(message.encoded.span, at: node.now)
+        node.turn()
+        node.finishAll()
+        #expect(node.store.term == .zero && node.store.leader == nil)
     }
 
     @Test func theLastNumberOfABatchIsNoTrap() throws {
-        let office = Office(1, of: [1, 2])
+        let node = TestMember(1, of: [1, 2])
         var batch = Batch()
         batch.append(Wire::Method.put.number, PutRequest(key: [97]).encoded.span)
         let payload = batch.close(origin: 5, first: .max)
-        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: office)
-        #expect(office.store.appliedIndex.rawValue == 1)
+        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: node)
+        #expect(node.store.appliedIndex.rawValue == 1)
     }
 
     /// Whoever is no member is not remembered.
     @Test func strangersAreNotKept() throws {
-        let office = Office(1, of: [1, 2])
+        let node = TestMember(1, of: [1, 2])
         for sender in 10...20 as ClosedRange<UInt64> {
             let message = PeerMessage(
                 from: sender, to: 1, term: 1, version: 2, body: .digestQuery(DigestQuery(index: 1)))
-            office.store.receive(message.encoded.span, at: office.now)
+            node.store.receive(message.encoded.span, at: node.now)
         }
-        office.turn()
-        #expect(office.store.supported(by: MemberID(10)) == nil)
+        node.turn()
+        #expect(node.store.supported(by: MemberID(10)) == nil)
     }
 
     @Test(arguments: [60_000, 0x10FF]) func anUnknownMethodStopsTheMember(_ method: UInt32) throws {
-        let office = Office(1, of: [1, 2])
+        let node = TestMember(1, of: [1, 2])
         var batch = Batch()
         batch.append(method, [UInt8]().span)
         let payload = batch.close(origin: 5, first: 1)
-        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: office)
-        #expect(try #require(office.halted).contains("method \(method)"))
-        #expect(office.store.appliedIndex == .zero)
+        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: node)
+        #expect(try #require(node.halted).contains("method \(method)"))
+        #expect(node.store.appliedIndex == .zero)
     }
 
     @Test func aVersionBeyondOursStopsTheMember() throws {
-        let office = Office(1, of: [1, 2])
+        let node = TestMember(1, of: [1, 2])
         var batch = Batch()
         batch.append(InternalMethod.clusterVersion, [3, 0, 0, 0].span)
         let payload = batch.close(origin: 5, first: 1)
-        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: office)
-        #expect(try #require(office.halted).contains("0.3"))
+        append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: node)
+        #expect(try #require(node.halted).contains("0.3"))
     }
 
     @Test func aLogOfANewerProgramIsNoticed() {
@@ -234,12 +234,12 @@ import Wire
     }
 }
 
-extension Street {
-    func electOne(of wanted: Set<UInt64>) -> Office {
-        let cut = cutOff
-        cutOff = cut.union(offices.map(\.id).filter { !wanted.contains($0) })
+extension TestCluster {
+    func electOne(of wanted: Set<UInt64>) -> TestMember {
+        let cut = partitioned
+        partitioned = cut.union(nodes.map(\.id).filter { !wanted.contains($0) })
         let leader = elect()
-        cutOff = cut
+        partitioned = cut
         return leader
     }
 }

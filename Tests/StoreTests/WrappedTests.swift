@@ -16,7 +16,7 @@ import Wire
     }
 
     @Test func whatIsInsideIsLookedAt() throws {
-        var guarded = try Guarded()
+        var guarded = try AuthFixture()
         try guarded.add("bob", [keys(.readWrite, "a")])
         let open = SessionOpenRequest(ttl: 60, id: 7)
         #expect(try guarded.outcome("bob", .sessionOpen, open) == .none)
@@ -47,7 +47,7 @@ import Wire
 
     /// The answers that a session keeps are for those alone who asked.
     @Test func aSessionIsOfItsUser() throws {
-        var guarded = try Guarded()
+        var guarded = try AuthFixture()
         try guarded.add("bob", [keys(.readWrite, "a")])
         try guarded.add("eve", [keys(.readWrite, "a")])
         let open = SessionOpenRequest(ttl: 60, id: 7)
@@ -63,7 +63,7 @@ import Wire
     }
 
     @Test func locksAreTheirKeys() throws {
-        var guarded = try Guarded()
+        var guarded = try AuthFixture()
         try guarded.add("bob", [keys(.readWrite, "l/", to: "l0")])
         try guarded.add("eve", [keys(.read, "l/", to: "l0")])
         let grant = LeaseGrantRequest(ttl: 60, id: 5)
@@ -73,10 +73,10 @@ import Wire
         let other = LockRequest(name: Array("m".utf8), lease: 5)
         #expect(try guarded.outcome("bob", .lock, other) == .notPermitted)
         let session = try guarded.session("bob")
-        let call = guarded.office.ask(.lock, lock.encoded, session: session)
-        guarded.office.finishAll()
-        for _ in 0..<5 { guarded.office.pass(10) }
-        let held = try guarded.office.last(call, as: LockResponse.self)
+        let call = guarded.node.sendRequest(.lock, lock.encoded, session: session)
+        guarded.node.finishAll()
+        for _ in 0..<5 { guarded.node.advance(10) }
+        let held = try guarded.node.last(call, as: LockResponse.self)
         #expect(held.key == Array("l/5".utf8))
         let unlock = UnlockRequest(key: held.key)
         #expect(try guarded.outcome("eve", .unlock, unlock) == .notPermitted)
@@ -87,33 +87,33 @@ import Wire
 
     /// Who stands in line for what it may no longer have is sent away.
     @Test func standingInLineEndsWithTheRight() throws {
-        var guarded = try Guarded()
+        var guarded = try AuthFixture()
         try guarded.add("bob", [keys(.readWrite, "l/", to: "l0")])
-        let office = guarded.office
+        let node = guarded.node
         for id: Int64 in [5, 6] {
-            let _: LeaseGrantResponse = try office.answer(
+            let _: LeaseGrantResponse = try node.answer(
                 .leaseGrant, LeaseGrantRequest(ttl: 60, id: id).encoded)
         }
-        let first = office.ask(.lock, LockRequest(name: Array("l".utf8), lease: 5).encoded)
-        office.finishAll()
-        for _ in 0..<5 { office.pass(10) }
-        #expect(office.types(first) == [.response])
+        let first = node.sendRequest(.lock, LockRequest(name: Array("l".utf8), lease: 5).encoded)
+        node.finishAll()
+        for _ in 0..<5 { node.advance(10) }
+        #expect(node.types(first) == [.response])
         let session = try guarded.session("bob")
-        let waiting = office.ask(
+        let waiting = node.sendRequest(
             .lock, LockRequest(name: Array("l".utf8), lease: 6).encoded, session: session)
-        office.finishAll()
-        for _ in 0..<5 { office.pass(10) }
-        #expect(office.frames(waiting).isEmpty)
+        node.finishAll()
+        for _ in 0..<5 { node.advance(10) }
+        #expect(node.frames(waiting).isEmpty)
         try guarded.revoke("bob", keys(.read, "l/", to: "l0"))
-        #expect(try office.code(waiting) == .notPermitted)
+        #expect(try node.code(waiting) == .notPermitted)
         // Its key goes too, by the member's own word.
-        office.finishAll()
-        #expect(try office.get("l/6") == nil)
-        #expect(try office.get("l/5") == "")
+        node.finishAll()
+        #expect(try node.get("l/6") == nil)
+        #expect(try node.get("l/5") == "")
     }
 
     @Test func theTreeHasPermissionsOfItsOwn() throws {
-        var guarded = try Guarded()
+        var guarded = try AuthFixture()
         func tree(_ mode: PermissionMode, _ key: String, to end: String = "") -> Permission {
             Permission(
                 space: .treePaths, mode: mode, key: Array(key.utf8), rangeEnd: Array(end.utf8))
@@ -139,19 +139,19 @@ import Wire
         let all = request(.delete, "/b", recursive: true)
         #expect(try guarded.outcome("bob", .tree, all) == .none)
         // What is a directory shows what is in it.
-        let office = guarded.office
-        let _: TreeResponse = try office.answer(.tree, request(.delete, "/a").encoded)
-        let _: TreeResponse = try office.answer(.tree, request(.set, "/a/secret").encoded)
+        let node = guarded.node
+        let _: TreeResponse = try node.answer(.tree, request(.delete, "/a").encoded)
+        let _: TreeResponse = try node.answer(.tree, request(.set, "/a/secret").encoded)
         #expect(try guarded.outcome("bob", .tree, request(.get, "/a")) == .notPermitted)
         let watch = TreeWatchRequest(path: Array("/a".utf8), recursive: true)
         #expect(try guarded.outcome("bob", .treeWatch, watch) == .notPermitted)
         let session = try guarded.session("bob")
-        let call = office.ask(
+        let call = node.sendRequest(
             .treeWatch, TreeWatchRequest(path: Array("/b".utf8), recursive: true).encoded,
             session: session)
-        office.finishAll()
-        #expect(office.types(call) == [.stream])
+        node.finishAll()
+        #expect(node.types(call) == [.stream])
         try guarded.revoke("bob", tree(.read, "/b", to: "/b0"))
-        #expect(try office.code(call) == .notPermitted)
+        #expect(try node.code(call) == .notPermitted)
     }
 }

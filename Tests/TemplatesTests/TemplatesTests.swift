@@ -8,7 +8,7 @@ import Wire
 /// What the language makes of texts, each a row that users of confd rely on, or one that must fail.
 @Suite struct TemplatesTests {
     static let facts = {
-        var facts = Facts()
+        var facts = TemplateData()
         for (name, value) in [
             ("/app/name", "shop"), ("/app/db/host", "db1"), ("/app/db/port", "5432"),
             ("/app/up/a", "10.0.0.1:80"), ("/app/up/b", "10.0.0.2:80"), ("/app/up/c/d", "deep"),
@@ -23,8 +23,9 @@ import Wire
         return facts
     }()
 
-    static func fill(_ text: String, _ facts: Facts = facts) throws(TemplateFault) -> String {
-        let bytes = try Template(Array(text.utf8), file: "t").filled(with: facts)
+    static func fill(_ text: String, _ facts: TemplateData = facts) throws(TemplateFault) -> String
+    {
+        let bytes = try Template(Array(text.utf8), file: "t").render(with: facts)
         return String(decoding: bytes, as: UTF8.self)
     }
 
@@ -134,7 +135,7 @@ import Wire
     @Test func whatIsTooLongIsRefused() throws {
         let long = [UInt8](repeating: 0x20, count: Templates.Limits.template + 1)
         #expect(throws: TemplateFault.self) { try Template(long, file: "t") }
-        var facts = Facts()
+        var facts = TemplateData()
         facts[Array("k".utf8)] = long
         let text = #"{{range seq 1 20}}{{getv "k"}}{{end}}"#
         #expect(throws: TemplateFault.self) { try Self.fill(text, facts) }
@@ -148,13 +149,13 @@ import Wire
 
     /// Whether 100 rounds of `round` fit into 2,000 steps, with 2,000 keys in a folder.
     private static func fits(_ round: String, after start: String = "") throws -> Bool {
-        var facts = Facts()
+        var facts = TemplateData()
         for key in 1_000..<3_000 { facts[Array("/many/\(key)".utf8)] = [] }
         facts[Array("/long".utf8)] = Array(repeating: 0x61, count: 2_000)
         let text = start + "{{range seq 1 100}}" + round + "{{end}}"
         let template = try Template(Array(text.utf8), file: "t")
         do throws(TemplateFault) {
-            _ = try template.filled(with: facts, steps: 2_000)
+            _ = try template.render(with: facts, steps: 2_000)
             return true
         } catch {
             #expect(error.message == "rendering takes more than 2000 steps")
@@ -180,21 +181,21 @@ import Wire
     }
 
     @Test func aTextIsCutAsTheLibraryCutsIt() {
-        var chance = Chance(seed: 7, name: "cuts")
-        func word(_ count: UInt64) -> [UInt8] { (0..<count).map { _ in UInt8(chance.below(2)) } }
+        var generator = SeededGenerator(seed: 7, name: "cuts")
+        func word(_ count: UInt64) -> [UInt8] { (0..<count).map { _ in UInt8(generator.below(2)) } }
         for round in 0..<2_000 as Range<UInt64> {
             let (text, separator, limit) = (word(round % 41), word(1 + round % 7), Int(round % 5))
             let expected = text.split(
                 separator: separator, maxSplits: limit, omittingEmptySubsequences: false)
-            #expect(Array(Cuts(text, at: separator, atMost: limit)) == expected)
+            #expect(Array(SplitSequence(text, at: separator, atMost: limit)) == expected)
         }
     }
 
     @Test func bytesThatAreNoTextStayAsTheyAre() throws {
-        var facts = Facts()
+        var facts = TemplateData()
         facts[Array("k".utf8)] = [0, 255, 128]
         let template = try Template(Array(#"{{getv "k"}}"#.utf8), file: "t")
-        #expect(try template.filled(with: facts) == [0, 255, 128])
+        #expect(try template.render(with: facts) == [0, 255, 128])
     }
 
     @Test(arguments: [
@@ -203,7 +204,7 @@ import Wire
         ("/a/*x*y", "/a/xxyxy", true), ("", "a", false), ("a", "", false),
     ])
     func patterns(_ pattern: String, _ name: String, _ isMatch: Bool) {
-        #expect(Facts.matches(Array(name.utf8)[...], Array(pattern.utf8)[...]) == isMatch)
+        #expect(TemplateData.matches(Array(name.utf8)[...], Array(pattern.utf8)[...]) == isMatch)
     }
 
     @Test func aFolderGoesWithAllThatIsInIt() {
@@ -259,7 +260,7 @@ import Wire
     private func at(_ milliseconds: UInt64) -> Instant { .zero + .milliseconds(milliseconds) }
 
     @Test func manyChangesAreOne() {
-        var pace = Pace()
+        var pace = RenderSchedule()
         for moment in stride(from: 0, through: 2_000, by: 40) as StrideThrough<UInt64> {
             pace.changed(at: at(moment))
             let isDue = pace.isDue(at: at(moment))
@@ -268,21 +269,21 @@ import Wire
         }
         pace.changed(at: at(1_010))
         #expect(pace.next == nil)
-        pace.ended(isWell: true, at: at(1_100))
+        pace.ended(succeeded: true, at: at(1_100))
         let due = [1_149, 1_150].map { pace.isDue(at: at($0)) }
         #expect(due == [false, true])
-        pace.ended(isWell: true, at: at(1_160))
+        pace.ended(succeeded: true, at: at(1_160))
         #expect(pace.next == nil)
     }
 
     @Test func whatFailedIsTriedLessAndLessOften() {
-        var pace = Pace()
+        var pace = RenderSchedule()
         pace.changed(at: at(0))
         var now = at(50)
         for seconds in [1, 2, 4, 8, 16, 32, 60, 60] as [UInt64] {
             let isDue = pace.isDue(at: now)
             #expect(isDue)
-            pace.ended(isWell: false, at: now)
+            pace.ended(succeeded: false, at: now)
             #expect(pace.next == now + .seconds(seconds))
             now = now + .seconds(seconds)
         }
@@ -303,12 +304,12 @@ import Wire
     ]
 
     @Test func everyTextIsTakenOrRefused() {
-        var chance = Chance(seed: 7, name: "templates")
+        var generator = SeededGenerator(seed: 7, name: "templates")
         var good = 0
         for _ in 0..<20_000 {
             var text = ""
-            for _ in 0..<chance.below(24) {
-                text += Self.scraps[Int(chance.below(UInt64(Self.scraps.count)))]
+            for _ in 0..<generator.below(24) {
+                text += Self.scraps[Int(generator.below(UInt64(Self.scraps.count)))]
             }
             if (try? TemplatesTests.fill(text)) != nil { good += 1 }
             if (try? TemplatesTests.fill("{{" + text + "}}")) != nil { good += 1 }

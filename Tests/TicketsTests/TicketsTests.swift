@@ -9,7 +9,7 @@ struct TicketsTests {
     private func unit(_ name: String) -> UnitName { try! UnitName(name) }
 
     @Test func aKeySaysWhatItsTicketIsFor() {
-        let errands: [(Ticket.Errand, String)] = [
+        let errands: [(Ticket.Purpose, String)] = [
             (.journal(unit("web@1")), "journal/web@1.service/m1"),
             (.exec(unit("web")), "exec/web.service/m1"), (.shell, "shell/m1"),
         ]
@@ -32,7 +32,7 @@ struct TicketsTests {
 
     @Test func keysOfUsersAreNoTickets() {
         #expect(Ticket(key: Array("calls/shell/m1/1".utf8)) == nil)
-        #expect(Ticket(key: SystemKeys.calls + [0xFF, 0x2F, 0x61, 0x2F, 0x62]) == nil)
+        #expect(Ticket(key: SystemKeys.tickets + [0xFF, 0x2F, 0x61, 0x2F, 0x62]) == nil)
     }
 
     @Test func onlyTheWholeSecretOpens() {
@@ -75,14 +75,14 @@ struct TicketsTests {
 
     /// What each piece of input comes to, by the milliseconds at which it came.
     private func detached(_ pieces: [(at: UInt64, bytes: [UInt8])]) -> [Bool] {
-        var detachment = Detachment()
+        var detachment = DetachSequence()
         return pieces.map { piece in
-            detachment.hears(piece.bytes, at: .zero + .milliseconds(piece.at))
+            detachment.feed(piece.bytes, at: .zero + .milliseconds(piece.at))
         }
     }
 
     @Test func threeQuickKeysDetach() {
-        let key = Detachment.key
+        let key = DetachSequence.key
         #expect(detached([(5, [0x61, key, key, key])]) == [true])
         #expect(detached([(5, [key]), (500, [key]), (900, [key])]) == [false, false, true])
         // Too late: it counts anew.

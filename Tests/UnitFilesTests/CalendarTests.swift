@@ -61,10 +61,10 @@ import UnitFiles
             "2028",
             "daily", "UTC", "99", "x",
         ]
-        var chance = Chance(seed: 7, name: "calendar")
+        var generator = SeededGenerator(seed: 7, name: "calendar")
         for _ in 0..<20_000 {
-            let count = 1 + chance.below(9)
-            let text = (0..<count).map { _ in words[Int(chance.below(UInt64(words.count)))] }
+            let count = 1 + generator.below(9)
+            let text = (0..<count).map { _ in words[Int(generator.below(UInt64(words.count)))] }
                 .joined()
             guard let calendar = try? Calendar(text), let next = calendar.next(after: Self.start)
             else { continue }

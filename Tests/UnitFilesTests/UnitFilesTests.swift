@@ -2,12 +2,12 @@ import Base
 import Testing
 import UnitFiles
 
-private func demand(
+private func unitSpec(
     _ text: String, _ name: String = "web.service"
-) throws -> (Demand, [UnitFault]) {
+) throws -> (UnitSpec, [UnitFault]) {
     var faults: [UnitFault] = []
-    let demand = Demand(UnitFile(text), of: try UnitName(name), &faults)
-    return (demand, faults)
+    let unitSpec = UnitSpec(UnitFile(text), of: try UnitName(name), &faults)
+    return (unitSpec, faults)
 }
 
 @Suite struct NameTests {
@@ -47,25 +47,25 @@ private func demand(
 
     @Test func neighboursAreOfTheSameOwner() throws {
         let text = "[X-Martlet]\nConflicts=web*\nMachineOf=cache mail:imap"
-        let own = try demand(text, "shop:web").0
-        #expect(own.beside.map(\.description) == ["shop:cache.service", "mail:imap.service"])
-        let ours = try demand("[X-Martlet]\nConflicts=web*", "web").0
-        func isBarred(_ name: String, by demand: Demand) throws -> Bool {
+        let own = try unitSpec(text, "shop:web").0
+        #expect(own.machineOf.map(\.description) == ["shop:cache.service", "mail:imap.service"])
+        let ours = try unitSpec("[X-Martlet]\nConflicts=web*", "web").0
+        func isBarred(_ name: String, by unitSpec: UnitSpec) throws -> Bool {
             let name = try UnitName(name)
-            return demand.conflicts.contains { $0.matches(name) }
+            return unitSpec.conflicts.contains { $0.matches(name) }
         }
         #expect(try isBarred("shop:web2", by: own) && !isBarred("web2", by: own))
         #expect(try isBarred("web2", by: ours) && !isBarred("shop:web2", by: ours))
-        let all = try demand("[X-Martlet]\nConflicts=*", "web").0
+        let all = try unitSpec("[X-Martlet]\nConflicts=*", "web").0
         #expect(try isBarred("other", by: all) && !isBarred("shop:web2", by: all))
     }
 
     @Test func aFileOfAnotherOwnerIsRefused() throws {
         let text = "[X-Martlet]\nNamespace=shop"
-        #expect(try demand(text, "shop:web").1.isEmpty)
-        #expect(try demand(text, "web").1.first?.message.contains("shop:web.service") == true)
+        #expect(try unitSpec(text, "shop:web").1.isEmpty)
+        #expect(try unitSpec(text, "web").1.first?.message.contains("shop:web.service") == true)
         #expect(
-            try demand(text, "mail:web").1.map(\.message) == [
+            try unitSpec(text, "mail:web").1.map(\.message) == [
                 "Namespace=shop requires the unit name 'shop:web.service'"
             ])
     }
@@ -105,7 +105,7 @@ private func demand(
 
     /// Whatever the bytes are, they are read or refused, and all faults lie within them.
     @Test func anythingIsReadOrRefused() throws {
-        var chance = Chance(seed: 5, name: "unit files")
+        var generator = SeededGenerator(seed: 5, name: "unit files")
         let pieces = [
             "[X-Fleet]", "[X-Martlet]", "[", "]", "\n", "=", "\\\n", "\"", "Conflicts=", "Count=",
             "MachineMetadata=", "Memory=", "CPU=", "%i", "%", "*", "[a-", "1", ".", "m", "G", "\0",
@@ -113,10 +113,10 @@ private func demand(
         ]
         for _ in 0..<3_000 {
             var text = ""
-            for _ in 0..<chance.below(20) {
-                text += pieces[Int(chance.below(UInt64(pieces.count)))]
+            for _ in 0..<generator.below(20) {
+                text += pieces[Int(generator.below(UInt64(pieces.count)))]
             }
-            let (_, faults) = try demand(text, "a@1.service")
+            let (_, faults) = try unitSpec(text, "a@1.service")
             let lines = text.split(separator: "\n", omittingEmptySubsequences: false).count
             #expect(faults.allSatisfy { (0...lines).contains($0.line) }, "\(text)")
         }
@@ -129,9 +129,9 @@ private func demand(
     func theParserMatchesTheTable(option: SchedulingOption) throws {
         let unit = "shop:web@.service"
         for name in [option.name, option.legacyName].compactMap({ $0 }) {
-            let (parsed, faults) = try demand("[X-Martlet]\n\(name)=\(option.example)", unit)
-            #expect(faults.isEmpty && parsed != Demand(), "\(faults)")
-            let inFleet = try demand("[X-Fleet]\n\(name)=\(option.example)", unit)
+            let (parsed, faults) = try unitSpec("[X-Martlet]\n\(name)=\(option.example)", unit)
+            #expect(faults.isEmpty && parsed != UnitSpec(), "\(faults)")
+            let inFleet = try unitSpec("[X-Fleet]\n\(name)=\(option.example)", unit)
             #expect(inFleet.1.isEmpty == option.isFromFleet)
         }
     }
@@ -142,14 +142,14 @@ private func demand(
     ])
     func documentedDefaultsAreTheDefaults(name: String) throws {
         let option = try #require(SchedulingOption.all.first { $0.name == name })
-        let (parsed, faults) = try demand("[X-Martlet]\n\(name)=\(option.defaultValue)")
-        #expect(faults.isEmpty && parsed == Demand(), "\(faults)")
+        let (parsed, faults) = try unitSpec("[X-Martlet]\n\(name)=\(option.defaultValue)")
+        #expect(faults.isEmpty && parsed == UnitSpec(), "\(faults)")
     }
 }
 
 @Suite struct DemandTests {
     @Test func fleetsOptionsMeanWhatTheyDid() throws {
-        let (demand, faults) = try demand(
+        let (unitSpec, faults) = try unitSpec(
             """
             [X-Fleet]
             MachineMetadata="region=north" "disk=ssd"
@@ -158,14 +158,15 @@ private func demand(
             X-Conflicts=old-%p.service
             """, "web@1.service")
         #expect(faults.isEmpty)
-        #expect(demand.metadata.map(\.description) == ["region=north or region=south", "disk=ssd"])
-        #expect(demand.conflicts.count == 3)
-        #expect(demand.conflicts[0].matches(try UnitName("web@2")))
-        #expect(demand.conflicts[2].matches(try UnitName("old-web")))
+        #expect(
+            unitSpec.metadata.map(\.description) == ["region=north or region=south", "disk=ssd"])
+        #expect(unitSpec.conflicts.count == 3)
+        #expect(unitSpec.conflicts[0].matches(try UnitName("web@2")))
+        #expect(unitSpec.conflicts[2].matches(try UnitName("old-web")))
     }
 
     @Test func oursMayBeAskedForToo() throws {
-        let (demand, faults) = try demand(
+        let (unitSpec, faults) = try unitSpec(
             """
             [X-Martlet]
             CPU=0.25
@@ -180,15 +181,16 @@ private func demand(
             MachineMetadata=cores>=8 zone!=north
             """, "web@.service")
         #expect(faults.isEmpty)
-        #expect(demand.cpu == 250 && demand.memory == 512 << 20 && demand.ports == [80, 443])
-        #expect(demand.count == 3 && demand.spread == "zone" && demand.priority == 7)
-        #expect(demand.update.parallel == 2)
-        #expect(demand.metadata[0].isMet(by: ["8"]) && !demand.metadata[0].isMet(by: ["7", "x"]))
-        #expect(demand.metadata[1].isMet(by: []) && !demand.metadata[1].isMet(by: ["north"]))
+        #expect(unitSpec.cpu == 250 && unitSpec.memory == 512 << 20 && unitSpec.ports == [80, 443])
+        #expect(unitSpec.count == 3 && unitSpec.spread == "zone" && unitSpec.priority == 7)
+        #expect(unitSpec.update.parallel == 2)
+        #expect(
+            unitSpec.metadata[0].isMet(by: ["8"]) && !unitSpec.metadata[0].isMet(by: ["7", "x"]))
+        #expect(unitSpec.metadata[1].isMet(by: []) && !unitSpec.metadata[1].isMet(by: ["north"]))
     }
 
     @Test func policiesAreWordsWithNames() throws {
-        let (demand, faults) = try demand(
+        let (unitSpec, faults) = try unitSpec(
             """
             [X-Martlet]
             Update=2 surge=1 canary=1 healthy=10s deadline=5m revert=yes
@@ -202,13 +204,15 @@ private func demand(
             Schedule=*-*-* 03:00:00
             """, "shop:web@.service")
         #expect(faults.isEmpty)
-        #expect(demand.update.parallel == 2 && demand.update.surge == 1 && demand.update.reverts)
-        #expect(demand.update.healthy == .seconds(10) && demand.update.deadline == .seconds(300))
-        #expect(demand.retry.attempts == 3 && demand.retry.pause == .milliseconds(500))
-        #expect(demand.health?.port == 8080 && demand.health?.check == "http:/healthz 200")
-        #expect(demand.isExclusive && demand.sticky == .seconds(600) && demand.drain == 0)
-        #expect(demand.secrets == ["password", "key"] && demand.namespace == "shop")
-        #expect(try demand.isJob && demand.schedule == Calendar("03:00"))
+        #expect(
+            unitSpec.update.parallel == 2 && unitSpec.update.surge == 1 && unitSpec.update.reverts)
+        #expect(
+            unitSpec.update.healthy == .seconds(10) && unitSpec.update.deadline == .seconds(300))
+        #expect(unitSpec.retry.attempts == 3 && unitSpec.retry.pause == .milliseconds(500))
+        #expect(unitSpec.health?.port == 8080 && unitSpec.health?.check == "http:/healthz 200")
+        #expect(unitSpec.isExclusive && unitSpec.sticky == .seconds(600) && unitSpec.drain == 0)
+        #expect(unitSpec.secrets == ["password", "key"] && unitSpec.namespace == "shop")
+        #expect(try unitSpec.isJob && unitSpec.schedule == Calendar("03:00"))
     }
 
     @Test(arguments: [
@@ -237,7 +241,7 @@ private func demand(
         ("[X-Fleet]\nConflicts=[a", "no end"),
     ])
     func whatIsWrongIsSaid(text: String, words: String) throws {
-        let faults = try demand(text).1
+        let faults = try unitSpec(text).1
         #expect(faults.contains { "\($0)".contains(words) }, "\(faults)")
     }
 }

@@ -5,18 +5,18 @@ import WAL
 /// What recovery makes of files that are not as they were left.
 @Suite struct DamageTests {
     /// Twelve groups in three full segments and a fourth.
-    func notebook() -> Notebook {
-        var notebook = Notebook()
-        for index in UInt64(1)...13 { notebook.append(index...index, bytes: 2900) }
-        return notebook
+    func notebook() -> WALFixture {
+        var fixture = WALFixture()
+        for index in UInt64(1)...13 { fixture.append(index...index, bytes: 2900) }
+        return fixture
     }
 
     func check(
-        _ notebook: Notebook, _ reason: WAL.Damage.Reason, segment: UInt64,
+        _ fixture: WALFixture, _ reason: WAL.Damage.Reason, segment: UInt64,
         groups: ClosedRange<UInt64>, knownDurable: UInt64 = 0,
         sourceLocation: SourceLocation = #_sourceLocation
     ) {
-        let damage = notebook.disk.recover(knownDurable: knownDurable).damage
+        let damage = fixture.disk.recover(knownDurable: knownDurable).damage
         #expect(damage?.reason == reason, sourceLocation: sourceLocation)
         #expect(damage?.segment == segment, sourceLocation: sourceLocation)
         #expect(damage?.groups == groups, sourceLocation: sourceLocation)
@@ -31,20 +31,20 @@ import WAL
     }
 
     @Test func segmentMissingInTheMiddle() {
-        var notebook = notebook()
-        notebook.disk.lose(2)
-        check(notebook, .segmentMissing, segment: 2, groups: 5...5)
+        var fixture = notebook()
+        fixture.disk.lose(2)
+        check(fixture, .segmentMissing, segment: 2, groups: 5...5)
     }
 
     /// Files that were given up are missing, too; only the checkpoint tells them apart.
     @Test func oldestSegmentMissing() {
-        var notebook = notebook()
-        notebook.disk.lose(1)
+        var fixture = notebook()
+        fixture.disk.lose(1)
         func recover(covered: UInt64) -> WAL.Recovery {
             WAL.recover(
                 identity: .mine, segmentBytes: WAL.small, segments: [2, 3, 4],
                 knownDurable: 13, covered: covered
-            ) { notebook.disk.files[$0]!.seen }
+            ) { fixture.disk.files[$0]!.seen }
         }
         #expect(recover(covered: 4).ready?.records.first?.index == 5)
         #expect(recover(covered: 3).damage?.reason == .segmentMissing)
@@ -52,108 +52,108 @@ import WAL
     }
 
     @Test func newestSegmentMissing() {
-        var notebook = notebook()
-        notebook.disk.lose(4)
-        #expect(notebook.disk.recover().ready?.records.count == 12)
-        check(notebook, .groupsMissing, segment: 3, groups: 13...13, knownDurable: 13)
+        var fixture = notebook()
+        fixture.disk.lose(4)
+        #expect(fixture.disk.recover().ready?.records.count == 12)
+        check(fixture, .groupsMissing, segment: 3, groups: 13...13, knownDurable: 13)
     }
 
     @Test func segmentTwice() {
-        let notebook = notebook()
+        let fixture = notebook()
         let found = WAL.recover(
             identity: .mine, segmentBytes: WAL.small, segments: [1, 2, 2, 3, 4],
             knownDurable: 0
-        ) { notebook.disk.files[$0]!.seen }
+        ) { fixture.disk.files[$0]!.seen }
         #expect(found.damage?.reason == .segmentTwice)
     }
 
     @Test func copyUnderAnotherNumberSaysNothing() {
-        var notebook = notebook()
-        notebook.disk.copy(4, to: 5)
-        #expect(notebook.disk.recover().ready?.records == notebook.records)
-        notebook.disk.copy(2, to: 4)
-        check(notebook, .badHeader, segment: 4, groups: 13...13)
+        var fixture = notebook()
+        fixture.disk.copy(4, to: 5)
+        #expect(fixture.disk.recover().ready?.records == fixture.records)
+        fixture.disk.copy(2, to: 4)
+        check(fixture, .badHeader, segment: 4, groups: 13...13)
     }
 
     @Test func preparedButUnused() throws {
-        var notebook = Notebook()
-        notebook.append(1...4, bytes: 2900)
-        var wal = notebook.wal
+        var fixture = WALFixture()
+        fixture.append(1...4, bytes: 2900)
+        var wal = fixture.wal
         var writes: [WAL.Write] = []
         wal.append([.sample(5, bytes: 2900)], into: &writes)
         #expect(writes.count == 5)
         for steps in 1...3 {
-            var disk = notebook.disk
+            var disk = fixture.disk
             disk.perform(writes.prefix(steps))
             let found = try #require(disk.recover(knownDurable: 1).ready)
-            #expect(found.records == notebook.records)
+            #expect(found.records == fixture.records)
             // It goes on, in whichever segment, and is read back again.
-            var again = Notebook(wal: found.wal, disk: disk, records: found.records)
+            var again = WALFixture(wal: found.wal, disk: disk, records: found.records)
             again.append(5...9, bytes: 2000)
             #expect(again.disk.recover(knownDurable: 2).ready?.records == again.records)
         }
     }
 
     @Test func tornHeaderOfTheFirstSegment() throws {
-        var notebook = Notebook()
-        notebook.append(1...1)
-        notebook.disk.change(1) { $0 = [UInt8](repeating: 0, count: $0.count) }
-        let found = try #require(notebook.disk.recover().ready)
+        var fixture = WALFixture()
+        fixture.append(1...1)
+        fixture.disk.change(1) { $0 = [UInt8](repeating: 0, count: $0.count) }
+        let found = try #require(fixture.disk.recover().ready)
         #expect(found.wal == WAL(identity: .mine, segmentBytes: WAL.small))
         #expect(found.cut == WAL.TornTail(segment: 1, offset: 0))
-        check(notebook, .groupsMissing, segment: 1, groups: 1...1, knownDurable: 1)
+        check(fixture, .groupsMissing, segment: 1, groups: 1...1, knownDurable: 1)
     }
 
     @Test func badHeaderWithGroups() {
         for number in UInt64(1)...4 {
-            var notebook = notebook()
-            notebook.disk.change(number) { $0[20] ^= 1 }
+            var fixture = notebook()
+            fixture.disk.change(number) { $0[20] ^= 1 }
             let first = (number - 1) * 4 + 1
             let isFirst = number == 1
             check(
-                notebook, .badHeader, segment: number,
+                fixture, .badHeader, segment: number,
                 groups: isFirst ? 1...1 : first...first)
         }
     }
 
     @Test func onlyASegmentThatIsNotTheFirst() {
-        var notebook = notebook()
-        notebook.disk.change(4) { $0 = [UInt8](repeating: 0, count: $0.count) }
-        for number in UInt64(1)...3 { notebook.disk.lose(number) }
-        #expect(notebook.disk.recover().damage?.reason == .badHeader)
+        var fixture = notebook()
+        fixture.disk.change(4) { $0 = [UInt8](repeating: 0, count: $0.count) }
+        for number in UInt64(1)...3 { fixture.disk.lose(number) }
+        #expect(fixture.disk.recover().damage?.reason == .badHeader)
     }
 
     @Test func foreignClusterOrMember() {
-        let notebook = notebook()
+        let fixture = notebook()
         for identity in [
             WAL.Identity(cluster: 1, member: 7), WAL.Identity(cluster: 0xC0FFEE, member: 8),
         ] {
-            #expect(notebook.disk.recover(identity) == .foreign(.mine))
+            #expect(fixture.disk.recover(identity) == .foreign(.mine))
         }
     }
 
     @Test func newerFormat() {
-        var notebook = notebook()
-        notebook.disk.change(1) {
+        var fixture = notebook()
+        fixture.disk.change(1) {
             $0[8] = 2
             let checksum = CRC32C.of($0.span.extracting(0..<68))
             $0.replaceSubrange(68..<72, with: withUnsafeBytes(of: checksum) { Array($0) })
         }
-        #expect(notebook.disk.recover() == .newerFormat(2))
+        #expect(fixture.disk.recover() == .newerFormat(2))
     }
 
     @Test func fileShort() {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0.removeLast() }
-        #expect(notebook.disk.recover().damage?.reason == .fileShort)
-        notebook.disk.change(2) { $0.removeAll() }
-        #expect(notebook.disk.recover().damage?.reason == .badHeader)
+        var fixture = notebook()
+        fixture.disk.change(2) { $0.removeLast() }
+        #expect(fixture.disk.recover().damage?.reason == .fileShort)
+        fixture.disk.change(2) { $0.removeAll() }
+        #expect(fixture.disk.recover().damage?.reason == .badHeader)
     }
 
     @Test func badGroupInTheMiddle() {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        check(notebook, .badGroup, segment: 2, groups: 5...8)
+        var fixture = notebook()
+        fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
+        check(fixture, .badGroup, segment: 2, groups: 5...8)
         var last = self.notebook()
         last.append(14...15, bytes: 2900)
         last.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
@@ -161,50 +161,50 @@ import WAL
     }
 
     @Test func badNewestGroupIsATornTailUnlessItWasDurable() throws {
-        var notebook = notebook()
-        notebook.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
-        let found = try #require(notebook.disk.recover(knownDurable: 12).ready)
-        #expect(found.records == notebook.records.dropLast())
+        var fixture = notebook()
+        fixture.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
+        let found = try #require(fixture.disk.recover(knownDurable: 12).ready)
+        #expect(found.records == fixture.records.dropLast())
         #expect(found.cut == WAL.TornTail(segment: 4, offset: 4096))
-        check(notebook, .groupsMissing, segment: 4, groups: 13...13, knownDurable: 13)
+        check(fixture, .groupsMissing, segment: 4, groups: 13...13, knownDurable: 13)
     }
 
     @Test func staleContentsOfRecycledSegmentsNeverVerify() throws {
-        var notebook = notebook()
-        let old = notebook.disk.files[2]!.seen
-        notebook.release(through: 8)
+        var fixture = notebook()
+        let old = fixture.disk.files[2]!.seen
+        fixture.release(through: 8)
         var writes: [WAL.Write] = []
         for index in UInt64(14)...17 {
-            notebook.wal.append([.sample(index, bytes: 2900)], into: &writes)
+            fixture.wal.append([.sample(index, bytes: 2900)], into: &writes)
         }
         // Segment 5 lies over the old segment 2, whose groups are where its own will be.
         for write in writes {
-            notebook.disk.perform([write])
-            if case .prepare(let segment, _) = write { notebook.disk.change(segment) { $0 = old } }
+            fixture.disk.perform([write])
+            if case .prepare(let segment, _) = write { fixture.disk.change(segment) { $0 = old } }
         }
-        let found = try #require(notebook.disk.recover(knownDurable: 17).ready)
-        #expect(found.wal == notebook.wal)
+        let found = try #require(fixture.disk.recover(knownDurable: 17).ready)
+        #expect(found.wal == fixture.wal)
         #expect(found.records.map(\.index) == Array(9...17))
     }
 
     @Test func payloadThatLooksLikeALogIsNotTakenForOne() throws {
-        var notebook = Notebook()
-        notebook.append(1...3)
-        let image = Array(notebook.disk.files[1]!.seen[4096..<4096 + 1000])
-        notebook.append([.init(kind: 0, term: 1, index: 4, payload: image)])
-        var torn = notebook
+        var fixture = WALFixture()
+        fixture.append(1...3)
+        let image = Array(fixture.disk.files[1]!.seen[4096..<4096 + 1000])
+        fixture.append([.init(kind: 0, term: 1, index: 4, payload: image)])
+        var torn = fixture
         let tail = torn.tail(1)
         torn.disk.change(1) { $0[tail] ^= 1 }
         let found = try #require(torn.disk.recover().ready)
         #expect(found.records.count == 3)
-        #expect(notebook.disk.recover().ready?.records == notebook.records)
+        #expect(fixture.disk.recover().ready?.records == fixture.records)
     }
 
     @Test func wordsForPeople() {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
+        var fixture = notebook()
+        fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         #expect(
-            notebook.disk.recover().damage?.description
+            fixture.disk.recover().damage?.description
                 == "WAL segment 2 is corrupt at byte 4096: checksum mismatch in a record group that "
                 + "is followed by newer data; groups 5 to 8 are lost, "
                 + "entries after index 4 may be lost")
@@ -213,20 +213,20 @@ import WAL
     /// One wrong bit anywhere: nothing that was durable is ever silently missing or different.
     @Test(arguments: [UInt64(1), 2, 3])
     func flippedBits(seed: UInt64) throws {
-        var chance = Chance(seed: seed, name: "flips")
-        let notebook = notebook()
+        var generator = SeededGenerator(seed: seed, name: "flips")
+        let fixture = notebook()
         for _ in 0..<400 {
-            var broken = notebook
-            let segment = 1 + chance.below(4)
-            let place = Int(chance.below(UInt64(WAL.small)))
-            broken.disk.change(segment) { $0[place] ^= 1 << UInt8(chance.below(8)) }
+            var broken = fixture
+            let segment = 1 + generator.below(4)
+            let place = Int(generator.below(UInt64(WAL.small)))
+            broken.disk.change(segment) { $0[place] ^= 1 << UInt8(generator.below(8)) }
             for known in [UInt64(0), 13] {
                 switch broken.disk.recover(knownDurable: known) {
                 case .ready(_, let records, _):
                     let isTail = segment == 4 && known == 0
                     #expect(
-                        records == notebook.records
-                            || (isTail && records == notebook.records.dropLast()))
+                        records == fixture.records
+                            || (isTail && records == fixture.records.dropLast()))
                 case .damaged: break
                 case .foreign, .newerFormat: Issue.record("a flipped bit was taken at its word")
                 }
@@ -235,7 +235,7 @@ import WAL
     }
 }
 
-extension Notebook {
+extension WALFixture {
     /// The last byte of the newest group, which is in this segment.
     func tail(_ segment: UInt64) -> Int {
         disk.files[segment]!.seen.lastIndex { $0 != 0 }!

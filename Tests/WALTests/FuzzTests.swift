@@ -17,11 +17,11 @@ import Testing
 
     @Test(arguments: UInt64(1)...3)
     func randomInputs(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "journal")
+        var generator = SeededGenerator(seed: seed, name: "journal")
         for _ in 0..<150 {
-            let count = Int(chance.below(120))
+            let count = Int(generator.below(120))
             WALProperty.check(
-                [UInt8(chance.below(3))] + (0..<count).map { _ in UInt8(chance.below(256)) })
+                [UInt8(generator.below(3))] + (0..<count).map { _ in UInt8(generator.below(256)) })
         }
     }
 }

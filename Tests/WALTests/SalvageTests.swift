@@ -6,42 +6,42 @@ import Testing
 /// What is made of a log that is damaged.
 @Suite struct SalvageTests {
     /// Twelve groups in three full segments and a thirteenth in the fourth.
-    func notebook() -> Notebook {
-        var notebook = Notebook()
-        for index in UInt64(1)...13 { notebook.append(index...index, bytes: 2900) }
-        return notebook
+    func notebook() -> WALFixture {
+        var fixture = WALFixture()
+        for index in UInt64(1)...13 { fixture.append(index...index, bytes: 2900) }
+        return fixture
     }
 
     func salvage(
-        _ notebook: Notebook, knownDurable: UInt64 = 0, covered: UInt64 = 0
+        _ fixture: WALFixture, knownDurable: UInt64 = 0, covered: UInt64 = 0
     ) -> WAL.Salvage {
         WAL.salvage(
-            identity: .mine, segmentBytes: WAL.small, segments: notebook.disk.segments,
+            identity: .mine, segmentBytes: WAL.small, segments: fixture.disk.segments,
             knownDurable: knownDurable, covered: covered
-        ) { notebook.disk.files[$0]!.seen }
+        ) { fixture.disk.files[$0]!.seen }
     }
 
     @Test func damageBelowTheCheckpointIsDropped() throws {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .whole(let wal, let records, let drops) = salvage(notebook, covered: 8)
+        var fixture = notebook()
+        fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
+        guard case .whole(let wal, let records, let drops) = salvage(fixture, covered: 8)
         else { return #expect(Bool(false), "it is whole above the checkpoint") }
         #expect(records.map(\.index) == Array(9...13))
         #expect(drops == [.drop(segment: 1), .drop(segment: 2)])
-        notebook.disk.perform(drops)
-        let again = try #require(notebook.disk.recover(knownDurable: 13).ready)
+        fixture.disk.perform(drops)
+        let again = try #require(fixture.disk.recover(knownDurable: 13).ready)
         #expect(again.wal == wal && again.records == records)
         #expect(wal.life > 0 && wal.abandoned.isEmpty)
     }
 
     @Test func damageAboveTheCheckpointIsNot() {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .part(_, let records, _) = salvage(notebook, covered: 7) else {
+        var fixture = notebook()
+        fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
+        guard case .part(_, let records, _) = salvage(fixture, covered: 7) else {
             return #expect(Bool(false), "entry 8 is lost")
         }
         #expect(records.isEmpty)
-        guard case .part(_, let more, _) = salvage(notebook, covered: 3) else {
+        guard case .part(_, let more, _) = salvage(fixture, covered: 3) else {
             return #expect(Bool(false), "entry 8 is lost")
         }
         #expect(more.map(\.index) == Array(1...4))
@@ -50,27 +50,27 @@ import Testing
     /// Until it has everything, the new log lies beside the damaged one, and a member that starts
     /// again sees the damage again.
     @Test func theDamagedLogStaysUntilTheNewOneIsComplete() throws {
-        var notebook = notebook()
-        notebook.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .part(var wal, let records, let writes) = salvage(notebook, knownDurable: 13)
+        var fixture = notebook()
+        fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
+        guard case .part(var wal, let records, let writes) = salvage(fixture, knownDurable: 13)
         else { return #expect(Bool(false), "entries are lost") }
         #expect(records.map(\.index) == Array(1...4))
         #expect(wal.abandoned == [1, 2, 3, 4] && wal.segments.first == 5)
         #expect(wal.life >= WAL.Limits.leap && wal.lastIndex == 4)
         // However far the writes came.
         for count in 0...writes.count {
-            var disk = notebook.disk
+            var disk = fixture.disk
             disk.perform(writes.prefix(count))
             #expect(disk.recover(knownDurable: 13).damage?.segment == 2)
         }
-        notebook.disk.perform(writes)
+        fixture.disk.perform(writes)
         var more: [WAL.Write] = []
         wal.append((5...13).map { .sample($0, term: 2, bytes: 2000) }, into: &more)
-        notebook.disk.perform(more)
-        #expect(notebook.disk.recover(knownDurable: wal.lastGroup).damage?.segment == 2)
+        fixture.disk.perform(more)
+        #expect(fixture.disk.recover(knownDurable: wal.lastGroup).damage?.segment == 2)
         // A second attempt is of a later life than the first.
         guard
-            case .part(let second, let kept, _) = salvage(notebook, knownDurable: wal.lastGroup)
+            case .part(let second, let kept, _) = salvage(fixture, knownDurable: wal.lastGroup)
         else { return #expect(Bool(false), "entries are lost still") }
         #expect(kept.map(\.index) == Array(1...4) && second.life > wal.life)
         // Complete: the damaged one goes, in whatever part it is gone when power is cut.
@@ -78,12 +78,12 @@ import Testing
         wal.abandon(into: &drops)
         #expect(drops.count == 4 && wal.abandoned.isEmpty)
         for count in 1..<drops.count {
-            var disk = notebook.disk
+            var disk = fixture.disk
             disk.perform(drops.prefix(count))
             #expect(disk.recover(knownDurable: wal.lastGroup).damage != nil)
         }
-        notebook.disk.perform(drops)
-        let found = try #require(notebook.disk.recover(knownDurable: wal.lastGroup).ready)
+        fixture.disk.perform(drops)
+        let found = try #require(fixture.disk.recover(knownDurable: wal.lastGroup).ready)
         #expect(found.wal == wal)
         #expect(found.records.map(\.index) == Array(1...13))
         #expect(
@@ -93,14 +93,14 @@ import Testing
 
     /// Only the groups behind it tell of this damage, and the new log's first file comes after them.
     @Test func aMendingThatIsCutShortHidesNothing() {
-        var notebook = Notebook()
-        for index in UInt64(1)...3 { notebook.append(index...index) }
-        notebook.disk.change(1) { $0[4096 + 64 + 24] ^= 1 }
-        guard case .part(_, _, let writes) = salvage(notebook) else {
+        var fixture = WALFixture()
+        for index in UInt64(1)...3 { fixture.append(index...index) }
+        fixture.disk.change(1) { $0[4096 + 64 + 24] ^= 1 }
+        guard case .part(_, _, let writes) = salvage(fixture) else {
             return #expect(Bool(false), "entry 1 is lost")
         }
         for count in 0...writes.count {
-            var broken = notebook
+            var broken = fixture
             broken.disk.perform(writes.prefix(count))
             #expect(broken.disk.recover(knownDurable: 0).damage?.segment == 1)
             guard case .part = salvage(broken) else {
@@ -111,21 +111,21 @@ import Testing
 
     /// The half-made log of an earlier attempt is not taken for what follows the damage.
     @Test func anEarlierAttemptIsNotTakenForTheRest() {
-        var notebook = notebook()
-        notebook.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .part(_, _, let writes) = salvage(notebook, knownDurable: 13, covered: 4) else {
+        var fixture = notebook()
+        fixture.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
+        guard case .part(_, _, let writes) = salvage(fixture, knownDurable: 13, covered: 4) else {
             return #expect(Bool(false), "entry 13 is lost")
         }
-        notebook.disk.perform(writes)
-        guard case .part = salvage(notebook, knownDurable: 13 + WAL.Limits.leap, covered: 4)
+        fixture.disk.perform(writes)
+        guard case .part = salvage(fixture, knownDurable: 13 + WAL.Limits.leap, covered: 4)
         else { return #expect(Bool(false), "entry 13 is lost still") }
     }
 
     @Test func allFilesMissing() throws {
-        let notebook = Notebook()
+        let fixture = WALFixture()
         guard
             case .part(let wal, let records, let writes) = salvage(
-                notebook, knownDurable: 9, covered: 5)
+                fixture, knownDurable: 9, covered: 5)
         else { return #expect(Bool(false), "all is lost") }
         #expect(records.isEmpty && wal.lastIndex == 5 && !writes.isEmpty)
         #expect(wal.life > 9)
@@ -133,42 +133,42 @@ import Testing
 
     /// Every file is gone: what begins anew must not pass for a whole log, at later starts either.
     @Test func aLogWithoutFilesIsNotWhole() throws {
-        var notebook = Notebook()
-        notebook.append(1...3)
-        notebook.disk.lose(1)
+        var fixture = WALFixture()
+        fixture.append(1...3)
+        fixture.disk.lose(1)
         for _ in 0..<2 {
             guard
                 case .part(let wal, let records, let writes) = salvage(
-                    notebook, knownDurable: 3, covered: 2)
+                    fixture, knownDurable: 3, covered: 2)
             else {
                 Issue.record("it passes for whole")
                 return
             }
             #expect(records.isEmpty && !wal.abandoned.isEmpty)
-            notebook.disk.perform(writes[...])
-            #expect(notebook.disk.recover(knownDurable: 3).damage != nil)
+            fixture.disk.perform(writes[...])
+            #expect(fixture.disk.recover(knownDurable: 3).damage != nil)
         }
     }
 
     /// One wrong bit anywhere, and any checkpoint: what is called whole is, and what is kept in part
     /// was written so.
     @Test(arguments: UInt64(1)...4) func flippedBits(seed: UInt64) {
-        var chance = Chance(seed: seed, name: "salvage")
-        let notebook = notebook()
+        var generator = SeededGenerator(seed: seed, name: "salvage")
+        let fixture = notebook()
         for _ in 0..<150 {
-            var broken = notebook
-            let segment = 1 + chance.below(4)
-            let place = Int(chance.below(UInt64(WAL.small)))
-            let covered = chance.below(14)
-            broken.disk.change(segment) { $0[place] ^= 1 << UInt8(chance.below(8)) }
+            var broken = fixture
+            let segment = 1 + generator.below(4)
+            let place = Int(generator.below(UInt64(WAL.small)))
+            let covered = generator.below(14)
+            broken.disk.change(segment) { $0[place] ^= 1 << UInt8(generator.below(8)) }
             guard broken.disk.recover(knownDurable: 13).damage != nil else { continue }
             switch salvage(broken, knownDurable: 13, covered: covered) {
             case .whole(let wal, let records, _):
                 #expect(wal.lastIndex == 13)
-                #expect(records == Array(notebook.records[Int(records[0].index - 1)...]))
+                #expect(records == Array(fixture.records[Int(records[0].index - 1)...]))
                 #expect(records[0].index <= covered + 1)
             case .part(let wal, let records, let writes):
-                #expect(records == Array(notebook.records.prefix(records.count)))
+                #expect(records == Array(fixture.records.prefix(records.count)))
                 #expect(
                     wal.lastIndex == max(UInt64(records.count), records.isEmpty ? covered : 0))
                 broken.disk.perform(writes)
@@ -180,51 +180,51 @@ import Testing
 
 /// The rule of facts: torn only if nothing valid follows, and beyond what is known to be durable.
 @Suite struct TornTailTests {
-    func torn(after groups: Int = 2, records: Int = 5) -> (Notebook, Int) {
-        var notebook = Notebook()
-        for index in 1...UInt64(groups) { notebook.append(index...index) }
-        let start = notebook.wal.offset
+    func torn(after groups: Int = 2, records: Int = 5) -> (WALFixture, Int) {
+        var fixture = WALFixture()
+        for index in 1...UInt64(groups) { fixture.append(index...index) }
+        let start = fixture.wal.offset
         let first = UInt64(groups) + 1
-        notebook.append(first...first + UInt64(records) - 1)
-        return (notebook, start)
+        fixture.append(first...first + UInt64(records) - 1)
+        return (fixture, start)
     }
 
     @Test(arguments: [1, 2, 40]) func aGroupOfSeveralRecordsIsCutAsOne(records: Int) throws {
-        var (notebook, start) = torn(records: records)
-        notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
-        let found = try #require(notebook.disk.recover(knownDurable: 2).ready)
+        var (fixture, start) = torn(records: records)
+        fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
+        let found = try #require(fixture.disk.recover(knownDurable: 2).ready)
         #expect(found.records.map(\.index) == [1, 2])
         #expect(found.cut == WAL.TornTail(segment: 1, offset: start))
     }
 
     @Test func aValidGroupLaterMakesItDamage() {
-        var (notebook, start) = torn()
-        notebook.append(8...8)
-        notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
-        #expect(notebook.disk.recover(knownDurable: 2).damage?.reason == .badGroup)
+        var (fixture, start) = torn()
+        fixture.append(8...8)
+        fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
+        #expect(fixture.disk.recover(knownDurable: 2).damage?.reason == .badGroup)
     }
 
     @Test func aValidSegmentLaterMakesItDamage() {
-        var (notebook, start) = torn()
-        notebook.append((8...9).map { .sample($0, bytes: 10_000) })
-        #expect(notebook.wal.segments.count > 1)
-        notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
-        #expect(notebook.disk.recover(knownDurable: 2).damage != nil)
+        var (fixture, start) = torn()
+        fixture.append((8...9).map { .sample($0, bytes: 10_000) })
+        #expect(fixture.wal.segments.count > 1)
+        fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
+        #expect(fixture.disk.recover(knownDurable: 2).damage != nil)
     }
 
     @Test func belowTheKnownDurableItIsDamage() {
-        var (notebook, start) = torn()
-        notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
-        #expect(notebook.disk.recover(knownDurable: 3).damage?.groups == 3...3)
-        #expect(notebook.disk.recover(knownDurable: 2).damage == nil)
+        var (fixture, start) = torn()
+        fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
+        #expect(fixture.disk.recover(knownDurable: 3).damage?.groups == 3...3)
+        #expect(fixture.disk.recover(knownDurable: 2).damage == nil)
     }
 
     /// What is cut does not come back: the next groups go over it.
     @Test func whatWasCutStaysCut() throws {
-        var (notebook, start) = torn()
-        notebook.disk.change(1) { $0[start + 64 + 24] ^= 1 }
-        let found = try #require(notebook.disk.recover(knownDurable: 2).ready)
-        var again = Notebook(wal: found.wal, disk: notebook.disk, records: found.records)
+        var (fixture, start) = torn()
+        fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
+        let found = try #require(fixture.disk.recover(knownDurable: 2).ready)
+        var again = WALFixture(wal: found.wal, disk: fixture.disk, records: found.records)
         again.append(3...3, term: 2)
         #expect(again.disk.recover(knownDurable: 3).ready?.records == again.records)
     }

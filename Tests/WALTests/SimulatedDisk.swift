@@ -14,11 +14,11 @@ struct SimulatedDisk {
     private(set) var files: [UInt64: File] = [:]
     /// Contents of dropped segments, which new ones may begin with.
     private var dropped: [[UInt8]] = []
-    var chance: Chance
+    var generator: SeededGenerator
     private(set) var syncs = 0
 
     init(seed: UInt64) {
-        chance = Chance(seed: seed, name: "disk")
+        generator = SeededGenerator(seed: seed, name: "disk")
     }
 
     mutating func perform(_ writes: some Sequence<WAL.Write>) {
@@ -29,8 +29,8 @@ struct SimulatedDisk {
         switch write {
         case .prepare(let segment, let bytes):
             var content = [UInt8](repeating: 0, count: bytes)
-            if !dropped.isEmpty, chance.below(4) > 0 {
-                content = dropped[Int(chance.below(UInt64(dropped.count)))]
+            if !dropped.isEmpty, generator.below(4) > 0 {
+                content = dropped[Int(generator.below(UInt64(dropped.count)))]
             }
             files[segment] = File(durable: content, seen: content)
         case .write(let segment, let offset, let bytes):
@@ -50,7 +50,7 @@ struct SimulatedDisk {
     /// Power is cut: of what was not synced, any sectors may be there.
     mutating func crash() {
         for number in files.keys.sorted() {
-            for sector in files[number]!.dirty.sorted() where chance.below(2) == 0 {
+            for sector in files[number]!.dirty.sorted() where generator.below(2) == 0 {
                 let range = sector * Self.sector..<(sector + 1) * Self.sector
                 files[number]!.durable.replaceSubrange(range, with: files[number]!.seen[range])
             }
@@ -88,7 +88,7 @@ extension WAL {
 }
 
 /// A WAL on a simulated disk.
-struct Notebook {
+struct WALFixture {
     var wal = WAL(identity: .mine, segmentBytes: WAL.small)
     var disk = SimulatedDisk(seed: 1)
     /// The records that recovery must return.

@@ -5,34 +5,34 @@ import WAL
 /// What is appended, replaced and released is what is read back.
 @Suite struct WALTests {
     /// The one way to look at a log: read back, it says what was written, and goes on the same.
-    func check(_ notebook: Notebook, sourceLocation: SourceLocation = #_sourceLocation) {
-        let found = notebook.disk.recover(knownDurable: notebook.wal.lastGroup)
-        let expected = WAL.Recovery.ready(notebook.wal, notebook.records, cut: nil)
+    func check(_ fixture: WALFixture, sourceLocation: SourceLocation = #_sourceLocation) {
+        let found = fixture.disk.recover(knownDurable: fixture.wal.lastGroup)
+        let expected = WAL.Recovery.ready(fixture.wal, fixture.records, cut: nil)
         #expect(found == expected, sourceLocation: sourceLocation)
     }
 
     @Test func nothingYet() {
-        let notebook = Notebook()
-        check(notebook)
-        #expect(notebook.wal.firstIndex == 1)
-        #expect(notebook.wal.lastIndex == 0)
+        let fixture = WALFixture()
+        check(fixture)
+        #expect(fixture.wal.firstIndex == 1)
+        #expect(fixture.wal.lastIndex == 0)
     }
 
     @Test(arguments: [0, 1, 7, 8, 100, 511, 512, 4000])
     func recordsOfAnySize(bytes: Int) {
-        var notebook = Notebook()
-        notebook.append(1...3, bytes: bytes)
-        notebook.append(4...4, bytes: bytes)
-        check(notebook)
-        #expect(notebook.wal.lastIndex == 4)
-        #expect(notebook.wal.lastGroup >= 2)
+        var fixture = WALFixture()
+        fixture.append(1...3, bytes: bytes)
+        fixture.append(4...4, bytes: bytes)
+        check(fixture)
+        #expect(fixture.wal.lastIndex == 4)
+        #expect(fixture.wal.lastGroup >= 2)
     }
 
     @Test func oneAppendIsOneWriteAndOneSync() {
-        var notebook = Notebook()
-        notebook.append(1...1)
+        var fixture = WALFixture()
+        fixture.append(1...1)
         var writes: [WAL.Write] = []
-        notebook.wal.append([.sample(2), .sample(3)], into: &writes)
+        fixture.wal.append([.sample(2), .sample(3)], into: &writes)
         #expect(writes.count == 2)
         guard case .write(1, let offset, let bytes) = writes[0] else {
             Issue.record("no write")
@@ -52,10 +52,10 @@ import WAL
     }
 
     @Test func rollsToTheNextSegment() {
-        var notebook = Notebook()
-        for index in UInt64(1)...20 { notebook.append(index...index, bytes: 2900) }
-        #expect(notebook.wal.segments == [1, 2, 3, 4, 5])
-        check(notebook)
+        var fixture = WALFixture()
+        for index in UInt64(1)...20 { fixture.append(index...index, bytes: 2900) }
+        #expect(fixture.wal.segments == [1, 2, 3, 4, 5])
+        check(fixture)
     }
 
     @Test func headerIsDurableBeforeTheFirstGroup() {
@@ -68,22 +68,22 @@ import WAL
     }
 
     @Test func groupThatFillsASegmentToTheLastByte() {
-        var notebook = Notebook()
+        var fixture = WALFixture()
         let bytes = WAL.small - 4096 - 64 - 24
-        notebook.append(1...2, bytes: bytes)
-        #expect(notebook.wal.segments == [1, 2])
-        check(notebook)
-        notebook.append(3...3, bytes: 0)
-        #expect(notebook.wal.segments == [1, 2, 3])
-        check(notebook)
+        fixture.append(1...2, bytes: bytes)
+        #expect(fixture.wal.segments == [1, 2])
+        check(fixture)
+        fixture.append(3...3, bytes: 0)
+        #expect(fixture.wal.segments == [1, 2, 3])
+        check(fixture)
     }
 
     @Test func moreThanASegmentBecomesSeveralGroups() {
-        var notebook = Notebook()
-        notebook.append(1...50, bytes: 1000)
-        #expect(notebook.wal.lastGroup == notebook.wal.segments.last)
-        #expect(notebook.wal.segments.count > 3)
-        check(notebook)
+        var fixture = WALFixture()
+        fixture.append(1...50, bytes: 1000)
+        #expect(fixture.wal.lastGroup == fixture.wal.segments.last)
+        #expect(fixture.wal.segments.count > 3)
+        check(fixture)
     }
 
     @Test func largestRecord() {
@@ -117,84 +117,84 @@ import WAL
     }
 
     @Test func laterRecordsReplaceFromTheirIndexOn() {
-        var notebook = Notebook()
-        notebook.append(1...10)
-        notebook.append(6...7, term: 2)
-        check(notebook)
-        #expect(notebook.wal.lastIndex == 7)
-        notebook.append(1...1, term: 3)
-        check(notebook)
-        notebook.append([.sample(2, term: 3), .sample(3, term: 3), .sample(2, term: 4)])
-        check(notebook)
-        #expect(notebook.wal.lastIndex == 2)
+        var fixture = WALFixture()
+        fixture.append(1...10)
+        fixture.append(6...7, term: 2)
+        check(fixture)
+        #expect(fixture.wal.lastIndex == 7)
+        fixture.append(1...1, term: 3)
+        check(fixture)
+        fixture.append([.sample(2, term: 3), .sample(3, term: 3), .sample(2, term: 4)])
+        check(fixture)
+        #expect(fixture.wal.lastIndex == 2)
     }
 
     @Test func releaseDropsWholeSegmentsOnly() {
-        var notebook = Notebook()
-        for index in UInt64(1)...20 { notebook.append(index...index, bytes: 2900) }
-        #expect(notebook.release(through: 3).isEmpty)
-        #expect(notebook.release(through: 4) == [.drop(segment: 1)])
-        #expect(notebook.wal.firstIndex == 5)
-        check(notebook)
+        var fixture = WALFixture()
+        for index in UInt64(1)...20 { fixture.append(index...index, bytes: 2900) }
+        #expect(fixture.release(through: 3).isEmpty)
+        #expect(fixture.release(through: 4) == [.drop(segment: 1)])
+        #expect(fixture.wal.firstIndex == 5)
+        check(fixture)
         #expect(
-            notebook.release(through: 1000)
+            fixture.release(through: 1000)
                 == [.drop(segment: 2), .drop(segment: 3), .drop(segment: 4)])
-        #expect(notebook.wal.segments == [5])
-        check(notebook)
+        #expect(fixture.wal.segments == [5])
+        check(fixture)
     }
 
     @Test func replacedSegmentsAreReleasedEarly() {
-        var notebook = Notebook()
-        for index in UInt64(1)...12 { notebook.append(index...index, bytes: 2900) }
-        for index in UInt64(5)...9 { notebook.append(index...index, term: 2, bytes: 2900) }
-        #expect(notebook.wal.segments == [1, 2, 3, 4, 5])
-        check(notebook)
+        var fixture = WALFixture()
+        for index in UInt64(1)...12 { fixture.append(index...index, bytes: 2900) }
+        for index in UInt64(5)...9 { fixture.append(index...index, term: 2, bytes: 2900) }
+        #expect(fixture.wal.segments == [1, 2, 3, 4, 5])
+        check(fixture)
         #expect(
-            notebook.release(through: 4)
+            fixture.release(through: 4)
                 == [.drop(segment: 1), .drop(segment: 2), .drop(segment: 3)])
-        #expect(notebook.wal.firstIndex == 5)
-        check(notebook)
+        #expect(fixture.wal.firstIndex == 5)
+        check(fixture)
     }
 
     @Test func restartVoidsAllBefore() {
-        var notebook = Notebook()
-        for index in UInt64(1)...9 { notebook.append(index...index, bytes: 2900) }
-        notebook.restart(after: 1000)
-        #expect(notebook.wal.firstIndex == 1001)
-        #expect(notebook.wal.lastIndex == 1000)
-        check(notebook)
-        notebook.append(1001...1002, term: 2)
-        check(notebook)
-        #expect(notebook.release(through: 1000) == [.drop(segment: 1), .drop(segment: 2)])
-        check(notebook)
+        var fixture = WALFixture()
+        for index in UInt64(1)...9 { fixture.append(index...index, bytes: 2900) }
+        fixture.restart(after: 1000)
+        #expect(fixture.wal.firstIndex == 1001)
+        #expect(fixture.wal.lastIndex == 1000)
+        check(fixture)
+        fixture.append(1001...1002, term: 2)
+        check(fixture)
+        #expect(fixture.release(through: 1000) == [.drop(segment: 1), .drop(segment: 2)])
+        check(fixture)
     }
 
     @Test func freshLogMayRestartFirst() {
-        var notebook = Notebook()
-        notebook.restart(after: 5000)
-        check(notebook)
-        notebook.append(5001...5002)
-        check(notebook)
+        var fixture = WALFixture()
+        fixture.restart(after: 5000)
+        check(fixture)
+        fixture.append(5001...5002)
+        check(fixture)
     }
 
     @Test func recordsBeforeTheCheckpointAreCheckedButNotKept() throws {
-        var notebook = Notebook()
-        notebook.append(1...20)
-        notebook.append(15...30, term: 2)
-        let found = try #require(notebook.disk.recover(after: 17).ready)
-        #expect(found.records == notebook.records.filter { $0.index > 17 })
-        #expect(found.wal == notebook.wal)
-        let none = try #require(notebook.disk.recover(after: 100).ready)
+        var fixture = WALFixture()
+        fixture.append(1...20)
+        fixture.append(15...30, term: 2)
+        let found = try #require(fixture.disk.recover(after: 17).ready)
+        #expect(found.records == fixture.records.filter { $0.index > 17 })
+        #expect(found.wal == fixture.wal)
+        let none = try #require(fixture.disk.recover(after: 100).ready)
         #expect(none.records.isEmpty)
     }
 
     @Test func goesOnAfterItWasReadBack() throws {
-        var notebook = Notebook()
+        var fixture = WALFixture()
         for round in UInt64(0)..<20 {
-            notebook.append(round * 3 + 1...round * 3 + 3, bytes: 700)
-            notebook.wal = try #require(notebook.disk.recover().ready).wal
+            fixture.append(round * 3 + 1...round * 3 + 3, bytes: 700)
+            fixture.wal = try #require(fixture.disk.recover().ready).wal
         }
-        check(notebook)
+        check(fixture)
     }
 
     @Test func loadErrorsPassThrough() {

@@ -147,7 +147,7 @@ import Testing
             var length: [UInt8] = [0]
             if !body.isEmpty {
                 length = []
-                Hot.appendVarintField(field: 1, UInt64(body.count), to: &length)
+                FastPath.appendVarintField(field: 1, UInt64(body.count), to: &length)
                 length.removeFirst()
             }
             body.append(contentsOf: length.reversed())

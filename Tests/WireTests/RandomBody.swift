@@ -5,9 +5,11 @@ import CProtobuf
 
 /// Bodies made up from protobuf-c's descriptors, without any of the code that is tested.
 struct RandomBody {
-    var chance: Chance
+    var generator: SeededGenerator
 
-    init(seed: UInt64, name: String = "body") { chance = Chance(seed: seed, name: name) }
+    init(seed: UInt64, name: String = "body") {
+        generator = SeededGenerator(seed: seed, name: name)
+    }
 
     /// The canonical encoding of a random message.
     mutating func canonical(
@@ -17,9 +19,9 @@ struct RandomBody {
         var chosen = false
         for index in 0..<Int(descriptor.pointee.n_fields) {
             let field = descriptor.pointee.fields[index]
-            guard chance.below(4) != 0 else { continue }
+            guard generator.below(4) != 0 else { continue }
             if field.flags & PROTOBUF_C_FIELD_FLAG_ONEOF.rawValue != 0 {
-                guard !chosen, chance.below(3) == 0 else { continue }
+                guard !chosen, generator.below(3) == 0 else { continue }
                 chosen = true
             }
             add(field, depth, to: &body)
@@ -33,7 +35,7 @@ struct RandomBody {
         guard field.label == PROTOBUF_C_LABEL_REPEATED else {
             return addOne(field, depth, keepZero: false, to: &body)
         }
-        let count = Int(chance.below(depth > 2 ? 2 : 4))
+        let count = Int(generator.below(depth > 2 ? 2 : 4))
         guard field.flags & PROTOBUF_C_FIELD_FLAG_PACKED.rawValue == 0 else {
             let numbers = (0..<count).flatMap { _ in varint(number()) }
             if count > 0 { body += counted(field.id, numbers) }
@@ -64,7 +66,7 @@ struct RandomBody {
 
     private mutating func scalar(_ type: ProtobufCType) -> UInt64 {
         switch type {
-        case PROTOBUF_C_TYPE_BOOL: chance.below(2)
+        case PROTOBUF_C_TYPE_BOOL: generator.below(2)
         case PROTOBUF_C_TYPE_ENUM:
             UInt64(bitPattern: Int64(Int32(truncatingIfNeeded: number())))
         case PROTOBUF_C_TYPE_UINT32: UInt64(UInt32(truncatingIfNeeded: number()))
@@ -73,16 +75,16 @@ struct RandomBody {
     }
 
     /// Every width is as likely as any other.
-    mutating func number() -> UInt64 { chance.next() >> chance.below(65) }
+    mutating func number() -> UInt64 { generator.next() >> generator.below(65) }
 
     mutating func bytes() -> [UInt8] {
-        let longest: UInt64 = chance.below(8) == 0 ? 300 : 12
-        return (0..<chance.below(longest)).map { _ in UInt8(chance.below(256)) }
+        let longest: UInt64 = generator.below(8) == 0 ? 300 : 12
+        return (0..<generator.below(longest)).map { _ in UInt8(generator.below(256)) }
     }
 
     private mutating func text() -> [UInt8] {
         let letters = Array("aß€𝄞".unicodeScalars)
-        let scalars = (0..<chance.below(9)).map { _ in letters[Int(chance.below(4))] }
+        let scalars = (0..<generator.below(9)).map { _ in letters[Int(generator.below(4))] }
         return Array(String(String.UnicodeScalarView(scalars)).utf8)
     }
 
@@ -115,13 +117,13 @@ struct RandomBody {
     /// A few of the bytes changed, added, taken away, doubled or cut.
     mutating func mutated(_ body: [UInt8]) -> [UInt8] {
         var body = body
-        for _ in 0...chance.below(3) {
-            let at = Int(chance.below(UInt64(body.count + 1)))
-            let end = min(body.count, at + Int(chance.below(12)))
-            switch chance.below(7) {
-            case 0 where at < body.count: body[at] = UInt8(chance.below(256))
-            case 1 where at < body.count: body[at] ^= 1 << UInt8(chance.below(8))
-            case 2: body.insert(UInt8(chance.below(256)), at: at)
+        for _ in 0...generator.below(3) {
+            let at = Int(generator.below(UInt64(body.count + 1)))
+            let end = min(body.count, at + Int(generator.below(12)))
+            switch generator.below(7) {
+            case 0 where at < body.count: body[at] = UInt8(generator.below(256))
+            case 1 where at < body.count: body[at] ^= 1 << UInt8(generator.below(8))
+            case 2: body.insert(UInt8(generator.below(256)), at: at)
             case 3: body.removeSubrange(at..<end)
             case 4: body.insert(contentsOf: body[at..<end], at: end)
             case 5: body.removeLast(body.count - at)

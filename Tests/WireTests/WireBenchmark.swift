@@ -53,7 +53,7 @@ import Testing
         var out: [UInt8] = []
         measure("Hot.encodePutResponse") {
             out.removeAll(keepingCapacity: true)
-            Hot.encodePutResponse(header, to: &out)
+            FastPath.encodePutResponse(header, to: &out)
             return out.count
         }
         measure("PutResponse.encode") {
@@ -73,7 +73,7 @@ import Testing
         var out: [UInt8] = []
         measure("Hot.appendKeyValue") {
             out.removeAll(keepingCapacity: true)
-            Hot.appendKeyValue(
+            FastPath.appendKeyValue(
                 field: 2, key: put.key.span, value: put.value.span, create: 5, mod: 1_000_000,
                 version: 9, lease: 0, to: &out)
             return out.count

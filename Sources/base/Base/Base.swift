@@ -2,7 +2,7 @@
 /// number formats.
 ///
 /// Everything here is deterministic. An `Instant` is passed in, never read from a clock; a
-/// `Chance` is seeded by its caller; a checksum depends only on its input.
+/// `SeededGenerator` is seeded by its caller; a checksum depends only on its input.
 ///
 /// Imports: `CChecksum`. Never: clocks, files, sockets, the system's randomness.
 

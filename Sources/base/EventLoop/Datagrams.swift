@@ -5,7 +5,7 @@ internal import Glibc
 /// A UDP socket. What came together is taken with one call, and what is answered at once leaves with one.
 @safe package final class Datagrams {
     /// Shown each datagram and who sent it; what is appended to `answer` goes back to the sender.
-    package typealias Hearer = (
+    package typealias Receiver = (
         _ datagram: Bytes, _ sender: Sender, _ answer: inout [UInt8]
     ) -> Void
 
@@ -27,13 +27,13 @@ internal import Glibc
     private let largest: Int
     private let batch: Batch
     private var readiness: Readiness?
-    private var hearer: Hearer?
+    private var hearer: Receiver?
     private var answers: [UInt8] = []
 
     /// Hears what comes to `address`, which is one of this machine's own, not all of them: answers must
     /// leave from where they are awaited. A datagram is cut off at `largest` bytes.
     package static func open(
-        on loop: Loop, _ address: Address, largest: Int, _ hearer: @escaping Hearer
+        on loop: Loop, _ address: Address, largest: Int, _ hearer: @escaping Receiver
     ) throws(LoopFailure) -> Datagrams {
         guard case .host(let host, let port) = address else {
             throw LoopFailure(.notASocket, "listen on", "\(address)")
@@ -55,7 +55,7 @@ internal import Glibc
     /// Hears what comes to a socket that somebody else has bound, perhaps in another network
     /// namespace: answers leave from there.
     package static func adopt(
-        on loop: Loop, descriptor: Int32, largest: Int, _ hearer: @escaping Hearer
+        on loop: Loop, descriptor: Int32, largest: Int, _ hearer: @escaping Receiver
     ) throws(LoopFailure) -> Datagrams {
         try Datagrams(
             on: loop, descriptor, .host("descriptor \(descriptor)", port: 0), largest: largest,
@@ -76,7 +76,7 @@ internal import Glibc
 
     /// Talks to `peer` alone, from a port that the kernel chooses.
     package static func connect(
-        on loop: Loop, to peer: SocketAddress, largest: Int, _ hearer: @escaping Hearer
+        on loop: Loop, to peer: SocketAddress, largest: Int, _ hearer: @escaping Receiver
     ) throws(LoopFailure) -> Datagrams {
         let descriptor = try peer.connect()
         return try Datagrams(
@@ -85,7 +85,7 @@ internal import Glibc
 
     private init(
         on loop: Loop, _ descriptor: Int32, _ address: Address, largest: Int, together: Int,
-        _ hearer: @escaping Hearer
+        _ hearer: @escaping Receiver
     ) throws(LoopFailure) {
         self.loop = loop
         self.descriptor = descriptor

@@ -18,8 +18,8 @@ package enum Limits {
     package static let pushedOutput = 16 * 1024
     /// The number of streams with output from which two threads write, and how many each takes at a
     /// time.
-    package static let crowd = 256
-    package static let handful = 32
+    package static let parallelWriteStreams = 256
+    package static let parallelWriteBatch = 32
     /// Output buffers that are kept between turns, and the largest that is worth keeping.
     package static let spareBuffers = 256
     package static let spareBufferSize = 64 * 1024
@@ -29,9 +29,9 @@ package enum Limits {
     package static let spaciousBufferSize = 2 * 1024 * 1024
     /// Connections that wait to be accepted.
     package static let backlog: Int32 = 1024
-    /// Connections that a `Door` accepts per turn, and its pause when out of descriptors.
-    package static let visitorsPerTurn = 64
-    package static let doorPause = Instant.Span.milliseconds(100)
+    /// Connections that a `DescriptorListener` accepts per turn, and its pause when out of descriptors.
+    package static let acceptsPerTurn = 64
+    package static let acceptPause = Instant.Span.milliseconds(100)
     /// Datagrams that are taken with one call, if the loop's buffer has room for so many.
     package static let datagramsTogether = 64
     /// Bytes of a unix socket's path (`sockaddr_un` holds one more, the closing zero).

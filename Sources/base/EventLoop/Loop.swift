@@ -140,7 +140,7 @@ internal import Glibc
         return Instant(nanoseconds: UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec))
     }
 
-    /// A number that nobody can guess, to seed a `Chance` with.
+    /// A number that nobody can guess, to seed a `SeededGenerator` with.
     package static func seed() -> UInt64 {
         var system = SystemRandomNumberGenerator()
         return system.next()
@@ -191,7 +191,7 @@ internal import Glibc
     }
 
     private func flush() {
-        if unsent.count >= Limits.crowd { writeTogether() }
+        if unsent.count >= Limits.parallelWriteStreams { writeTogether() }
         var index = 0
         while index < unsent.count {
             unsent[index].flush()
@@ -204,7 +204,7 @@ internal import Glibc
         guard !isStopping else { return }
         let helper = writer ?? Worker(on: self, name: "writer") {}
         writer = helper
-        Crowd.write(for: unsent, with: helper)
+        ParallelWriter.write(for: unsent, with: helper)
     }
 
     /// An empty buffer with room from an earlier turn.

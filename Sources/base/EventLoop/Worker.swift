@@ -8,11 +8,11 @@ internal import Synchronization
 package final class Worker<State> {
     private let loop: Loop
     private let bell: Wakeup
-    private let desk: Desk
+    private let queue: JobQueue
     private let state: Slot<State>
     private var thread: uv_thread_t
     private var waiting: [() -> Void] = []
-    private var heard = 0
+    private var completed = 0
     private var isClosing = false
     private var onClosed: (() -> Void)?
 
@@ -20,8 +20,8 @@ package final class Worker<State> {
     package init(on loop: Loop, name: String, _ make: @escaping @Sendable () -> State) {
         self.loop = loop
         let state = Slot<State>()
-        let desk = Desk(name: name, begin: { state.value = make() }, end: { state.value = nil })
-        (self.state, self.desk) = (state, desk)
+        let desk = JobQueue(name: name, begin: { state.value = make() }, end: { state.value = nil })
+        (self.state, self.queue) = (state, desk)
         thread = uv_thread_t()
         let relay = Relay()
         bell = Wakeup(on: loop) { relay.heard?() }
@@ -30,17 +30,17 @@ package final class Worker<State> {
         let argument = unsafe Unmanaged.passRetained(desk).toOpaque()
         let status = unsafe uv_thread_create(
             &thread,
-            { unsafe Unmanaged<Desk>.fromOpaque($0!).takeRetainedValue().work() }, argument)
+            { unsafe Unmanaged<JobQueue>.fromOpaque($0!).takeRetainedValue().work() }, argument)
         precondition(status == 0, "cannot start the thread '\(name)': \(status)")
         // Until it is closed the worker stays, as a handle does.
-        relay.heard = { self.hear() }
+        relay.heard = { self.runCompletions() }
         loop.onStop { [weak self] in self?.close() }
     }
 
     private final class Relay { var heard: (() -> Void)? }
 
     /// Jobs given and not yet heard of.
-    package var pending: Int { waiting.count - heard }
+    package var pending: Int { waiting.count - completed }
 
     /// `job` runs on the thread, later `then` on the loop with what it returned. After `close`
     /// neither happens.
@@ -52,7 +52,7 @@ package final class Worker<State> {
         precondition(pending < Limits.workerQueue, "a worker's queue is full")
         let slot = Slot<Outcome>()
         waiting.append { then(slot.value.take()!) }
-        desk.add { [state] in slot.value = job(&state.value!) }
+        queue.add { [state] in slot.value = job(&state.value!) }
     }
 
     /// What was given is still done and heard of; then the thread ends and `closed` is called.
@@ -60,23 +60,23 @@ package final class Worker<State> {
         guard !isClosing else { return }
         isClosing = true
         onClosed = closed
-        desk.close()
+        queue.close()
     }
 
-    private func hear() {
-        let (count, ended) = desk.done.withLock { done in
+    private func runCompletions() {
+        let (count, ended) = queue.done.withLock { done in
             defer { done.count = 0 }
             return (done.count, done.ended)
         }
         for _ in 0..<count {
-            let then = waiting[heard]
-            waiting[heard] = {}
-            heard += 1
+            let then = waiting[completed]
+            waiting[completed] = {}
+            completed += 1
             then()
         }
-        if heard == waiting.count {
+        if completed == waiting.count {
             waiting.removeAll(keepingCapacity: true)
-            heard = 0
+            completed = 0
         }
         if ended { finish() }
     }
@@ -97,7 +97,7 @@ private final class Slot<Value>: @unchecked Sendable {
 
 /// The queue between the loop and the thread: jobs go in, and counts of finished jobs come out. It
 /// is not generic, which avoids a metadata lookup for each job.
-@safe private final class Desk: @unchecked Sendable {
+@safe private final class JobQueue: @unchecked Sendable {
     typealias Job = @Sendable () -> Void
 
     struct Done: Sendable {

@@ -1,4 +1,3 @@
-package import Base
 /// An HTTP(S) GET client that runs libcurl on the event loop.
 ///
 /// The entry point is `Fetcher.get`. libcurl is the standard client for HTTP and TLS. Its
@@ -9,6 +8,7 @@ package import Base
 /// - libcurl is loaded by the first request, so a program that makes none does not pay for it.
 ///
 /// Imports: `CCurl`, `EventLoop`, `Base`, the C library. Never: the meaning of a response.
+package import Base
 internal import CCurl
 package import EventLoop
 internal import Glibc
@@ -45,25 +45,25 @@ internal import Glibc
     package func get(
         _ url: String, limit: Instant.Span, then: @escaping (Result<Answer, Failure>) -> Void
     ) {
-        let errand = Errand(then)
+        let errand = Transfer(then)
         let context = unsafe Unmanaged.passRetained(errand).toOpaque()
-        guard wake(),
+        guard loadLibrary(),
             let easy = unsafe ccurl_get(
                 url, agent, Int(limit.nanoseconds / 1_000_000),
                 { bytes, size, count, errand in
-                    unsafe Unmanaged<Errand>.fromOpaque(errand!).takeUnretainedValue()
+                    unsafe Unmanaged<Transfer>.fromOpaque(errand!).takeUnretainedValue()
                         .take(UnsafeRawBufferPointer(start: bytes, count: size * count))
                     return size * count
                 }, context)
         else {
-            unsafe Unmanaged<Errand>.fromOpaque(context).release()
+            unsafe Unmanaged<Transfer>.fromOpaque(context).release()
             let words = "cannot load libcurl, or out of memory; check that 'libcurl4' is installed"
             return loop.nextTurn { then(.failure(Failure(message: words))) }
         }
         unsafe _ = ccurl_begin(multi, easy)
     }
 
-    private func wake() -> Bool {
+    private func loadLibrary() -> Bool {
         if unsafe multi != nil { return true }
         epoll = epoll_create1(Int32(EPOLL_CLOEXEC))
         guard epoll >= 0 else { return false }
@@ -71,7 +71,7 @@ internal import Glibc
             epoll,
             { _, milliseconds, fetcher in
                 unsafe Unmanaged<Fetcher>.fromOpaque(fetcher!).takeUnretainedValue()
-                    .rest(milliseconds)
+                    .setTimer(milliseconds)
                 return 0
             }, Unmanaged.passUnretained(self).toOpaque(), Limits.connections)
         guard unsafe multi != nil else {
@@ -84,7 +84,7 @@ internal import Glibc
     }
 
     /// Called by the library, which must not be called back from here.
-    private func rest(_ milliseconds: Int) {
+    private func setTimer(_ milliseconds: Int) {
         guard milliseconds >= 0 else { return timer?.stop() ?? () }
         timer?.start(after: .milliseconds(UInt64(milliseconds)))
     }
@@ -98,16 +98,16 @@ internal import Glibc
         var status = 0
         while let easy = unsafe ccurl_next(multi, &context, &code, &status) {
             unsafe ccurl_end(multi, easy)
-            let errand = unsafe Unmanaged<Errand>.fromOpaque(context!).takeRetainedValue()
+            let errand = unsafe Unmanaged<Transfer>.fromOpaque(context!).takeRetainedValue()
             errand.end(
                 code == CURLE_OK
                     ? .success(Answer(status: status, body: errand.body))
-                    : .failure(Failure(message: Fetcher.words(code))))
+                    : .failure(Failure(message: Fetcher.message(code))))
         }
         isRunning = false
     }
 
-    private static func words(_ code: CURLcode) -> String {
+    private static func message(_ code: CURLcode) -> String {
         switch code {
         case CURLE_COULDNT_CONNECT: "connection refused"
         case CURLE_OPERATION_TIMEDOUT: "timed out"
@@ -127,7 +127,7 @@ internal import Glibc
     }
 }
 
-private final class Errand {
+private final class Transfer {
     private(set) var body: [UInt8] = []
     private let then: (Result<Fetcher.Answer, Fetcher.Failure>) -> Void
 

@@ -5,23 +5,23 @@ package final class Exchange {
     package let target: String
     package let body: [UInt8]
     /// The number of the listener that accepted the connection, as given to `Server.open`.
-    package var door: Int { line.door }
+    package var listenerNumber: Int { connection.listenerNumber }
 
     enum Phase {
-        /// → `tells` with the head of an answer, → `over` with a whole one.
-        case asks
+        /// → `streaming` with the head of an answer, → `over` with a whole one.
+        case pending
         /// The answer comes bit by bit.
-        case tells
+        case streaming
         case over
     }
 
-    private let line: Line
-    private(set) var phase = Phase.asks
+    private let connection: HTTPConnection
+    private(set) var phase = Phase.pending
     /// Who waits for long wants to know when nobody is there any more.
     private(set) var left: (() -> Void)?
 
-    init(_ line: Line, _ method: String, _ target: String, _ body: [UInt8]) {
-        self.line = line
+    init(_ line: HTTPConnection, _ method: String, _ target: String, _ body: [UInt8]) {
+        self.connection = line
         self.method = method
         self.target = target
         self.body = body
@@ -29,7 +29,7 @@ package final class Exchange {
 
     /// A header of the request; of several with one name the first. Only before the answer.
     package func header(_ name: String) -> String? {
-        phase == .asks ? line.head[name] : nil
+        phase == .pending ? connection.head[name] : nil
     }
 
     // MARK: Answering
@@ -39,40 +39,40 @@ package final class Exchange {
         guard mayAnswer() else { return }
         phase = .over
         left = nil
-        line.write(status, headers, body, to: method)
+        connection.write(status, headers, body, to: method)
     }
 
     package func answer(_ reply: Reply) {
         guard mayAnswer() else { return }
         phase = .over
         left = nil
-        line.write(reply, to: method)
+        connection.write(reply, to: method)
     }
 
     /// The head of an answer whose body comes bit by bit: see `send` and `end`.
     package func begin(_ status: Int, _ headers: [(String, String)]) {
         guard mayAnswer() else { return }
-        phase = .tells
-        line.begin(status, headers)
+        phase = .streaming
+        connection.begin(status, headers)
     }
 
     /// False when nobody is there any more.
     private func mayAnswer() -> Bool {
-        precondition(phase != .tells, "a request is answered once")
-        return phase == .asks
+        precondition(phase != .streaming, "a request is answered once")
+        return phase == .pending
     }
 
     /// More of the body, or the last of it. Who reads too slowly is hung up on.
-    package func send(_ part: Part) {
-        guard phase == .tells else { return }
+    package func send(_ part: BodyChunk) {
+        guard phase == .streaming else { return }
         if part.isLast {
             phase = .over
             left = nil
         }
-        line.send(part, to: method)
+        connection.send(part, to: method)
     }
 
-    package func send(_ bytes: [UInt8]) { send(Part(bytes)) }
+    package func send(_ bytes: [UInt8]) { send(BodyChunk(bytes)) }
 
     /// The body is complete.
     package func end() { send(.end) }
@@ -83,14 +83,14 @@ package final class Exchange {
     // MARK: Leaving
 
     /// Calls when the caller is gone before the answer was complete; for those that wait for long.
-    package func onLeft(_ body: @escaping () -> Void) {
+    package func onDisconnect(_ body: @escaping () -> Void) {
         if phase != .over { left = body }
     }
 
     /// Ends the connection without another word.
-    package func hangUp() {
+    package func disconnect() {
         guard phase != .over else { return }
-        line.close()
+        connection.close()
     }
 
     /// Called when the connection has closed.

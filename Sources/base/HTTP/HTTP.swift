@@ -1,6 +1,6 @@
 /// An HTTP/1.1 server on the event loop.
 ///
-/// `Server` accepts connections. Each `Line` parses one request at a time with `Reader`
+/// `Server` accepts connections. Each `HTTPConnection` parses one request at a time with `RequestParser`
 /// (llhttp, the parser of Node.js) and passes it to the handler as an `Exchange`, which the
 /// handler answers now or later.
 ///
@@ -11,7 +11,7 @@
 /// Invariants:
 /// - An exchange is answered once, in the turn of the request or a later one.
 /// - A request with ambiguous framing is rejected, and its connection is closed.
-/// - A client that disconnects while waiting is reported through `Exchange.onLeft`.
+/// - A client that disconnects while waiting is reported through `Exchange.onDisconnect`.
 /// - Connections, header size, body size, and the time to send a request or read a response are
 ///   bounded.
 ///

@@ -13,7 +13,7 @@ package enum Limits {
     /// How much of an oversized body is read and discarded, so that the client receives the error.
     package static let refusedBody = 16 << 20
     /// How long a connection may be idle, take to send a request, or stall reading a response.
-    package static let patience = Instant.Span.seconds(60)
+    package static let timeout = Instant.Span.seconds(60)
     /// The next request is read only when at most this much output is unsent.
     package static let unread = 64 << 10
     /// Unsent bytes of a streamed response above which the connection is closed.

@@ -9,11 +9,11 @@ package final class Server {
     let limits: RequestLimits
     let keepsAlive: Bool
     private let connections: Int
-    private let patience: Instant.Span
-    private var doors: [(door: Door, number: Int)] = []
+    private let timeout: Instant.Span
+    private var listeners: [(door: DescriptorListener, number: Int)] = []
     /// The remaining connection capacity by listener number, for listeners with a limit.
-    private var room: [Int: Int] = [:]
-    private var lines: [ObjectIdentifier: Line] = [:]
+    private var remainingCapacity: [Int: Int] = [:]
+    private var openConnections: [ObjectIdentifier: HTTPConnection] = [:]
     /// Closes idle connections.
     private var timer: Timer?
     private var isClosed = false
@@ -23,7 +23,7 @@ package final class Server {
     /// not arrive in time.
     package init(
         on loop: Loop, connections: Int = Limits.connections,
-        patience: Instant.Span = Limits.patience, limits: RequestLimits = RequestLimits(),
+        timeout patience: Instant.Span = Limits.timeout, limits: RequestLimits = RequestLimits(),
         keepsAlive: Bool = true, handler: @escaping (Exchange) -> Void
     ) {
         self.loop = loop
@@ -31,13 +31,13 @@ package final class Server {
         self.limits = limits
         self.keepsAlive = keepsAlive
         self.connections = connections
-        self.patience = patience
-        timer = Timer(on: loop) { [weak self] _ in self?.look() }
+        self.timeout = patience
+        timer = Timer(on: loop) { [weak self] _ in self?.checkTimeouts() }
         loop.onStop { [weak self] in self?.close() }
     }
 
     /// The number of open connections.
-    package var callers: Int { lines.count }
+    package var connectionCount: Int { openConnections.count }
 
     // MARK: Listeners
 
@@ -48,10 +48,10 @@ package final class Server {
         _ address: Address, number: Int = 0, for access: Listener.Access? = nil
     ) throws(LoopFailure) -> Address {
         let kind: EventLoop.Stream.Kind = if case .unix = address { .unix } else { .tcp }
-        let door = try Door.open(on: loop, address, for: access) { [weak self] in
+        let door = try DescriptorListener.open(on: loop, address, for: access) { [weak self] in
             self?.enter($0, kind, number)
         }
-        doors.append((door, number))
+        listeners.append((door, number))
         return door.address
     }
 
@@ -62,23 +62,23 @@ package final class Server {
     package func adopt(
         descriptor: Int32, number: Int = 0, limit: Int? = nil
     ) throws(LoopFailure) -> Address {
-        let door = try Door.adopt(on: loop, descriptor: descriptor) { [weak self] in
+        let door = try DescriptorListener.adopt(on: loop, descriptor: descriptor) { [weak self] in
             self?.enter($0, .tcp, number)
         }
-        doors.append((door, number))
-        if let limit, room[number] == nil { room[number] = limit }
+        listeners.append((door, number))
+        if let limit, remainingCapacity[number] == nil { remainingCapacity[number] = limit }
         return door.address
     }
 
     /// Closes the listeners with this number. Their connections stay open.
-    package func close(doors number: Int) {
-        for entry in doors where entry.number == number { entry.door.close() }
-        doors.removeAll { $0.number == number }
-        room[number] = nil
+    package func close(listeners number: Int) {
+        for entry in listeners where entry.number == number { entry.door.close() }
+        listeners.removeAll { $0.number == number }
+        remainingCapacity[number] = nil
     }
 
     private func enter(_ socket: Int32, _ kind: EventLoop.Stream.Kind, _ number: Int) {
-        guard !isClosed, lines.count < connections, room[number] != 0,
+        guard !isClosed, openConnections.count < connections, remainingCapacity[number] != 0,
             let stream = try? EventLoop.Stream(adopting: socket, kind, on: loop, peer: "a client")
         else {
             _ = Glibc.close(socket)
@@ -89,39 +89,43 @@ package final class Server {
 
     /// Serves a connection that another listener accepted, or closes it if too many are open.
     package func accept(_ stream: EventLoop.Stream) {
-        guard !isClosed, lines.count < connections else { return stream.close() }
+        guard !isClosed, openConnections.count < connections else { return stream.close() }
         add(stream, 0)
     }
 
     private func add(_ stream: EventLoop.Stream, _ number: Int) {
-        room[number]? -= 1
-        let line = Line(self, stream, door: number)
-        lines[ObjectIdentifier(line)] = line
+        remainingCapacity[number]? -= 1
+        let line = HTTPConnection(self, stream, listenerNumber: number)
+        openConnections[ObjectIdentifier(line)] = line
         if timer?.isActive == false { timer?.start(after: interval) }
     }
 
-    func left(_ line: Line) {
-        if lines.removeValue(forKey: ObjectIdentifier(line)) != nil { room[line.door]? += 1 }
+    func remove(_ line: HTTPConnection) {
+        if openConnections.removeValue(forKey: ObjectIdentifier(line)) != nil {
+            remainingCapacity[line.listenerNumber]? += 1
+        }
     }
 
     /// Closes all listeners and connections.
     package func close() {
         guard !isClosed else { return }
         isClosed = true
-        for entry in doors { entry.door.close() }
-        doors = []
-        for line in Array(lines.values) { line.close() }
+        for entry in listeners { entry.door.close() }
+        listeners = []
+        for line in Array(openConnections.values) { line.close() }
         timer?.close()
     }
 
     // MARK: Time
 
-    private var interval: Instant.Span { Instant.Span(nanoseconds: patience.nanoseconds / 4) }
+    private var interval: Instant.Span { Instant.Span(nanoseconds: timeout.nanoseconds / 4) }
 
     /// Runs periodically while there are connections.
-    private func look() {
-        for line in Array(lines.values) { line.look(at: loop.now, patience: patience) }
-        if !lines.isEmpty { timer?.start(after: interval) }
+    private func checkTimeouts() {
+        for line in Array(openConnections.values) {
+            line.checkTimeout(at: loop.now, timeout: timeout)
+        }
+        if !openConnections.isEmpty { timer?.start(after: interval) }
     }
 
     /// The Date header, cached for a second.

@@ -1,5 +1,5 @@
 /// Why a peer's certificate was rejected.
-package enum Objection: Equatable, Sendable {
+package enum CertificateRejection: Equatable, Sendable {
     case expired
     case notYetValid
     /// Its CA has revoked it.
@@ -7,13 +7,13 @@ package enum Objection: Equatable, Sendable {
     /// It is not signed by a trusted CA.
     case unknownAuthority
     /// It is for another name than expected.
-    case otherName(expected: String, found: String)
+    case nameMismatch(expected: String, found: String)
     /// The peer sent none.
     case missing
     /// Its extended key usage is wrong: client instead of server, or the reverse.
-    case wrongUse
+    case wrongKeyUsage
     /// It has no common name that is a valid user name.
-    case nameless
+    case noCommonName
     /// OpenSSL's message.
     case other(String)
 }
@@ -21,7 +21,7 @@ package enum Objection: Equatable, Sendable {
 /// Why a conversation came to nothing; one case per way to react.
 package enum Failure: Error, Equatable, Sendable {
     /// We do not accept them.
-    case refused(Objection)
+    case refused(CertificateRejection)
     /// They do not accept us: an alert of RFC 8446, 6.2.
     case refusedByThem(Alert)
     /// They speak Martlet's protocol, but in plain text.
@@ -59,7 +59,7 @@ package enum Alert: Equatable, Sendable {
     }
 }
 
-extension Objection: CustomStringConvertible {
+extension CertificateRejection: CustomStringConvertible {
     /// A clause about the peer, for use after a colon.
     package var description: String {
         switch self {
@@ -68,12 +68,12 @@ extension Objection: CustomStringConvertible {
             "its certificate is not valid yet; compare the clocks of both machines"
         case .revoked: "its certificate was revoked"
         case .unknownAuthority: "its certificate is signed by an unknown CA"
-        case .otherName(let expected, let found):
+        case .nameMismatch(let expected, let found):
             "its certificate is for \(found), not for \(expected)"
         case .missing: "it sent no client certificate, and one is required"
-        case .wrongUse:
+        case .wrongKeyUsage:
             "its certificate has the wrong key usage (client instead of server, or the reverse)"
-        case .nameless: "its certificate has no common name that is a valid user name"
+        case .noCommonName: "its certificate has no common name that is a valid user name"
         case .other(let words): "its certificate was rejected: \(words)"
         }
     }

@@ -6,9 +6,9 @@ package struct Issuer {
     package let certificate: Certificate
     package let key: PrivateKey
 
-    package init(certificate: Certificate, key: PrivateKey) throws(PaperFault) {
-        _ = try Papers(chain: [certificate], key: key)
-        guard certificate.isAuthority else { throw .unfit("not a CA certificate") }
+    package init(certificate: Certificate, key: PrivateKey) throws(CertificateError) {
+        _ = try CertifiedKey(chain: [certificate], key: key)
+        guard certificate.isAuthority else { throw .rejected("not a CA certificate") }
         self.certificate = certificate
         self.key = key
     }
@@ -59,7 +59,7 @@ package struct Issuer {
     }
 
     /// Creates a self-signed CA.
-    package static func found(named name: String, _ validity: Validity) -> Issuer {
+    package static func makeCA(named name: String, _ validity: Validity) -> Issuer {
         let key = PrivateKey.make()
         let certificate = blank(name, key.publicKey, validity)
         add(
@@ -69,7 +69,7 @@ package struct Issuer {
                 (NID_subject_key_identifier, "hash"),
             ], to: certificate, by: certificate)
         sign(certificate, key)
-        do throws(PaperFault) {
+        do throws(CertificateError) {
             return try Issuer(certificate: certificate, key: key)
         } catch {
             preconditionFailure("what was made is not what was meant: \(error)")
@@ -77,11 +77,11 @@ package struct Issuer {
     }
 
     /// A certificate with a new key.
-    package func issue(_ subject: Subject, _ validity: Validity) -> Papers {
+    package func issue(_ subject: Subject, _ validity: Validity) -> CertifiedKey {
         let own = PrivateKey.make()
         let made = issue(subject, for: own.publicKey, validity)
-        do throws(PaperFault) {
-            return try Papers(chain: [made], key: own)
+        do throws(CertificateError) {
+            return try CertifiedKey(chain: [made], key: own)
         } catch {
             preconditionFailure("what was made is not what was meant: \(error)")
         }

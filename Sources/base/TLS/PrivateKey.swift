@@ -18,8 +18,8 @@ internal import CTLS
     }
 
     /// Reads PEM without a password.
-    package convenience init(pem: Bytes) throws(PaperFault) {
-        let memory = Memory(reading: pem)
+    package convenience init(pem: Bytes) throws(CertificateError) {
+        let memory = MemoryBIO(reading: pem)
         let found = unsafe PEM_read_bio_PrivateKey(
             memory.raw, nil,
             { _, _, _, asked in
@@ -28,20 +28,20 @@ internal import CTLS
                 return -1
             }, memory.asked)
         ERR_clear_error()
-        guard let found = unsafe found else { throw memory.wasAsked ? .lockedKey : .noKey }
+        guard let found = unsafe found else { throw memory.wasAsked ? .encryptedKey : .noKey }
         unsafe self.init(owning: found)
     }
 
     /// PKCS 8, without a password.
     package var pem: [UInt8] {
-        let memory = Memory()
+        let memory = MemoryBIO()
         unsafe PEM_write_bio_PKCS8PrivateKey(memory.raw, raw, nil, nil, 0, nil, nil)
         return memory.content
     }
 }
 
 /// An OpenSSL memory BIO.
-@safe final class Memory {
+@safe final class MemoryBIO {
     let raw: OpaquePointer
     let asked: UnsafeMutablePointer<Bool>
 

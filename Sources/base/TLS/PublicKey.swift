@@ -12,7 +12,7 @@ internal import CTLS
 
     /// Nil unless the text has an elliptic-curve key with at least 128 bits of security.
     package convenience init?(pem: Bytes) {
-        let memory = Memory(reading: pem)
+        let memory = MemoryBIO(reading: pem)
         defer { ERR_clear_error() }
         guard let found = unsafe PEM_read_bio_PUBKEY(memory.raw, nil, { _, _, _, _ in -1 }, nil)
         else { return nil }
@@ -27,7 +27,7 @@ internal import CTLS
 
     /// The same bytes for the same key.
     package var pem: [UInt8] {
-        let memory = Memory()
+        let memory = MemoryBIO()
         unsafe PEM_write_bio_PUBKEY(memory.raw, raw)
         return memory.content
     }

@@ -11,20 +11,20 @@ internal import Glibc
     deinit { unsafe X509_CRL_free(raw) }
 
     /// All lists of a PEM file; at least one.
-    package static func all(pem: Bytes) throws(PaperFault) -> [RevocationList] {
-        let memory = Memory(reading: pem)
+    package static func all(pem: Bytes) throws(CertificateError) -> [RevocationList] {
+        let memory = MemoryBIO(reading: pem)
         var found: [RevocationList] = []
         while let raw = unsafe PEM_read_bio_X509_CRL(memory.raw, nil, nil, nil) {
             unsafe found.append(RevocationList(owning: raw))
             guard found.count <= Limits.certificates else { throw .tooManyCertificates }
         }
         ERR_clear_error()
-        guard !found.isEmpty else { throw .noList }
+        guard !found.isEmpty else { throw .noRevocationList }
         return found
     }
 
     package var pem: [UInt8] {
-        let memory = Memory()
+        let memory = MemoryBIO()
         unsafe PEM_write_bio_X509_CRL(memory.raw, raw)
         return memory.content
     }
@@ -49,10 +49,10 @@ extension Issuer {
     /// A list with `certificate` and all that is in `list`. It holds as long as this authority.
     package func revoke(
         _ certificate: Certificate, in list: RevocationList?, at now: Int64
-    ) throws(PaperFault) -> RevocationList {
+    ) throws(CertificateError) -> RevocationList {
         let authority = self.certificate
-        guard certificate.objection(trusting: [authority]) != .unknownAuthority else {
-            throw .unfit("issued by another CA")
+        guard certificate.rejection(trusting: [authority]) != .unknownAuthority else {
+            throw .rejected("issued by another CA")
         }
         let made = unsafe RevocationList(
             owning: list.map { unsafe X509_CRL_dup($0.raw)! } ?? X509_CRL_new()!)

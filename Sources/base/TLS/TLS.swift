@@ -1,10 +1,10 @@
 /// TLS 1.3 with mutual authentication, and X.509 certificates, on OpenSSL. It does no I/O.
 ///
-/// - `Session` is one TLS connection: it converts between network bytes and plaintext.
-/// - `Context` is the configuration that connections share: our certificate and key, and the
+/// - `TLSSession` is one TLS connection: it converts between network bytes and plaintext.
+/// - `TLSContext` is the configuration that connections share: our certificate and key, and the
 ///   trusted CAs. `Keyring` holds the current one, so that reloaded files apply to new
 ///   connections.
-/// - `Certificate`, `PrivateKey` and `Issuer` parse and create certificates. `Objection` and
+/// - `Certificate`, `PrivateKey` and `Issuer` parse and create certificates. `CertificateRejection` and
 ///   `Failure` describe why a certificate or connection was rejected.
 ///
 /// Identities:

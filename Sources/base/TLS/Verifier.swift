@@ -1,7 +1,7 @@
 internal import CTLS
 
 /// The identity that the peer's certificate must have.
-package enum Expectation: Equatable, Sendable {
+package enum ExpectedPeer: Equatable, Sendable {
     /// A server that was dialled at this DNS name or IP address.
     case host(String)
     /// The member of this name.
@@ -12,30 +12,30 @@ package enum Expectation: Equatable, Sendable {
     case user
 }
 
-extension Expectation {
+extension ExpectedPeer {
     /// Checks the identity of an otherwise valid certificate.
-    func objection(to certificate: Certificate) -> Objection? {
+    func rejection(to certificate: Certificate) -> CertificateRejection? {
         switch self {
         case .host(let host):
             certificate.isFor(host: host)
-                ? nil : .otherName(expected: "'\(host)'", found: certificate.holder)
+                ? nil : .nameMismatch(expected: "'\(host)'", found: certificate.holder)
         case .member(let name):
             certificate.memberName == name
-                ? nil : .otherName(expected: "member '\(name)'", found: certificate.holder)
+                ? nil : .nameMismatch(expected: "member '\(name)'", found: certificate.holder)
         case .anyMember:
             certificate.memberName != nil
-                ? nil : .otherName(expected: "a member", found: certificate.holder)
-        case .user: certificate.commonName == nil ? .nameless : nil
+                ? nil : .nameMismatch(expected: "a member", found: certificate.holder)
+        case .user: certificate.commonName == nil ? .noCommonName : nil
         }
     }
 }
 
 /// Looks at the other side's certificate during the handshake, so that a refusal is an alert.
 @safe final class Verifier {
-    let expectation: Expectation
-    private(set) var objection: Objection?
+    let expectation: ExpectedPeer
+    private(set) var rejection: CertificateRejection?
 
-    init(_ expectation: Expectation) { self.expectation = expectation }
+    init(_ expectation: ExpectedPeer) { self.expectation = expectation }
 
     /// OpenSSL has this verifier's conversation call it for each certificate of a chain.
     static let callback: @convention(c) (Int32, OpaquePointer?) -> Int32 = { isWell, store in
@@ -44,14 +44,16 @@ extension Expectation {
             let me = unsafe SSL_get_ex_data(OpaquePointer(session), 0)
         else { return 0 }
         let verifier = unsafe Unmanaged<Verifier>.fromOpaque(me).takeUnretainedValue()
-        return unsafe verifier.look(store, isWell: isWell == 1) ? 1 : 0
+        return unsafe verifier.verify(store, isValid: isWell == 1) ? 1 : 0
     }
 
-    private func look(_ store: OpaquePointer?, isWell: Bool) -> Bool {
+    private func verify(_ store: OpaquePointer?, isValid isWell: Bool) -> Bool {
         // Authorities without a list have revoked nothing.
         let isListless = unsafe X509_STORE_CTX_get_error(store) == X509_V_ERR_UNABLE_TO_GET_CRL
         guard isWell || isListless else {
-            if objection == nil { objection = unsafe Objection(X509_STORE_CTX_get_error(store)) }
+            if rejection == nil {
+                rejection = unsafe CertificateRejection(X509_STORE_CTX_get_error(store))
+            }
             return false
         }
         guard unsafe X509_STORE_CTX_get_error_depth(store) == 0,
@@ -59,14 +61,14 @@ extension Expectation {
         else { return true }
         unsafe X509_up_ref(raw)
         if isListless { unsafe X509_STORE_CTX_set_error(store, X509_V_OK) }
-        objection = expectation.objection(to: unsafe Certificate(owning: raw))
-        guard objection != nil else { return true }
+        rejection = expectation.rejection(to: unsafe Certificate(owning: raw))
+        guard rejection != nil else { return true }
         unsafe X509_STORE_CTX_set_error(store, X509_V_ERR_HOSTNAME_MISMATCH)
         return false
     }
 }
 
-extension Objection {
+extension CertificateRejection {
     /// From an X509_V_ERR.
     init(_ error: Int32) {
         switch error {
@@ -78,7 +80,7 @@ extension Objection {
             X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE, X509_V_ERR_CERT_UNTRUSTED,
             X509_V_ERR_CERT_SIGNATURE_FAILURE:
             self = .unknownAuthority
-        case X509_V_ERR_INVALID_PURPOSE: self = .wrongUse
+        case X509_V_ERR_INVALID_PURPOSE: self = .wrongKeyUsage
         default: self = .other(unsafe String(cString: X509_verify_cert_error_string(Int(error))))
         }
     }
@@ -87,9 +89,9 @@ extension Objection {
 extension Certificate {
     /// Verifies the certificate against `authorities`, with the intermediates `between`.
     /// Nil if it is valid.
-    package func objection(
-        trusting authorities: [Certificate], between: [Certificate] = []
-    ) -> Objection? {
+    package func rejection(
+        trusting authorities: [Certificate], intermediates between: [Certificate] = []
+    ) -> CertificateRejection? {
         let store = unsafe X509_STORE_new()
         let check = unsafe X509_STORE_CTX_new()
         let others = unsafe OPENSSL_sk_new_null()
@@ -105,6 +107,6 @@ extension Certificate {
         unsafe X509_STORE_CTX_init(check, store, raw, others)
         let status = unsafe X509_verify_cert(check)
         defer { ERR_clear_error() }
-        return status == 1 ? nil : unsafe Objection(X509_STORE_CTX_get_error(check))
+        return status == 1 ? nil : unsafe CertificateRejection(X509_STORE_CTX_get_error(check))
     }
 }

@@ -14,7 +14,7 @@ extension YAML {
                 return .failure(Fault(line: 1, message: "out of memory"))
             }
             defer { unsafe cyaml_close(reader) }
-            var tree = Growing(allowsBinary: allowsBinary)
+            var tree = TreeBuilder(allowsBinary: allowsBinary)
             do throws(Fault) {
                 while let event = try unsafe next(reader) { try tree.take(event) }
                 return .success(tree.documents)
@@ -56,7 +56,7 @@ private struct Event {
 }
 
 /// Builds documents from parser events.
-private struct Growing {
+private struct TreeBuilder {
     /// A list or map that is still open.
     private struct Branch {
         var isMap: Bool

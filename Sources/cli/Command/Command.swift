@@ -2,7 +2,7 @@
 ///
 /// One ArgumentParser command tree, rooted at `Martlet`, defines parsing, help, shell completions
 /// and man pages. A leaf of the tree is a `Verb`: its arguments are properties, and `perform` does
-/// the work through a `Session`, which holds the `Client` and the `Terminal`.
+/// the work through a `CommandContext`, which holds the `Client` and the `Terminal`.
 ///
 /// - `run` is the entry point. It takes the arguments, environment and terminal as parameters, so
 ///   tests run the whole program in their own process.
@@ -11,8 +11,8 @@
 /// - Exit codes: 0 success, 1 failure, 2 usage error. A command that runs another program exits
 ///   with that program's code.
 /// - Destructive commands prompt for confirmation unless `--yes` is given.
-/// - Every command accepts the global options (`Reach`); only the root's help lists them.
-/// - `Vocabulary` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
+/// - Every command accepts the global options (`GlobalOptions`); only the root's help lists them.
+/// - `CommandLookup` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
 ///   fleetctl and kubectl to ours.
 ///
 /// Imports: `Client`, `Wire`, `EventLoop`, `TLS`, `Base`, `Daemon`, `Roff`, ArgumentParser, the C
@@ -32,20 +32,21 @@ package enum Command {
         _ arguments: [String], _ terminal: Terminal, environment: [String: String],
         on loop: Loop = Loop()
     ) -> Int32 {
-        do throws(Complaint) {
+        do throws(CommandError) {
             guard let verb = try parse(arguments, terminal) else {
                 terminal.flush()
                 return 0
             }
-            let session = Session(terminal, verb.reach, environment: environment, on: loop)
-            defer { session.end() }
+            let session = CommandContext(
+                terminal, verb.globalOptions, environment: environment, on: loop)
+            defer { session.close() }
             try verb.perform(session)
             try session.finish()
             return 0
         } catch {
             terminal.flush()
             terminal.eraseBar()
-            if error.isSpoken { terminal.say("martlet: \(error.message)") }
+            if error.hasMessage { terminal.printError("martlet: \(error.message)") }
             return error.exitCode
         }
     }
@@ -54,14 +55,14 @@ package enum Command {
     /// which this function has then written.
     static func parse(
         _ typed: [String], _ terminal: Terminal
-    ) throws(Complaint) -> (any Verb)? {
+    ) throws(CommandError) -> (any Verb)? {
         let arguments = FamiliarCommands.replacingSynonym(in: typed)
-        if let (verb, rest) = Vocabulary.verb(arguments),
+        if let (verb, rest) = CommandLookup.verb(arguments),
             let parsed = try? verb.parseAsRoot(rest) as? any Verb
         {
             return parsed
         }
-        let match = try Vocabulary.check(arguments)
+        let match = try CommandLookup.check(arguments)
         let parsed: any ParsableCommand
         do {
             parsed = try Martlet.parseAsRoot(
@@ -85,11 +86,11 @@ package enum Command {
     /// else into a usage error.
     private static func answer(
         _ error: any Error, _ path: String, _ terminal: Terminal
-    ) throws(Complaint) {
+    ) throws(CommandError) {
         guard Martlet.exitCode(for: error) == .success else {
-            let message = Vocabulary.sentence(Martlet.message(for: error))
+            let message = CommandLookup.oneLineMessage(Martlet.message(for: error))
             let hasSuggestion = message.contains("Did you mean")
-            throw .misused(hasSuggestion ? message : "\(message). Try '\(path) --help'")
+            throw .usage(hasSuggestion ? message : "\(message). Try '\(path) --help'")
         }
         terminal.print(Martlet.fullMessage(for: error, columns: Limits.columns))
     }

@@ -14,7 +14,7 @@ package enum Limits {
     /// Units of one transaction; each takes a compare and a write.
     static let unitsTogether = 60
     /// Complaints of systemd about one unit that are told.
-    static let complaints = 20
+    static let verifyMessages = 20
     /// How long systemd may take to look at a unit.
     static let verify = Instant.Span.seconds(30)
     /// Machines, or units, that `why` looks at one by one, and those that it names.
@@ -35,10 +35,10 @@ package enum Limits {
     /// The most that may be asked for.
     package static let maximumPutsInFlight = 10_000
     /// How long one put of an import may take, over any number of tries, unless told otherwise.
-    package static let importPatience = Instant.Span.seconds(60)
+    package static let importTimeout = Instant.Span.seconds(60)
     /// How long a backup may bring nothing, unless told otherwise; beside the time that one part takes
     /// at the rate that is asked for.
-    package static let backupSilence = Instant.Span.seconds(60)
+    package static let backupIdleTimeout = Instant.Span.seconds(60)
     /// Bytes of the key of a backup; what is shorter can be guessed.
     static let shortestKey = 12
     /// The largest part of a backup, in bytes.
@@ -71,15 +71,15 @@ package enum Limits {
     /// How long a command may take to end after SIGTERM, before SIGKILL.
     package static let killAfter = Instant.Span.seconds(5)
     /// How long it may take to give back a lock or to end a session; they end by themselves, too.
-    package static let releasePatience = Instant.Span.seconds(2)
+    package static let releaseTimeout = Instant.Span.seconds(2)
     /// Leases that are kept alive together, as the store has it.
     package static let leasesTogether = 100_000
     /// How long `status --wait` waits, unless told otherwise.
     package static let wait = Instant.Span.seconds(60)
     /// Between two looks of `status --wait`.
-    package static let lookEvery = Instant.Span.milliseconds(200)
+    package static let pollInterval = Instant.Span.milliseconds(200)
     /// How long one member may take to answer `status` when others have.
-    package static let memberPatience = Instant.Span.seconds(2)
+    package static let memberTimeout = Instant.Span.seconds(2)
     /// The longest that may be asked for with `--timeout`.
     package static let maximumTimeout = Instant.Span.seconds(24 * 60 * 60)
     /// How long `trace` gives an instance to take a connection.

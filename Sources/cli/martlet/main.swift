@@ -6,4 +6,4 @@ internal import Command
 let environment = Descriptor.environment()
 let terminal = Terminal.standard(environment: environment)
 let arguments = Array(CommandLine.arguments.dropFirst())
-Descriptor.leave(Command.run(arguments, terminal, environment: environment))
+Descriptor.exitProcess(Command.run(arguments, terminal, environment: environment))

@@ -3,20 +3,20 @@ package import Base
 /// The choice among a service's instances, and what is remembered for it.
 package struct Balancer: Equatable, Sendable {
     /// The state of one backend, kept while it is in the pool or has connections.
-    private struct Seat: Equatable, Sendable {
+    private struct BackendState: Equatable, Sendable {
         var number: Int
         var backend: Backend
         var place: String
         var open = 0
         var credit = 0
         var failures = 0
-        var asideUntil = Instant.zero
-        var isOffered = true
+        var avoidUntil = Instant.zero
+        var isInPool = true
     }
 
     package struct Choice: Equatable, Sendable {
         /// Identifies the backend, even after it has left the pool.
-        package var seat: Int
+        package var backendID: Int
         package var backend: Backend
     }
 
@@ -25,7 +25,7 @@ package struct Balancer: Equatable, Sendable {
     package var zone: String?
     private let perInstance: Int
     /// Those that are offered in the order of their places, then those that are left by all but a few.
-    private var seats: [Seat] = []
+    private var states: [BackendState] = []
     private var ring = Ring()
     private var lastNumber = 0
 
@@ -42,47 +42,49 @@ package struct Balancer: Equatable, Sendable {
     }
 
     /// Nobody could be chosen.
-    package var isEmpty: Bool { seats.first?.isOffered != true }
+    package var isEmpty: Bool { states.first?.isInPool != true }
 
     /// How many are connected to each that is offered, in the order of their places.
     package var connections: [(backend: Backend, open: Int)] {
-        seats.filter(\.isOffered).map { ($0.backend, $0.open) }
+        states.filter(\.isInPool).map { ($0.backend, $0.open) }
     }
 
     // MARK: Who is there
 
     /// Replaces the pool. Returns the IDs of removed backends that still have connections; those
     /// connections stay open.
-    package mutating func offer(_ backends: [Backend]) -> [Int] {
-        var known: [String: Seat] = [:]
-        for seat in seats { known[seat.place] = seat }
-        var offered: [Seat] = []
+    package mutating func setBackends(_ backends: [Backend]) -> [Int] {
+        var known: [String: BackendState] = [:]
+        for seat in states { known[seat.place] = seat }
+        var offered: [BackendState] = []
         for (place, backend) in backends.map({ ($0.place, $0) }).sorted(by: { $0.0 < $1.0 })
         where offered.last?.place != place {
-            offered.append(seat(for: backend, place, known[place]))
+            offered.append(backendState(for: backend, place, known[place]))
         }
         let places = Set(offered.map(\.place))
-        let left = seats.filter { $0.open > 0 && !places.contains($0.place) }
-        seats = offered
+        let left = states.filter { $0.open > 0 && !places.contains($0.place) }
+        states = offered
         for seat in left {
-            seats.append(seat)
-            seats[seats.count - 1].isOffered = false
+            states.append(seat)
+            states[states.count - 1].isInPool = false
         }
         if policy == .consistentHash { ring = Ring(offered.map { ($0.place, $0.backend.weight) }) }
-        return left.filter(\.isOffered).map(\.number)
+        return left.filter(\.isInPool).map(\.number)
     }
 
-    private mutating func seat(for backend: Backend, _ place: String, _ old: Seat?) -> Seat {
+    private mutating func backendState(for backend: Backend, _ place: String, _ old: BackendState?)
+        -> BackendState
+    {
         guard var seat = old else {
             lastNumber += 1
-            return Seat(number: lastNumber, backend: backend, place: place)
+            return BackendState(number: lastNumber, backend: backend, place: place)
         }
         if seat.backend.since != backend.since {
             seat.failures = 0
-            seat.asideUntil = .zero
+            seat.avoidUntil = .zero
         }
         seat.backend = backend
-        seat.isOffered = true
+        seat.isInPool = true
         return seat
     }
 
@@ -103,18 +105,18 @@ package struct Balancer: Equatable, Sendable {
             case .leastConnections: leastBusy(fit)
             case .consistentHash: ring.first(from: caller) { fit.contains($0) } ?? fit[0]
             }
-        seats[place].open += 1
-        return Choice(seat: seats[place].number, backend: seats[place].backend)
+        states[place].open += 1
+        return Choice(backendID: states[place].number, backend: states[place].backend)
     }
 
     /// Places of those that come into question, by what counts before the policy.
     private func usable(besides tried: [Int], _ now: Instant) -> [Int] {
-        var fit = seats.indices.filter { place in
-            let seat = seats[place]
-            return seat.isOffered && seat.open < perInstance && !tried.contains(seat.number)
+        var fit = states.indices.filter { place in
+            let seat = states[place]
+            return seat.isInPool && seat.open < perInstance && !tried.contains(seat.number)
         }
-        narrow(&fit) { $0.asideUntil <= now }
-        if let first = fit.map({ seats[$0].backend.priority }).min() {
+        narrow(&fit) { $0.avoidUntil <= now }
+        if let first = fit.map({ states[$0].backend.priority }).min() {
             narrow(&fit) { $0.backend.priority == first }
         }
         if let zone { narrow(&fit) { $0.backend.zone == zone } }
@@ -122,8 +124,8 @@ package struct Balancer: Equatable, Sendable {
     }
 
     /// Only those of whom it is true, if there are any.
-    private func narrow(_ fit: inout [Int], _ isBetter: (Seat) -> Bool) {
-        let better = fit.filter { isBetter(seats[$0]) }
+    private func narrow(_ fit: inout [Int], _ isBetter: (BackendState) -> Bool) {
+        let better = fit.filter { isBetter(states[$0]) }
         if !better.isEmpty { fit = better }
     }
 
@@ -133,11 +135,11 @@ package struct Balancer: Equatable, Sendable {
         var richest = fit[0]
         var round = 0
         for place in fit {
-            seats[place].credit += seats[place].backend.weight
-            round += seats[place].backend.weight
-            if seats[place].credit > seats[richest].credit { richest = place }
+            states[place].credit += states[place].backend.weight
+            round += states[place].backend.weight
+            if states[place].credit > states[richest].credit { richest = place }
         }
-        seats[richest].credit -= round
+        states[richest].credit -= round
         return richest
     }
 
@@ -145,8 +147,8 @@ package struct Balancer: Equatable, Sendable {
         var least = [fit[0]]
         for place in fit.dropFirst() {
             let difference =
-                seats[place].open * seats[least[0]].backend.weight
-                - seats[least[0]].open * seats[place].backend.weight
+                states[place].open * states[least[0]].backend.weight
+                - states[least[0]].open * states[place].backend.weight
             if difference < 0 { least = [] }
             if difference <= 0 { least.append(place) }
         }
@@ -158,26 +160,26 @@ package struct Balancer: Equatable, Sendable {
     /// It took the connection.
     package mutating func answered(_ seat: Int) {
         guard let place = place(of: seat) else { return }
-        seats[place].failures = 0
-        seats[place].asideUntil = .zero
+        states[place].failures = 0
+        states[place].avoidUntil = .zero
     }
 
     /// It did not, or never said a word: others are asked for a while, longer each time.
     package mutating func failed(_ seat: Int, at now: Instant) {
         guard let place = place(of: seat) else { return }
-        let doublings = min(seats[place].failures, 5)
+        let doublings = min(states[place].failures, 5)
         let span = Instant.Span(nanoseconds: Limits.aside.nanoseconds << UInt64(doublings))
-        seats[place].failures += 1
-        seats[place].asideUntil = now + min(span, Limits.asideAtMost)
+        states[place].failures += 1
+        states[place].avoidUntil = now + min(span, Limits.asideAtMost)
         ended(seat)
     }
 
     /// A connection is over.
     package mutating func ended(_ seat: Int) {
         guard let place = place(of: seat) else { return }
-        seats[place].open = max(0, seats[place].open - 1)
-        if !seats[place].isOffered, seats[place].open == 0 { seats.remove(at: place) }
+        states[place].open = max(0, states[place].open - 1)
+        if !states[place].isInPool, states[place].open == 0 { states.remove(at: place) }
     }
 
-    private func place(of seat: Int) -> Int? { seats.firstIndex { $0.number == seat } }
+    private func place(of seat: Int) -> Int? { states.firstIndex { $0.number == seat } }
 }

@@ -26,11 +26,11 @@ package struct Frontend: Equatable, Sendable {
     /// Of them, with one instance.
     package var perInstance = Limits.mostConnections
     /// How long a caller waits for an instance that takes him.
-    package var patience = Limits.patience
+    package var connectTimeout = Limits.patience
     /// How long both sides may be silent.
     package var idle = Limits.idle
     /// How long an instance may take for its first byte once it was spoken to; nil is as long as it likes.
-    package var answer: Instant.Span?
+    package var responseTimeout: Instant.Span?
     /// How long connections to an instance go on that is offered no more; nil is as long as they like.
     package var drain: Instant.Span?
     /// It has a term that only holds when all that is said goes through our hands.
@@ -81,9 +81,9 @@ package struct Frontend: Equatable, Sendable {
         case "transport": transport = try Frontend.choice(name, value)
         case "connections": connections = try Frontend.count(name, value)
         case "per-instance": perInstance = try Frontend.count(name, value)
-        case "connect": patience = try Frontend.span(name, value)
+        case "connect": connectTimeout = try Frontend.span(name, value)
         case "idle": idle = try Frontend.span(name, value)
-        case "response", "answer": answer = try Frontend.span(name, value)
+        case "response", "answer": responseTimeout = try Frontend.span(name, value)
         case "drain": drain = try Frontend.span(name, value)
         case "zone-first" where value == nil: isZoneFirst = true
         case "proxy-protocol" where value == nil: sendsProxyHeader = true

@@ -4,26 +4,26 @@
 /// Each text is one transaction: callers meet the old routes or the new ones. Who is connected stays so,
 /// because the kernel looks at a connection's first packet only, and remembers.
 package struct Ruleset: Equatable, Sendable {
-    private var wanted: [String: Shortcut] = [:]
+    private var wanted: [String: KernelRoute] = [:]
     /// What the kernel has; nil when that is not known.
-    private var told: [String: Shortcut]?
+    private var told: [String: KernelRoute]?
     /// It was us who let addresses 127.0.0.0/8 leave this machine. The table says so to a later life, which
     /// then knows what to undo.
     package var isOpener = false
 
     /// Whom datagrams were sent to, by route.
-    private var heard: [String: [Shortcut.Place]] = [:]
-    private var gone: [Shortcut.Place] = []
+    private var heard: [String: [KernelRoute.Endpoint]] = [:]
+    private var gone: [KernelRoute.Endpoint] = []
 
     package init() {}
 
     /// Nil: callers of the route are not sent on.
     ///
     /// - Parameter present: instances that still answer those who know them.
-    package mutating func set(_ route: String, _ shortcut: Shortcut?, present: [Backend]) {
+    package mutating func set(_ route: String, _ shortcut: KernelRoute?, present: [Backend]) {
         wanted[route] = shortcut
         let new = shortcut?.transport == .udp ? shortcut?.slots ?? [] : []
-        var places: [Shortcut.Place] = []
+        var places: [KernelRoute.Endpoint] = []
         for place in (heard[route] ?? []) + new where !places.contains(place) {
             places.append(place)
         }
@@ -36,7 +36,7 @@ package struct Ruleset: Equatable, Sendable {
 
     /// Instances that are no more, to whom the kernel would send datagrams as long as their callers do not
     /// fall silent: those are to be forgotten once the kernel has the new rules.
-    package mutating func takeGone() -> [Shortcut.Place] {
+    package mutating func takeGone() -> [KernelRoute.Endpoint] {
         defer { gone = [] }
         return gone
     }
@@ -44,7 +44,7 @@ package struct Ruleset: Equatable, Sendable {
     /// What it takes until the kernel has what is wanted, which it then is taken to have; nil when it has
     /// it already.
     package mutating func next() -> String? {
-        var new: [String: Shortcut] = [:]
+        var new: [String: KernelRoute] = [:]
         for route in wanted.keys.sorted() { new[wanted[route]!.key] = wanted[route] }
         guard new != told else { return nil }
         let lines =
@@ -82,7 +82,7 @@ package struct Ruleset: Equatable, Sendable {
     ]
 
     private static func change(
-        from old: [String: Shortcut], to new: [String: Shortcut]
+        from old: [String: KernelRoute], to new: [String: KernelRoute]
     ) -> [String] {
         let gone = old.keys.filter { new[$0] == nil }.sorted().flatMap { key in
             [

@@ -37,7 +37,7 @@ package struct Answer: Equatable, Sendable {
     package func encoded(to question: Question, limit: Int) -> [UInt8] {
         unsafe withUnsafeTemporaryAllocation(byteCount: limit, alignment: 8) { memory in
             let extras = question.extras.map { Answer.extras($0, code) } ?? []
-            var pen = unsafe Pen(memory, reserve: extras.count)
+            var pen = unsafe MessageEncoder(memory, reserve: extras.count)
             pen.put([UInt8](repeating: 0, count: Limits.head))
             pen.put(wire: question.wire, isShortened: true)
             pen.put(question.type.rawValue)
@@ -51,7 +51,7 @@ package struct Answer: Equatable, Sendable {
                 0x8080 | (isAuthoritative ? 0x0400 : 0) | (isCut ? 0x0200 : 0)
                 | (question.wantsRecursion ? 0x0100 : 0) | code.rawValue & 15
             let counts = [answers, authorities, others + (extras.isEmpty ? 0 : 1)]
-            pen.putHead([question.id, marks, 1] + counts.map { UInt16(truncatingIfNeeded: $0) })
+            pen.putHeader([question.id, marks, 1] + counts.map { UInt16(truncatingIfNeeded: $0) })
             return unsafe Array(memory[..<pen.count])
         }
     }
@@ -65,7 +65,7 @@ package struct Answer: Equatable, Sendable {
 }
 
 /// Encodes a DNS message into a buffer that the caller owns.
-@safe private struct Pen {
+@safe private struct MessageEncoder {
     private let memory: UnsafeMutableRawBufferPointer
     private var raw = unsafe cdns_pen()
     /// Set when a write did not fit.
@@ -156,7 +156,7 @@ package struct Answer: Equatable, Sendable {
         put(bytes)
     }
 
-    mutating func putHead(_ words: [UInt16]) {
+    mutating func putHeader(_ words: [UInt16]) {
         for (place, word) in words.enumerated() {
             unsafe memory[2 * place] = UInt8(word >> 8)
             unsafe memory[2 * place + 1] = UInt8(word & 255)

@@ -11,7 +11,7 @@ package enum GatewayPlan: Equatable, Sendable {
     case delete(DeleteRangeRequest)
     case transact(TxnRequest)
     case compact(CompactRequest)
-    case watch([WatchOrder])
+    case watch([WatchCommand])
 
     case grant(LeaseGrantRequest)
     case revoke(LeaseRevokeRequest)
@@ -60,7 +60,7 @@ package enum GatewayPlan: Equatable, Sendable {
     case revokePermission(RoleRevokeRequest)
 
     /// One message in a client's watch stream.
-    package enum WatchOrder: Equatable, Sendable {
+    package enum WatchCommand: Equatable, Sendable {
         /// An ID of 0 selects an unused one.
         case create(WatchRequest, id: Int64)
         case cancel(Int64)
@@ -68,28 +68,28 @@ package enum GatewayPlan: Equatable, Sendable {
     }
 
     /// The access level that a request needs.
-    package enum Weight: Sendable {
-        case look
+    package enum AccessLevel: Sendable {
+        case read
         /// Keys, leases, locks and elections.
-        case change
+        case write
         /// Members, maintenance, users and roles.
-        case govern
+        case admin
     }
 
-    package var weight: Weight {
+    package var accessLevel: AccessLevel {
         switch self {
         case .answer, .range, .watch, .timeToLive, .leases, .leader, .observe, .members, .status,
             .alarms, .hash, .accessStatus, .authenticate:
-            .look
-        case .transact(let request): request.isReadOnly ? .look : .change
+            .read
+        case .transact(let request): request.isReadOnly ? .read : .write
         case .put, .delete, .grant, .revoke, .keepAlive, .lock, .unlock, .campaign, .proclaim,
             .resign:
-            .change
+            .write
         case .compact, .addMember, .removeMember, .updateMember, .promoteMember, .clearAlarm,
             .moveLeader, .enableAccess, .users, .user, .addUser, .deleteUser, .setPassword,
             .grantRole, .revokeRole, .roles, .role, .addRole, .deleteRole, .grantPermission,
             .revokePermission:
-            .govern
+            .admin
         }
     }
 
@@ -120,7 +120,7 @@ package enum GatewayPlan: Equatable, Sendable {
 
     private static func messages(_ body: [UInt8]) throws(GatewayFault) -> [Fields] {
         var messages: [Fields] = []
-        for text in Series(body) { messages.append(try Fields(parse(text))) }
+        for text in JSONObjectSequence(body) { messages.append(try Fields(parse(text))) }
         return messages.isEmpty ? [Fields()] : messages
     }
 
@@ -154,7 +154,7 @@ package enum GatewayPlan: Equatable, Sendable {
         "kv/compaction": one { f throws(GatewayFault) in
             .compact(CompactRequest(revision: try f.number("revision")))
         },
-        "watch": { messages throws(GatewayFault) in .watch(try WatchOrder.read(messages)) },
+        "watch": { messages throws(GatewayFault) in .watch(try WatchCommand.read(messages)) },
         "lease/grant": one { f throws(GatewayFault) in .grant(try LeaseGrantRequest(f)) },
         "lease/revoke": one(revoke), "kv/lease/revoke": one(revoke),
         "lease/keepalive": { messages throws(GatewayFault) in

@@ -95,9 +95,9 @@ extension Operation {
     }
 }
 
-extension GatewayPlan.WatchOrder {
-    static func read(_ messages: [Fields]) throws(GatewayFault) -> [GatewayPlan.WatchOrder] {
-        var orders: [GatewayPlan.WatchOrder] = []
+extension GatewayPlan.WatchCommand {
+    static func read(_ messages: [Fields]) throws(GatewayFault) -> [GatewayPlan.WatchCommand] {
+        var orders: [GatewayPlan.WatchCommand] = []
         for message in messages {
             if let create = try message.message("create_request") {
                 orders.append(

@@ -93,7 +93,7 @@ extension Event: GatewayMessage {
 }
 
 /// One message of a watch response stream.
-package struct WatchNews: GatewayMessage {
+package struct GatewayWatchResponse: GatewayMessage {
     package var header: ResponseHeader?
     package var watch: Int64
     package var isCreated = false

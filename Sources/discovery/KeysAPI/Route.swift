@@ -68,7 +68,7 @@ package enum Route: Equatable, Sendable {
         case "/v2/machines": .machines
         case MembersPlan.prefix: .members(path)
         case _ where path.hasPrefix(MembersPlan.prefix + "/"): .members(path)
-        case _ where path.hasPrefix(AccessPlan.prefix): .access(path)
+        case _ where path.hasPrefix(AuthPlan.prefix): .access(path)
         case "/metrics": .metrics
         case "/v2/stats/store": .storeStatistics
         case "/v2/stats/self": .selfStatistics

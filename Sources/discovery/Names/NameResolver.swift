@@ -3,7 +3,7 @@ package import DNS
 internal import Wire
 
 /// Answers queries for the cluster's domain, the SkyDNS domain and their reverse names.
-package struct Names: Equatable, Sendable {
+package struct NameResolver: Equatable, Sendable {
     /// How to respond to a query.
     package enum Outcome: Equatable, Sendable {
         /// `about` is the subject whose changes invalidate the answer; nil if it is not to be
@@ -11,7 +11,7 @@ package struct Names: Equatable, Sendable {
         case answer(Answer, about: Subject?)
         /// The name is an alias of an external name, whose records must be appended.
         case follow(Answer, DomainName)
-        case elsewhere
+        case forward
     }
 
     package enum Subject: Hashable, Sendable {
@@ -29,45 +29,45 @@ package struct Names: Equatable, Sendable {
     /// Maps lower-case names, as in queries, to service names that contain capitals.
     private var spelling: [String: String] = [:]
     /// The services visible to the client, in lower case; nil for all.
-    private var open: Set<String>?
+    private var visibleServices: Set<String>?
 
     package init(domain: DomainName, skyDomain: DomainName) {
         self.domain = domain
         self.skyDomain = skyDomain
     }
 
-    package func look(_ question: Question, in catalog: Catalog) -> Outcome {
+    package func resolve(_ question: Question, in catalog: Catalog) -> Outcome {
         guard question.extras?.version ?? 0 == 0 else {
             return .answer(Answer(code: .badVersion), about: nil)
         }
         guard question.isInternet else { return .answer(Answer(code: .refused), about: nil) }
         if let labels = question.name.labels(below: domain) {
-            return look(Array(labels), question, catalog)
+            return resolve(Array(labels), question, catalog)
         }
-        if question.name.labels(below: skyDomain) != nil { return lookSky(question, catalog) }
+        if question.name.labels(below: skyDomain) != nil { return resolveSkyDNS(question, catalog) }
         if let address = IPAddress(reverse: question.name) {
-            return lookBack(address, question, catalog)
+            return resolveReverse(address, question, catalog)
         }
-        return .elsewhere
+        return .forward
     }
 
     /// A copy for a client with a restricted view.
     /// - Parameters:
     ///   - services: the visible services, in lower case; nil for all.
     ///   - sky: whether SkyDNS records are visible.
-    package func narrowed(to services: Set<String>?, withSky sky: Bool) -> Names {
+    package func restricted(to services: Set<String>?, withSky sky: Bool) -> NameResolver {
         var names = self
-        names.open = services
+        names.visibleServices = services
         if !sky { names.sky = SkyTree() }
         return names
     }
 
-    private func isOpen(_ service: String) -> Bool {
-        open?.contains(service.lowercased()) ?? true
+    private func isVisible(_ service: String) -> Bool {
+        visibleServices?.contains(service.lowercased()) ?? true
     }
 
     /// The number of rotations cached per answer.
-    package static let turns = Limits.turns
+    package static let rotations = Limits.turns
 
     /// The name servers listed in a resolv.conf.
     package static func servers(in file: [UInt8]) -> [IPAddress] {
@@ -79,11 +79,11 @@ package struct Names: Equatable, Sendable {
     }
 
     /// Must be called on every change of a service. Returns the cache subject to invalidate.
-    package mutating func noted(_ service: String, in catalog: Catalog) -> Subject {
+    package mutating func serviceChanged(_ service: String, in catalog: Catalog) -> Subject {
         let lower = service.lowercased()
         if lower != service { spelling[lower] = catalog[service].instances.isEmpty ? nil : service }
         serial &+= 1
-        return Names.subject(lower)
+        return NameResolver.subject(lower)
     }
 
     static func subject(_ service: String) -> Subject {
@@ -92,9 +92,9 @@ package struct Names: Equatable, Sendable {
 
     // MARK: The cluster's domain
 
-    private func look(_ labels: [String], _ question: Question, _ catalog: Catalog) -> Outcome {
+    private func resolve(_ labels: [String], _ question: Question, _ catalog: Catalog) -> Outcome {
         guard let last = labels.last else { return .answer(apex(question), about: nil) }
-        let isPlain = Names.kinds.contains(last)
+        let isPlain = NameResolver.kinds.contains(last)
         let kind = isPlain ? last : labels.dropLast().last ?? ""
         let rest = Array(labels.dropLast(isPlain ? 1 : 2))
         let zone = isPlain ? nil : last
@@ -105,7 +105,7 @@ package struct Names: Equatable, Sendable {
         case "addr" where rest.count == 1 && zone == nil:
             return .answer(address(rest[0], question), about: nil)
         case "service", "node", "addr":
-            return .answer(rest.isEmpty ? nothing() : missing(), about: nil)
+            return .answer(rest.isEmpty ? noData() : missing(), about: nil)
         default:
             let isServer = labels == ["ns"]
             return .answer(isServer ? records(addresses, question) : missing(), about: nil)
@@ -122,7 +122,7 @@ package struct Names: Equatable, Sendable {
             return Answer(
                 [Record(domain, 0, .nameServer(server))],
                 additional: addresses.map { Record(server, 0, .address($0)) })
-        default: return nothing()
+        default: return noData()
         }
     }
 
@@ -134,7 +134,7 @@ package struct Names: Equatable, Sendable {
     }
 
     /// NODATA: the name exists, but has no records of the requested type.
-    private func nothing() -> Answer { missing(.noError) }
+    private func noData() -> Answer { missing(.noError) }
 
     private func missing(_ code: ResponseCode = .noSuchName) -> Answer {
         let authority = authority(domain, ["ns"] + domain)
@@ -151,7 +151,7 @@ package struct Names: Equatable, Sendable {
                 found.append(record)
             }
         }
-        return found.isEmpty ? nothing() : Answer(found)
+        return found.isEmpty ? noData() : Answer(found)
     }
 
     private func node(
@@ -172,7 +172,8 @@ package struct Names: Equatable, Sendable {
         let bytes = stride(from: 0, to: digits.utf8.count, by: 2).compactMap {
             UInt8(digits.dropFirst($0).prefix(2), radix: 16)
         }
-        guard let address = IPAddress(bytes: bytes), Names.digits(of: address) == digits else {
+        guard let address = IPAddress(bytes: bytes), NameResolver.digits(of: address) == digits
+        else {
             return missing()
         }
         return records([address], question)
@@ -187,13 +188,15 @@ package struct Names: Equatable, Sendable {
     private func service(
         _ labels: [String], _ zone: String?, _ question: Question, _ catalog: Catalog
     ) -> Outcome {
-        let wish = Wish(labels, zone) { isOpen($0) && !catalog[spelled($0)].instances.isEmpty }
+        let wish = ServiceSelector(labels, zone) {
+            isVisible($0) && !catalog[spelled($0)].instances.isEmpty
+        }
         let service = catalog[spelled(wish.name)]
-        let subject = Names.subject(wish.name)
-        guard isOpen(wish.name), service.instances.contains(where: wish.fits) else {
+        let subject = NameResolver.subject(wish.name)
+        guard isVisible(wish.name), service.instances.contains(where: wish.matches) else {
             return .answer(missing(), about: subject)
         }
-        let routable = service.routable.filter(wish.fits)
+        let routable = service.routable.filter(wish.matches)
         return .answer(answer(routable, question, catalog), about: subject)
     }
 
@@ -206,9 +209,9 @@ package struct Names: Equatable, Sendable {
         case .srv: return services(instances, question, catalog)
         case .txt:
             let texts = instances.map {
-                Record(question.name, Limits.timeToLive, .text(Names.facts($0)))
+                Record(question.name, Limits.timeToLive, .text(NameResolver.attributes($0)))
             }
-            return texts.isEmpty ? nothing() : Answer(texts)
+            return texts.isEmpty ? noData() : Answer(texts)
         default:
             let first = instances.map(\.priority).min()
             let chosen = instances.filter { $0.priority == first }
@@ -233,7 +236,7 @@ package struct Names: Equatable, Sendable {
             let record = Record(target, Limits.timeToLive, .address(address))
             if !answer.additional.contains(record) { answer.additional.append(record) }
         }
-        return answer.records.isEmpty ? nothing() : answer
+        return answer.records.isEmpty ? noData() : answer
     }
 
     /// The SRV target: the machine's name if it has this address, otherwise an `addr` name.
@@ -244,25 +247,25 @@ package struct Names: Equatable, Sendable {
         let name = [instance.machine.lowercased(), "node"] + domain
         let isKnown = node?.addresses.contains { IPAddress($0) == address } == true
         return isKnown && !instance.machine.contains(".") && name.isSound
-            ? name : [Names.digits(of: address), "addr"] + domain
+            ? name : [NameResolver.digits(of: address), "addr"] + domain
     }
 
     /// TXT attributes in the format of RFC 1464.
-    private static func facts(_ instance: Instance) -> [String] {
+    private static func attributes(_ instance: Instance) -> [String] {
         ["machine=\(instance.machine)", "port=\(instance.port)"]
             + instance.tags.map { "tag=\($0)" } + instance.labels.map { "\($0.name)=\($0.value)" }
     }
 
     // MARK: Reverse lookups
 
-    private func lookBack(
+    private func resolveReverse(
         _ address: IPAddress, _ question: Question, _ catalog: Catalog
     ) -> Outcome {
         let written = sky.find(question.name.labels.reversed()).compactMap {
             DomainName($0.record.host)
         }
         let names = written.isEmpty ? self.names(of: address, catalog) : written
-        guard question.wants(.ptr), !names.isEmpty else { return .elsewhere }
+        guard question.wants(.ptr), !names.isEmpty else { return .forward }
         let records = names.map { Record(question.name, Limits.timeToLive, .pointer($0)) }
         return .answer(Answer(records, isAuthoritative: false), about: nil)
     }
@@ -273,13 +276,13 @@ package struct Names: Equatable, Sendable {
             .map { [$0.name.lowercased(), "node"] + domain }
         guard nodes.isEmpty else { return nodes.filter(\.isSound) }
         return catalog.names.filter { name in
-            isOpen(name) && catalog[name].instances.contains { $0.address == text }
+            isVisible(name) && catalog[name].instances.contains { $0.address == text }
         }.compactMap { DomainName("\($0).service.\(domain)") }
     }
 }
 
 /// The service that a query names, and its filters on zone, tag and transport.
-private struct Wish {
+private struct ServiceSelector {
     var name: String
     var zone: String?
     var tag: String?
@@ -302,7 +305,7 @@ private struct Wish {
         }
     }
 
-    func fits(_ instance: Instance) -> Bool {
+    func matches(_ instance: Instance) -> Bool {
         (zone == nil || instance.zone.lowercased() == zone)
             && (tag == nil || instance.tags.contains { $0.lowercased() == tag })
             && (transport == nil || instance.transport == transport)

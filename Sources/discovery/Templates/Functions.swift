@@ -3,7 +3,7 @@ internal import Catalog
 
 /// What can be called in a template.
 struct Function: Sendable {
-    typealias Body = @Sendable (Given) throws(EvaluationError) -> Value
+    typealias Body = @Sendable (FunctionArguments) throws(EvaluationError) -> Value
 
     /// How many values it is given.
     let takes: ClosedRange<Int>
@@ -50,79 +50,79 @@ struct Function: Sendable {
 
 /// In the store and in the catalog.
 private enum Lookups {
-    @Sendable static func getv(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func getv(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         if let value = given.facts[try given.bytes(0)] { return .text(value) }
         guard given.values.count == 1 else { return given.values[1] }
-        throw try given.missing()
+        throw try given.missingKey()
     }
 
-    @Sendable static func get(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func get(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let name = try given.bytes(0)
-        guard let value = given.facts[name] else { throw try given.missing() }
-        return pair(Facts.Pair(name, value))
+        guard let value = given.facts[name] else { throw try given.missingKey() }
+        return pair(TemplateData.Pair(name, value))
     }
 
-    private static func pair(_ pair: Facts.Pair) -> Value {
+    private static func pair(_ pair: TemplateData.Pair) -> Value {
         .record(Record(["Key": .text(pair.name), "Value": .text(pair.value)]))
     }
 
-    @Sendable static func exists(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func exists(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .truth(given.facts[try given.bytes(0)] != nil)
     }
 
-    @Sendable static func gets(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func gets(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .list(given.facts.matches(try given.bytes(0)).map { pair($0) })
     }
 
-    @Sendable static func getvs(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func getvs(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .list(given.facts.matches(try given.bytes(0)).map { .text($0.value) })
     }
 
-    @Sendable static func ls(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func ls(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let names = given.facts.children(of: try given.bytes(0), onlyFolders: false)
         return .list(names.map { .text($0) })
     }
 
-    @Sendable static func lsdir(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func lsdir(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let names = given.facts.children(of: try given.bytes(0), onlyFolders: true)
         return .list(names.map { .text($0) })
     }
 
-    @Sendable static func service(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func service(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .list(given.facts.instances(of: try given.string(0)))
     }
 
-    @Sendable static func services(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func services(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .list(given.facts.catalog.names.map { .string($0) })
     }
 }
 
 private enum Texts {
-    @Sendable static func base(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func base(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let slash = UInt8(ascii: "/")
         let backwards = try given.bytes(0).reversed().drop { $0 == slash }.prefix { $0 != slash }
         return .text(backwards.reversed())
     }
 
-    @Sendable static func dir(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func dir(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let path = try given.bytes(0)
         guard let slash = path.lastIndex(of: UInt8(ascii: "/")) else { return .string(".") }
         return .text(Array(path[..<max(slash, 1)]))
     }
 
-    @Sendable static func split(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func split(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let separator = try given.bytes(1)
         guard !separator.isEmpty else {
             throw EvaluationError("'split' needs a non-empty separator")
         }
-        let parts = Array(Cuts(try given.bytes(0), at: separator, atMost: Limits.items))
+        let parts = Array(SplitSequence(try given.bytes(0), at: separator, atMost: Limits.items))
         guard parts.count <= Limits.items else {
             throw EvaluationError("'split' would return more than \(Limits.items) parts")
         }
         return .list(parts.map { .text(Array($0)) })
     }
 
-    @Sendable static func join(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func join(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         var parts: [ArraySlice<UInt8>] = []
         for item in try given.list(0) {
             guard let text = item.written else {
@@ -134,49 +134,52 @@ private enum Texts {
         return try joined(parts, try given.bytes(1))
     }
 
-    @Sendable static func toUpper(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func toUpper(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .string(try given.string(0).uppercased())
     }
 
-    @Sendable static func toLower(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func toLower(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .string(try given.string(0).lowercased())
     }
 
-    @Sendable static func contains(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func contains(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let part = try given.bytes(1)
         let text = try given.bytes(0)
-        return .truth(part.isEmpty || Array(Cuts(text, at: part, atMost: 1)).count > 1)
+        return .truth(part.isEmpty || Array(SplitSequence(text, at: part, atMost: 1)).count > 1)
     }
 
-    @Sendable static func replace(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func replace(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let old = try given.bytes(1)
         guard !old.isEmpty else {
             throw EvaluationError("'replace' needs a non-empty search string")
         }
         let limit = given.values.count == 4 ? try given.number(3) : -1
-        let parts = Cuts(try given.bytes(0), at: old, atMost: limit < 0 ? .max : Int(limit))
+        let parts = SplitSequence(
+            try given.bytes(0), at: old, atMost: limit < 0 ? .max : Int(limit))
         return try joined(parts, try given.bytes(2))
     }
 
-    @Sendable static func trimSuffix(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func trimSuffix(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let text = try given.bytes(0)
         let end = try given.bytes(1)
         let hasEnd = text.count >= end.count && text.suffix(end.count).elementsEqual(end)
         return .text(hasEnd ? Array(text.dropLast(end.count)) : text)
     }
 
-    @Sendable static func base64Encode(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func base64Encode(_ given: FunctionArguments) throws(EvaluationError) -> Value
+    {
         .string(Base64.encode(try given.bytes(0)))
     }
 
-    @Sendable static func base64Decode(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func base64Decode(_ given: FunctionArguments) throws(EvaluationError) -> Value
+    {
         guard let bytes = Base64.decode(try given.string(0)) else {
             throw EvaluationError("invalid base64 (expected RFC 4648, with padding)")
         }
         return .text(bytes)
     }
 
-    @Sendable static func json(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func json(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let text = try given.bytes(0)
         do throws(JSON.Fault) {
             return Value(try JSON(parsing: text))
@@ -201,33 +204,33 @@ private enum Texts {
 }
 
 private enum Numbers {
-    @Sendable static func atoi(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func atoi(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let text = try given.string(0)
         guard let number = Int64(text) else { throw EvaluationError("'\(text)' is not an integer") }
         return .number(number)
     }
 
-    @Sendable static func add(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func add(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         try given.calculate { $0.addingReportingOverflow($1) }
     }
 
-    @Sendable static func sub(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func sub(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         try given.calculate { $0.subtractingReportingOverflow($1) }
     }
 
-    @Sendable static func mul(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func mul(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         try given.calculate { $0.multipliedReportingOverflow(by: $1) }
     }
 
-    @Sendable static func div(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func div(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         try given.calculate { $0.dividedReportingOverflow(by: $1) }
     }
 
-    @Sendable static func mod(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func mod(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         try given.calculate { $0.remainderReportingOverflow(dividingBy: $1) }
     }
 
-    @Sendable static func seq(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func seq(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         let first = try given.number(0)
         let last = try given.number(1)
         guard first <= last else { return .list([]) }
@@ -238,7 +241,7 @@ private enum Numbers {
         return .list((0...distance).map { .number(first + $0) })
     }
 
-    @Sendable static func len(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func len(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         switch given.values[0] {
         case .text(let bytes): return .number(Int64(bytes.count))
         case .list(let items): return .number(Int64(items.count))
@@ -248,7 +251,7 @@ private enum Numbers {
         }
     }
 
-    @Sendable static func index(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func index(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         if case .record(let record) = given.values[0] {
             return try record.value(of: try given.string(1))
         }
@@ -261,56 +264,58 @@ private enum Numbers {
         return items[Int(place)]
     }
 
-    @Sendable static func reverse(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func reverse(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .list(try given.list(0).reversed())
     }
 }
 
 private enum Comparisons {
-    @Sendable static func first(_ given: Given) throws(EvaluationError) -> Value { given.values[0] }
+    @Sendable static func first(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        given.values[0]
+    }
 
-    @Sendable static func not(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func not(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         .truth(!given.values[0].isTrue)
     }
 
     /// Whether the first is one of the others.
-    @Sendable static func eq(_ given: Given) throws(EvaluationError) -> Value {
+    @Sendable static func eq(_ given: FunctionArguments) throws(EvaluationError) -> Value {
         for place in 1..<given.values.count {
-            if try given.order(0, place) == 0 { return .truth(true) }
+            if try given.compare(0, place) == 0 { return .truth(true) }
         }
         return .truth(false)
     }
 
-    @Sendable static func ne(_ given: Given) throws(EvaluationError) -> Value {
-        .truth(try given.order(0, 1) != 0)
+    @Sendable static func ne(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        .truth(try given.compare(0, 1) != 0)
     }
 
-    @Sendable static func lt(_ given: Given) throws(EvaluationError) -> Value {
-        .truth(try given.order(0, 1) < 0)
+    @Sendable static func lt(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        .truth(try given.compare(0, 1) < 0)
     }
 
-    @Sendable static func le(_ given: Given) throws(EvaluationError) -> Value {
-        .truth(try given.order(0, 1) <= 0)
+    @Sendable static func le(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        .truth(try given.compare(0, 1) <= 0)
     }
 
-    @Sendable static func gt(_ given: Given) throws(EvaluationError) -> Value {
-        .truth(try given.order(0, 1) > 0)
+    @Sendable static func gt(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        .truth(try given.compare(0, 1) > 0)
     }
 
-    @Sendable static func ge(_ given: Given) throws(EvaluationError) -> Value {
-        .truth(try given.order(0, 1) >= 0)
+    @Sendable static func ge(_ given: FunctionArguments) throws(EvaluationError) -> Value {
+        .truth(try given.compare(0, 1) >= 0)
     }
 }
 
 /// The arguments of a template function call, with typed accessors.
-struct Given {
+struct FunctionArguments {
     var name: String
     var values: [Value]
-    var facts: Facts
+    var facts: TemplateData
 
     func bytes(_ place: Int) throws(EvaluationError) -> [UInt8] {
         if case .text(let bytes) = values[place] { return bytes }
-        throw wrong(place, "a string")
+        throw typeError(place, "a string")
     }
 
     func string(_ place: Int) throws(EvaluationError) -> String {
@@ -319,23 +324,23 @@ struct Given {
 
     func number(_ place: Int) throws(EvaluationError) -> Int64 {
         if case .number(let number) = values[place] { return number }
-        throw wrong(place, "a number")
+        throw typeError(place, "a number")
     }
 
     func list(_ place: Int) throws(EvaluationError) -> [Value] {
         switch values[place] {
         case .list(let items): return items
         case .nothing: return []
-        case .text, .number, .truth, .record: throw wrong(place, "a list")
+        case .text, .number, .truth, .record: throw typeError(place, "a list")
         }
     }
 
-    private func wrong(_ place: Int, _ wanted: String) -> EvaluationError {
+    private func typeError(_ place: Int, _ wanted: String) -> EvaluationError {
         let advice = wanted == "a number" ? "; convert strings with 'atoi'" : ""
         return EvaluationError("'\(name)' expects \(wanted), not \(values[place].kind)\(advice)")
     }
 
-    func missing() throws(EvaluationError) -> EvaluationError {
+    func missingKey() throws(EvaluationError) -> EvaluationError {
         EvaluationError(
             "key '\(try string(0))' not found; use 'getv' with a default value, or test "
                 + "with 'exists'")
@@ -352,7 +357,7 @@ struct Given {
     }
 
     /// Compares two arguments; the result is negative, zero or positive.
-    func order(_ one: Int, _ other: Int) throws(EvaluationError) -> Int {
+    func compare(_ one: Int, _ other: Int) throws(EvaluationError) -> Int {
         switch (values[one], values[other]) {
         case (.number(let one), .number(let other)): return one < other ? -1 : one > other ? 1 : 0
         case (.text(let one), .text(let other)):

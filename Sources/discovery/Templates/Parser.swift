@@ -30,7 +30,7 @@ struct Parser {
     /// What ended a block: `else` with the words after it, or `end`.
     private struct End {
         var word: String
-        var rest: [Word]
+        var rest: [Token]
     }
 
     private static let words = ["if", "with", "range", "else", "end", "break", "continue"]
@@ -63,7 +63,7 @@ struct Parser {
         return (parts, nil)
     }
 
-    private mutating func nested(_ word: String, _ words: [Word]) throws(TemplateFault) -> Part {
+    private mutating func nested(_ word: String, _ words: [Token]) throws(TemplateFault) -> Part {
         depth += 1
         defer { depth -= 1 }
         guard depth <= Limits.nesting else {
@@ -72,7 +72,7 @@ struct Parser {
         return word == "range" ? try loop(words) : try choice(word, words)
     }
 
-    private mutating func choice(_ word: String, _ words: [Word]) throws(TemplateFault) -> Part {
+    private mutating func choice(_ word: String, _ words: [Token]) throws(TemplateFault) -> Part {
         let start = line
         var branches: [Part.Branch] = []
         var word = word
@@ -112,7 +112,7 @@ struct Parser {
         guard end.rest.isEmpty else { throw fault("expected '}}' after 'end'") }
     }
 
-    private mutating func loop(_ words: [Word]) throws(TemplateFault) -> Part {
+    private mutating func loop(_ words: [Token]) throws(TemplateFault) -> Part {
         let start = line
         let (names, over) = try declaring(words, after: "range", atMost: 2)
         loops += 1
@@ -132,7 +132,7 @@ struct Parser {
 
     /// `$a, $b := expression`, or the expression alone.
     private mutating func declaring(
-        _ words: [Word], after word: String, atMost limit: Int
+        _ words: [Token], after word: String, atMost limit: Int
     ) throws(TemplateFault) -> ([String], Expression) {
         guard !words.isEmpty else { throw fault("missing value after '\(word)'") }
         guard let sign = words.firstIndex(of: .declare) else { return ([], try expression(words)) }
@@ -151,7 +151,7 @@ struct Parser {
         return (names, try expression(Array(words[(sign + 1)...])))
     }
 
-    private mutating func simple(_ words: [Word]) throws(TemplateFault) -> Part {
+    private mutating func simple(_ words: [Token]) throws(TemplateFault) -> Part {
         if case .name(let name) = words.first, Parser.foreign.contains(name) {
             throw fault("'\(name)' is not supported: a template is a single file")
         }
@@ -163,7 +163,7 @@ struct Parser {
 
     // MARK: Expressions
 
-    private mutating func expression(_ words: [Word]) throws(TemplateFault) -> Expression {
+    private mutating func expression(_ words: [Token]) throws(TemplateFault) -> Expression {
         var rest = words[...]
         let expression = try pipeline(&rest)
         if let next = rest.first { throw fault("unexpected \(Parser.shown(next))") }
@@ -171,7 +171,7 @@ struct Parser {
     }
 
     /// `a b | c d` is `c d (a b)`.
-    private mutating func pipeline(_ words: inout ArraySlice<Word>) throws(TemplateFault)
+    private mutating func pipeline(_ words: inout ArraySlice<Token>) throws(TemplateFault)
         -> Expression
     {
         brackets += 1
@@ -194,7 +194,7 @@ struct Parser {
 
     /// A function with what it is given, or one value.
     private mutating func command(
-        _ words: inout ArraySlice<Word>, with last: Expression?
+        _ words: inout ArraySlice<Token>, with last: Expression?
     ) throws(TemplateFault) -> Expression {
         guard case .name(let name) = words.first else {
             let value = try operand(&words)
@@ -226,7 +226,7 @@ struct Parser {
         return Expression(term: .call(name, given), line: line)
     }
 
-    private mutating func operand(_ words: inout ArraySlice<Word>) throws(TemplateFault)
+    private mutating func operand(_ words: inout ArraySlice<Token>) throws(TemplateFault)
         -> Expression
     {
         guard let word = words.popFirst() else { throw fault("missing value") }
@@ -256,7 +256,7 @@ struct Parser {
         return value
     }
 
-    private static func shown(_ word: Word) -> String {
+    private static func shown(_ word: Token) -> String {
         switch word {
         case .name(let name): "'\(name)'"
         case .variable(let name): "'$\(name)'"

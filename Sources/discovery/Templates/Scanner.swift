@@ -2,7 +2,7 @@
 struct Scanner {
     enum Piece: Equatable {
         case text([UInt8])
-        case action([Word], line: Int)
+        case action([Token], line: Int)
     }
 
     private let file: String
@@ -69,9 +69,9 @@ struct Scanner {
     }
 
     /// What follows an opening; nil for a comment. `trims` says whether white space after it goes.
-    private mutating func action(_ trims: inout Bool) throws(TemplateFault) -> [Word]? {
+    private mutating func action(_ trims: inout Bool) throws(TemplateFault) -> [Token]? {
         let start = line
-        var words: [Word] = []
+        var words: [Token] = []
         var isComment = false
         while true {
             let hadBlank = skipBlanks()
@@ -119,7 +119,7 @@ struct Scanner {
 
     // MARK: Words
 
-    private mutating func word(isJoined: Bool) throws(TemplateFault) -> Word {
+    private mutating func word(isJoined: Bool) throws(TemplateFault) -> Token {
         let byte = bytes[at]
         at += 1
         switch byte {
@@ -149,7 +149,7 @@ struct Scanner {
         }
     }
 
-    private static func constant(_ name: String) -> Word {
+    private static func constant(_ name: String) -> Token {
         switch name {
         case "true": .value(.truth(true))
         case "false": .value(.truth(false))

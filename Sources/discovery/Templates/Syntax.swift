@@ -42,7 +42,7 @@ struct Expression: Equatable, Sendable {
 }
 
 /// A token between double braces.
-enum Word: Equatable, Sendable {
+enum Token: Equatable, Sendable {
     case name(String)
     case variable(String)
     /// `.` or `.Name`; `isJoined` if no white space precedes it.

@@ -14,41 +14,41 @@ package struct Template: Equatable, Sendable {
     }
 
     /// The file that it makes of `facts`, in at most so many `steps`.
-    package func filled(
-        with facts: Facts, steps: Int = Limits.steps
+    package func render(
+        with facts: TemplateData, steps: Int = Limits.steps
     ) throws(TemplateFault) -> [UInt8] {
-        var filling = Filling(file, facts, steps)
+        var filling = Evaluator(file, facts, steps)
         _ = try filling.add(parts)
         return filling.output
     }
 }
 
 /// One rendering of a template: its output so far and its variables.
-private struct Filling {
+private struct Evaluator {
     private let file: String
-    private let facts: Facts
+    private let facts: TemplateData
     private(set) var output: [UInt8] = []
     private var dot = Value.nothing
     private var variables: [(name: String, value: Value)] = [("", .nothing)]
-    private let mostSteps: Int
+    private let maxSteps: Int
     private var steps = 0
     /// The line of the last step, since text between actions has no line number.
     private var line = 1
 
     /// Control flow after a part: normal, `continue` or `break`.
-    enum Flow { case onward, nextRound, out }
+    enum Flow { case normal, continueLoop, breakLoop }
 
-    init(_ file: String, _ facts: Facts, _ mostSteps: Int) {
+    init(_ file: String, _ facts: TemplateData, _ mostSteps: Int) {
         self.file = file
         self.facts = facts
-        self.mostSteps = mostSteps
+        self.maxSteps = mostSteps
     }
 
     private mutating func step(_ line: Int, weight: Int = 1) throws(TemplateFault) {
         self.line = line
         steps += weight
-        guard steps <= mostSteps else {
-            throw TemplateFault(file, line, "rendering takes more than \(mostSteps) steps")
+        guard steps <= maxSteps else {
+            throw TemplateFault(file, line, "rendering takes more than \(maxSteps) steps")
         }
     }
 
@@ -59,9 +59,9 @@ private struct Filling {
         defer { variables.removeSubrange(known...) }
         for part in parts {
             let flow = try add(part)
-            if flow != .onward { return flow }
+            if flow != .normal { return flow }
         }
-        return .onward
+        return .normal
     }
 
     private mutating func add(_ part: Part) throws(TemplateFault) -> Flow {
@@ -79,9 +79,9 @@ private struct Filling {
         case .loop(let loop): return try go(through: loop)
         case .leave(let isForGood, let line):
             try step(line)
-            return isForGood ? .out : .nextRound
+            return isForGood ? .breakLoop : .continueLoop
         }
-        return .onward
+        return .normal
     }
 
     private mutating func write(_ expression: Expression) throws(TemplateFault) {
@@ -133,9 +133,9 @@ private struct Filling {
             dot = item
             if let name = loop.place { variables.append((name, place)) }
             if let name = loop.item { variables.append((name, item)) }
-            if try add(loop.parts) == .out { break }
+            if try add(loop.parts) == .breakLoop { break }
         }
-        return .onward
+        return .normal
     }
 
     /// The index or key and the value of each item; lazy, because a loop may exit early.
@@ -198,7 +198,7 @@ private struct Filling {
         let size = values.reduce(function.searches ? facts.pairs.count : 0) { $0 + $1.size }
         try step(line, weight: size / Limits.perStep)
         let made = try located(line) { () throws(EvaluationError) in
-            try function.body(Given(name: name, values: values, facts: facts))
+            try function.body(FunctionArguments(name: name, values: values, facts: facts))
         }
         try step(line, weight: made.weight)
         return made

@@ -13,13 +13,13 @@ final class DiscoveryService: Service {
     private let log: Log
     private let loop: Loop
     private var server: Server?
-    private var doorman: Doorman?
+    private var authenticator: Authenticator?
     private var feed: CatalogFeed?
-    private var names: NamesDesk?
-    private var services: ServicesDesk?
-    private var routes: RoutesDesk?
-    private var shortcuts: ShortcutsDesk?
-    private var tenants: TenantsDesk?
+    private var dns: DNSServer?
+    private var services: ServiceRegistrar?
+    private var routes: RouteController?
+    private var kernelRoutes: KernelRouteController?
+    private var tenants: AttachServer?
 
     init(_ options: Options, _ context: DaemonContext) throws {
         self.options = options
@@ -29,30 +29,30 @@ final class DiscoveryService: Service {
         let client = context.connect(options.store, keyring: keyring)
         let feed = CatalogFeed(client, machine: options.host.machine)
         self.feed = feed
-        let doorman = Doorman(client, strangers: options.anonymous) { [loop] who in
+        let authenticator = Authenticator(client, anonymous: options.anonymous) { [loop] who in
             Client(
                 on: loop, client.addresses, software: context.software, keyring: keyring,
                 credentials: .init(user: who.user, password: who.password))
         }
-        self.doorman = doorman
-        let given = Given(options)
-        let names = NamesDesk(on: loop, client, feed, options.names, given.names, log)
-        self.names = names
-        services = ServicesDesk(on: loop, client, feed, options, log)
-        let tenants = TenantsDesk(on: loop, names, log)
+        self.authenticator = authenticator
+        let given = ActivatedSockets(options)
+        let names = DNSServer(on: loop, client, feed, options.dns, given.dns, log)
+        self.dns = names
+        services = ServiceRegistrar(on: loop, client, feed, options, log)
+        let tenants = AttachServer(on: loop, names, log)
         self.tenants = tenants
-        let desk = FrontDesk(client, doorman, tenants, advertised: options.advertise)
+        let desk = Router(client, authenticator, tenants, advertised: options.advertise)
         let server = Server(on: loop) { desk.serve($0) }
         self.server = server
-        let served = try open(server, given.keys).joined(separator: ", ")
-        shortcuts = options.hasKernelRoutes ? ShortcutsDesk(on: loop, log) : nil
-        services?.onKnown = { [weak self] in self?.shortcuts?.begin() }
-        routes = try RoutesDesk(
-            on: loop, feed, options.routes, grantsWishes: options.grantsRouteWishes,
-            machine: options.host.machine, shortcuts, log)
+        let served = try open(server, given.http).joined(separator: ", ")
+        kernelRoutes = options.hasKernelRoutes ? KernelRouteController(on: loop, log) : nil
+        services?.onLoaded = { [weak self] in self?.kernelRoutes?.start() }
+        routes = try RouteController(
+            on: loop, feed, options.routes, hasLabelRoutes: options.hasLabelRoutes,
+            machine: options.host.machine, kernelRoutes, log)
         tenants.open(options.attachSocket, to: server)
         for address in options.registry {
-            let at = try server.open(address, number: FrontDesk.registryDoor)
+            let at = try server.open(address, number: Router.registryListener)
             log.info("serving etcd discovery tokens on \(at)")
         }
         if served.isEmpty {
@@ -85,27 +85,29 @@ final class DiscoveryService: Service {
 
     func stop(then done: @escaping () -> Void) {
         tenants?.close()
-        doorman?.close()
-        names?.close()
+        authenticator?.close()
+        dns?.close()
         services?.close()
-        shortcuts?.close(comesBack: SystemdBus.isRestart)
+        kernelRoutes?.close(isRestart: SystemdBus.isRestart)
         done()
     }
 }
 
 /// Sockets from systemd's socket activation, used unless flags name other addresses.
-private struct Given {
-    var keys: [Int32] = []
-    var names: [Int32] = []
+private struct ActivatedSockets {
+    var http: [Int32] = []
+    var dns: [Int32] = []
 
     init(_ options: Options) {
         let streams = Activation.sockets().map(\.descriptor)
         let isOfNames = { (descriptor: Int32) in
-            guard case .host(_, NamesOptions.port)? = SocketAddress(boundTo: descriptor)?.address
+            guard case .host(_, DNSOptions.port)? = SocketAddress(boundTo: descriptor)?.address
             else { return false }
             return true
         }
-        if options.isUsual { keys = streams.filter { !isOfNames($0) } }
-        if options.names.isUsual { names = streams.filter(isOfNames) + Activation.datagrams() }
+        if options.isUsual { http = streams.filter { !isOfNames($0) } }
+        if options.dns.usesDefaultAddresses {
+            dns = streams.filter(isOfNames) + Activation.datagrams()
+        }
     }
 }

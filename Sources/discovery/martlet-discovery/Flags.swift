@@ -15,7 +15,7 @@ struct Flags: ParsableArguments {
                 + "ports 4001 and 2379 on 127.0.0.1 and ::1.", valueName: "host:port"))
     var listen: [String] = []
 
-    @OptionGroup var names: NamesFlags
+    @OptionGroup var dns: DNSFlags
 
     @Option(
         help: ArgumentHelp(
@@ -140,24 +140,24 @@ struct Options {
     static let attachSocket = "/run/martlet/attach.sock"
     static let attachPause = Instant.Span.milliseconds(250)
     /// How often it looks whether a container's port for names has become free.
-    static let namesPause = Instant.Span.seconds(1)
+    static let dnsRetryInterval = Instant.Span.seconds(1)
 
     var store: StoreSettings
     var attachSocket: String
     /// Where it must be served, or, with `isUsual`, wherever it can be.
     var listen: [Address]
     var isUsual: Bool
-    var names: NamesOptions
+    var dns: DNSOptions
     var host: Host
     var socket: String
-    var oldRecords: [OldRecord]
+    var legacyFormats: [LegacyRecordFormat]
     var routes: [Frontend]
-    var grantsRouteWishes: Bool
+    var hasLabelRoutes: Bool
     var hasKernelRoutes: Bool
     var registry: [Address]
     var advertise: [String]
     /// Nil for what is usual.
-    var anonymous: Doorman.Strangers?
+    var anonymous: Authenticator.AnonymousAccess?
 
     private static let usual: [Address] = [4001, 2379].flatMap { port in
         [.host("127.0.0.1", port: port), .host("::1", port: port)]
@@ -168,30 +168,33 @@ struct Options {
         isUsual = flags.listen.isEmpty
         advertise = try flags.advertise.map { "\(try Address(flag: $0))" }
         if let word = flags.anonymous {
-            guard let right = Doorman.Strangers(rawValue: word) else {
-                let rights = Doorman.Strangers.allCases.map(\.rawValue).joined(separator: ", ")
+            guard let right = Authenticator.AnonymousAccess(rawValue: word) else {
+                let rights = Authenticator.AnonymousAccess.allCases.map(\.rawValue).joined(
+                    separator: ", ")
                 throw ValidationError("invalid --anonymous '\(word)': use one of \(rights)")
             }
             anonymous = right
         }
         listen = isUsual ? Options.usual : try flags.listen.map { try Address(flag: $0) }
-        names = try NamesOptions(flags.names)
+        dns = try DNSOptions(flags.dns)
         socket = flags.socket ?? Options.socket
-        oldRecords =
+        legacyFormats =
             (flags.registrator.map { [.registrator(prefix: $0)] } ?? [])
             + (flags.skydns.map { [.skydns(domain: $0)] } ?? [])
         host = Host(
             machine: flags.machine ?? ThisMachine.name,
             address: flags.address ?? ThisMachine.addresses.first ?? "127.0.0.1",
             zone: flags.zone ?? "")
-        guard Offer.isName(host.machine), host.zone.isEmpty || Offer.isName(host.zone) else {
+        guard ServiceRegistration.isName(host.machine),
+            host.zone.isEmpty || ServiceRegistration.isName(host.zone)
+        else {
             throw ValidationError(
                 "invalid machine name '\(host.machine)' or zone '\(host.zone)': use up to 63 "
                     + "letters, digits, '-' and '_'; set them with --machine and --zone")
         }
         attachSocket = flags.attachSocket
         routes = try flags.route.map(Options.route)
-        grantsRouteWishes = flags.labelRoutes?.isEnabled ?? true
+        hasLabelRoutes = flags.labelRoutes?.isEnabled ?? true
         hasKernelRoutes = flags.kernelRoutes
         registry = try flags.registry.map { try Address(flag: $0) }
     }

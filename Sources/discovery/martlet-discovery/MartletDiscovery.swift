@@ -44,14 +44,14 @@ struct MartletDiscovery: DaemonCommand {
 
             Exit codes: 0 clean shutdown, 1 failure to start or continue, 2 usage error.
             """,
-        version: Options.version, subcommands: [Attach.self, Leave.self, DrainAlias.self])
+        version: Options.version, subcommands: [Attach.self, Drain.self, DrainAlias.self])
 
     @OptionGroup var flags: Flags
     @OptionGroup var daemon: DaemonFlags
 
     var configName: String { flags.templates == nil ? "discovery" : "templates" }
     var metricsPort: UInt16? { flags.templates == nil ? 4404 : nil }
-    static var manPage: Page { Handbook.page }
+    static var manPage: RoffPage { DiscoveryManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
         let options = try Options(flags)

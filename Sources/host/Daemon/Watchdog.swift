@@ -6,18 +6,18 @@ internal import Glibc
 /// silent, and systemd ends us.
 package final class Watchdog {
     private let timer: Timer
-    package let beat: Instant.Span
+    package let interval: Instant.Span
 
     package static let variables = ["WATCHDOG_USEC", "WATCHDOG_PID"]
 
     /// Nil when nobody watches. While `isWell` says no, nothing is said.
     package init?(
         on loop: Loop, _ notify: Notify, _ environment: Environment = .own(variables),
-        isWell: @escaping () -> Bool = { true }
+        isHealthy isWell: @escaping () -> Bool = { true }
     ) {
         guard let span = Watchdog.span(environment) else { return nil }
         let beat = max(Limits.watchdog, Instant.Span(nanoseconds: span.nanoseconds / 2))
-        self.beat = beat
+        self.interval = beat
         timer = Timer(on: loop) { _ in
             if isWell() { notify.watchdog() }
         }

@@ -20,7 +20,7 @@ struct ConfigArguments {
         for command: any ParsableCommand.Type, commandLine: [String], file: String?,
         defaultFile: String
     ) throws {
-        guard file != nil || FileMark(of: defaultFile) != nil else { return }
+        guard file != nil || FileStamp(of: defaultFile) != nil else { return }
         path = file ?? defaultFile
         let flags = ConfigArguments.flags(of: command)
         let switches = Set(flags.filter(\.isSwitch).map(\.key.name))

@@ -9,7 +9,7 @@ package protocol DaemonCommand: ParsableCommand {
     var configName: String { get }
     /// The default port of `/metrics` and `/health` on 127.0.0.1; nil for none.
     var metricsPort: UInt16? { get }
-    static var manPage: Page { get }
+    static var manPage: RoffPage { get }
 
     /// Starts the daemon's work on `context.loop`, and calls `context.ready` now or later.
     ///

@@ -16,16 +16,16 @@ package final class DaemonContext {
     package var onReload: (() -> Void)?
     /// Called when a changed certificate has been loaded.
     package var onCertificateChange: () -> Void {
-        get { certificates.onRenewed }
-        set { certificates.onRenewed = newValue }
+        get { certificates.onReloaded }
+        set { certificates.onReloaded = newValue }
     }
 
     private let notify = Notify()
-    private let certificates: PaperWatch
+    private let certificates: CertificateReloader
     private var watchesCertificates = false
     private var service: (any Service)?
     private var client: Client?
-    private var addressBook: AddressBook?
+    private var endpointSync: EndpointSync?
     private var monitor: StoreMonitor?
     private var status = "starting"
     private var exitCode = ExitCode.success
@@ -33,14 +33,14 @@ package final class DaemonContext {
     init(program: String, level: LogLevel) {
         log = Log(program: program, level: level)
         software = "\(program)/\(DaemonMain.version)"
-        certificates = PaperWatch(log)
+        certificates = CertificateReloader(log)
     }
 
     // MARK: The store
 
     /// Loads the machine's certificate, and loads it again whenever its files change. Nil without TLS.
     package func keyring(
-        _ settings: StoreSettings, for use: PaperFiles.Use = .client
+        _ settings: StoreSettings, for use: TLSFiles.Use = .client
     ) throws -> Keyring? {
         guard let files = settings.certificates else { return nil }
         let keyring = try certificates.add(files, use)
@@ -55,7 +55,7 @@ package final class DaemonContext {
         precondition(client == nil, "a daemon connects once")
         let client = Client(on: loop, settings.endpoints, software: software, keyring: keyring)
         self.client = client
-        addressBook = client.keepAddressBook { [log] in log.warning($0) }
+        endpointSync = client.syncEndpoints { [log] in log.warning($0) }
         monitor = StoreMonitor(client) { [weak self] in self?.storeChanged($0, wasReported: $1) }
         return client
     }
@@ -96,14 +96,14 @@ package final class DaemonContext {
     func run(
         metrics: MetricsAddress, defaultPort: UInt16?, start: () throws -> any Service
     ) throws {
-        let signals = try StopOrder(on: loop) { [weak self] in self?.stop() }
+        let signals = try ShutdownSignals(on: loop) { [weak self] in self?.stop() }
         let reload = try Signals(on: loop, SIGHUP) { [weak self] in self?.reload() }
         let page = try metrics.open(on: loop, defaultPort: defaultPort, log) { [weak self] in
             guard let self, let service else { return }
             HealthEndpoint(service: service, monitor: monitor).serve($0, $1)
         }
         service = try start()
-        let resident = (page, signals, reload, Watchdog(on: loop, notify), Thrift(on: loop))
+        let resident = (page, signals, reload, Watchdog(on: loop, notify), MemoryTrimmer(on: loop))
         withExtendedLifetime(resident) { if exitCode == .success { loop.run() } }
         if exitCode != .success { throw exitCode }
     }
@@ -119,7 +119,7 @@ package final class DaemonContext {
         notify.stopping("stopping")
         log.info("stopping")
         monitor?.close()
-        addressBook?.close()
+        endpointSync?.close()
         service?.stop { [self] in
             client?.close()
             loop.stop()

@@ -73,14 +73,14 @@ package enum MetricsAddress: Equatable {
     /// Starts to listen. Only an address that was given must be free.
     package func open(
         on loop: Loop, defaultPort: UInt16?, _ log: Log,
-        serve: @escaping MetricsPage.Handler
-    ) throws(LoopFailure) -> MetricsPage? {
+        serve: @escaping MetricsServer.Handler
+    ) throws(LoopFailure) -> MetricsServer? {
         switch (self, defaultPort) {
         case (.none, _), (.usual, nil): return nil
-        case (.given(let address), _): return try MetricsPage(on: loop, address, serve: serve)
+        case (.given(let address), _): return try MetricsServer(on: loop, address, serve: serve)
         case (.usual, let port?):
             do throws(LoopFailure) {
-                return try MetricsPage(on: loop, .host("127.0.0.1", port: port), serve: serve)
+                return try MetricsServer(on: loop, .host("127.0.0.1", port: port), serve: serve)
             } catch {
                 log.notice(
                     "not serving metrics: \(error.description). Set --metrics-address to a free address or 'none'"

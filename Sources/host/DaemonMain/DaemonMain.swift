@@ -5,7 +5,7 @@
 /// It gets `--version`, `--config`, `--log-level`, `--metrics-address` with `/metrics` and
 /// `/health`, `--generate-man-pages`, signal handling, readiness and watchdog notifications,
 /// and, with `StoreFlags`, a store client with TLS (`DaemonContext.connect`). martlet-store has
-/// its own lifecycle, and uses only parts of this target, such as `MetricsPage`.
+/// its own lifecycle, and uses only parts of this target, such as `MetricsServer`.
 ///
 /// Invariants:
 /// - Exit codes: 0 stopped by a signal, 1 could not start or continue, 2 usage error.
@@ -38,7 +38,7 @@ package enum DaemonMain {
     }
 
     /// For `--generate-man-pages`.
-    package static func write(_ page: Page, into folder: String, program: String) throws {
+    package static func write(_ page: RoffPage, into folder: String, program: String) throws {
         guard let reason = page.write(into: folder) else { return }
         Log(program: program).error(reason)
         throw ExitCode.failure

@@ -7,7 +7,7 @@ struct HealthEndpoint {
     let service: any Service
     let monitor: StoreMonitor?
 
-    func serve(_ request: EndpointRequest, _ answer: @escaping MetricsPage.Respond) {
+    func serve(_ request: EndpointRequest, _ answer: @escaping MetricsServer.Respond) {
         switch request.path {
         case "/metrics": answer(metrics())
         case "/health":

@@ -5,7 +5,7 @@ internal import HTTP
 /// The HTTP server of a daemon's metrics and health endpoints: one GET request per connection.
 ///
 /// The number of connections, the size of a request and the time it takes are bounded by `Limits`.
-package final class MetricsPage {
+package final class MetricsServer {
     /// Sends the response, now or later. Has no effect once the request has timed out.
     package typealias Respond = (EndpointResponse) -> Void
     package typealias Handler = (EndpointRequest, @escaping Respond) -> Void
@@ -18,9 +18,9 @@ package final class MetricsPage {
         serve: @escaping Handler
     ) throws(LoopFailure) {
         server = Server(
-            on: loop, connections: Limits.metricsConnections, patience: timeout,
+            on: loop, connections: Limits.metricsConnections, timeout: timeout,
             limits: Limits.metricsRequest, keepsAlive: false
-        ) { MetricsPage.handle($0, on: loop, within: timeout, serve) }
+        ) { MetricsServer.handle($0, on: loop, within: timeout, serve) }
         do throws(LoopFailure) {
             listener = try Listener.open(on: loop, address, onStream: server.accept)
         } catch {
@@ -30,7 +30,7 @@ package final class MetricsPage {
     }
 
     var address: Address { listener.address }
-    var connections: Int { server.callers }
+    var connections: Int { server.connectionCount }
 
     package func close() {
         listener.close()

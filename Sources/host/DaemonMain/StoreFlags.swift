@@ -30,7 +30,7 @@ package struct StoreFlags: ParsableArguments {
     /// These flags or, if none was given, the same keys of `clusterFile` if it exists.
     package func settings(clusterFile: String = StoreSettings.clusterFile) throws -> StoreSettings {
         let given = [store, certFile, keyFile, caFile]
-        guard given.allSatisfy({ $0 == nil }), FileMark(of: clusterFile) != nil else {
+        guard given.allSatisfy({ $0 == nil }), FileStamp(of: clusterFile) != nil else {
             return try StoreSettings(store, certFile, keyFile, caFile)
         }
         do {
@@ -52,9 +52,9 @@ package struct StoreSettings: Equatable {
 
     package var endpoints: [Address]
     /// Nil without TLS.
-    package var certificates: PaperFiles?
+    package var certificates: TLSFiles?
 
-    package init(endpoints: [Address], certificates: PaperFiles?) {
+    package init(endpoints: [Address], certificates: TLSFiles?) {
         self.endpoints = endpoints
         self.certificates = certificates
     }
@@ -65,8 +65,8 @@ package struct StoreSettings: Equatable {
         guard (1...Limits.endpoints).contains(endpoints.count) else {
             throw ValidationError("--store needs 1 to \(Limits.endpoints) endpoints")
         }
-        do throws(PaperFiles.Missing) {
-            certificates = try PaperFiles(
+        do throws(TLSFiles.Missing) {
+            certificates = try TLSFiles(
                 certificate: certificate, key: key, authority: authority, revoked: nil, prefix: "")
         } catch {
             throw ValidationError(error.description)

@@ -10,7 +10,7 @@ final class StoreMonitor {
     private let client: Client
     private let onChange: (_ failure: String?, _ wasReported: Bool) -> Void
     private var timer: Timer?
-    private var call: Errand?
+    private var call: RetriedCall?
     private var waiting: [() -> Void] = []
     private var wasReported = false
 
@@ -27,7 +27,7 @@ final class StoreMonitor {
     func check(then done: @escaping () -> Void = {}) {
         waiting.append(done)
         guard call == nil else { return }
-        let patience = Patience(timeout: Limits.storeCheck, rounds: nil)
+        let patience = CallPolicy(timeout: Limits.storeCheck, rounds: nil)
         call = client.status(patience) { [weak self] in self?.receive($0) }
     }
 

@@ -5,7 +5,7 @@ package enum Check: Equatable, Sendable {
     /// A TCP connection succeeds.
     case tcp
     /// An HTTP request gets the expected response. With `https` the certificate is not verified.
-    case http(HTTPLook)
+    case http(HTTPCheck)
     /// The service is a DNS server that resolves this name.
     case dns(String)
     /// This program exits with 0.
@@ -16,7 +16,7 @@ package enum Check: Equatable, Sendable {
     case ttl
 
     /// Whether the check needs periodic probes.
-    package var isLook: Bool {
+    package var needsProbe: Bool {
         switch self {
         case .none, .watchdog: false
         case .tcp, .http, .dns, .exec, .ttl: true
@@ -33,7 +33,7 @@ package enum Check: Equatable, Sendable {
         case "watchdog" where rest.isEmpty: self = .watchdog
         case "ttl" where rest.isEmpty: self = .ttl
         case "http", "https":
-            guard let look = HTTPLook(rest, isSecure: text.hasPrefix("https")) else { return nil }
+            guard let look = HTTPCheck(rest, isSecure: text.hasPrefix("https")) else { return nil }
             self = .http(look)
         case "dns" where !rest.isEmpty && rest.utf8.count <= 253 && !rest.contains(" "):
             self = .dns(rest)
@@ -74,7 +74,7 @@ package enum Check: Equatable, Sendable {
 }
 
 /// An HTTP health check: the request and the expected response.
-package struct HTTPLook: Equatable, Sendable {
+package struct HTTPCheck: Equatable, Sendable {
     package var isSecure: Bool
     package var path: String
     /// Nil accepts 200 to 399.
@@ -99,14 +99,14 @@ package struct HTTPLook: Equatable, Sendable {
     }
 
     /// Why the response fails the check; nil if it passes.
-    package func complaint(status found: Int, body text: [UInt8]) -> String? {
+    package func failure(status found: Int, body text: [UInt8]) -> String? {
         if let status, status != found { return "HTTP status \(found), expected \(status)" }
         if status == nil, !(200..<400).contains(found) { return "HTTP status \(found)" }
-        guard let body, !HTTPLook.holds(text, Array(body.utf8)) else { return nil }
+        guard let body, !HTTPCheck.contains(text, Array(body.utf8)) else { return nil }
         return "the response body does not contain '\(body)'"
     }
 
-    private static func holds(_ text: [UInt8], _ part: [UInt8]) -> Bool {
+    private static func contains(_ text: [UInt8], _ part: [UInt8]) -> Bool {
         guard !part.isEmpty else { return true }
         guard text.count >= part.count else { return false }
         return (0...text.count - part.count).contains { text[$0...].starts(with: part) }

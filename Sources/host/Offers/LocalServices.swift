@@ -25,7 +25,7 @@ package struct Host: Equatable, Sendable {
 }
 
 /// The services of this machine's units with their health, and the catalog records that result.
-package struct Offers: Equatable, Sendable {
+package struct LocalServices: Equatable, Sendable {
     package struct Change: Equatable, Sendable {
         package var id: String
         /// Nil if the instance was deregistered.
@@ -42,9 +42,9 @@ package struct Offers: Equatable, Sendable {
     }
 
     private struct Entry: Equatable {
-        var offer: Offer
-        var checkup: Checkup
-        var shown: Instance?
+        var service: ServiceRegistration
+        var health: HealthState
+        var published: Instance?
     }
 
     private struct Unit: Equatable {
@@ -57,76 +57,82 @@ package struct Offers: Equatable, Sendable {
     private var units: [String: Unit] = [:]
     private var unitOf: [String: String] = [:]
     /// Records of a previous run. Their health is assumed until a probe contradicts it.
-    private var past: [String: Instance] = [:]
-    private var chance: Chance
+    private var previousRecords: [String: Instance] = [:]
+    private var generator: SeededGenerator
     private var changes: [Change] = []
 
-    package init(_ host: Host, chance: Chance) {
+    package init(_ host: Host, generator: SeededGenerator) {
         self.host = host
-        self.chance = chance
+        self.generator = generator
     }
 
-    package func id(of offer: Offer, _ unit: String) -> String {
+    package func id(of offer: ServiceRegistration, _ unit: String) -> String {
         "\(offer.name)/\(host.machine)/\(unit)/\(offer.port)"
     }
 
     // MARK: Events
 
     /// Restores a record that a previous run left in the store.
-    package mutating func remember(_ id: String, _ instance: Instance, wall: Instant) {
-        past[id] = instance
+    package mutating func restore(_ id: String, _ instance: Instance, wall: Instant) {
+        previousRecords[id] = instance
         guard instance.condition == .healthy, let name = unitOf[id] else { return }
-        units[name]?.entries[id]?.checkup.believe()
-        show(name, wall)
+        units[name]?.entries[id]?.health.assumeHealthy()
+        publish(name, wall)
     }
 
     /// Replaces a unit's services; an empty list deregisters them all.
-    package mutating func declare(_ name: String, _ offers: [Offer], at now: Instant, wall: Instant)
-    {
+    package mutating func declare(
+        _ name: String, _ offers: [ServiceRegistration], at now: Instant, wall: Instant
+    ) {
         var unit = units[name] ?? Unit()
         var entries: [String: Entry] = [:]
         for offer in offers {
             let id = id(of: offer, name)
-            if let old = unit.entries[id], old.offer.check == offer.check {
+            if let old = unit.entries[id], old.service.check == offer.check {
                 entries[id] = old
-                entries[id]?.offer = offer
+                entries[id]?.service = offer
             } else {
-                entries[id] = Entry(offer: offer, checkup: begin(offer, id, at: now))
-                entries[id]?.shown = unit.entries[id]?.shown
+                entries[id] = Entry(service: offer, health: initialHealth(offer, id, at: now))
+                entries[id]?.published = unit.entries[id]?.published
             }
             unitOf[id] = name
         }
         for id in unit.entries.keys.sorted() where entries[id] == nil {
             unitOf[id] = nil
-            if unit.entries[id]?.shown != nil { changes.append(Change(id: id, instance: nil)) }
+            if unit.entries[id]?.published != nil { changes.append(Change(id: id, instance: nil)) }
         }
         unit.entries = entries
         units[name] = unit
         forgetIfEmpty(name)
-        show(name, wall)
+        publish(name, wall)
     }
 
-    private func begin(_ offer: Offer, _ id: String, at now: Instant) -> Checkup {
-        let due = offer.check == .ttl ? now + offer.rhythm.interval : now
-        return Checkup(
-            !offer.check.isLook ? .healthy : past[id]?.condition == .healthy ? .healthy : .starting,
+    private func initialHealth(_ offer: ServiceRegistration, _ id: String, at now: Instant)
+        -> HealthState
+    {
+        let due = offer.check == .ttl ? now + offer.probeSettings.interval : now
+        return HealthState(
+            !offer.check.needsProbe
+                ? .healthy : previousRecords[id]?.condition == .healthy ? .healthy : .starting,
             at: due)
     }
 
-    package mutating func note(_ name: String, _ state: UnitState, at now: Instant, wall: Instant) {
+    package mutating func setState(
+        _ name: String, _ state: UnitState, at now: Instant, wall: Instant
+    ) {
         guard var unit = units[name] ?? (state == .down ? nil : Unit()), unit.state != state else {
             return
         }
         if state == .up, unit.state == .down {
             for (id, entry) in unit.entries {
-                unit.entries[id]?.checkup = begin(entry.offer, id, at: now)
+                unit.entries[id]?.health = initialHealth(entry.service, id, at: now)
             }
         }
-        if state == .down { for id in unit.entries.keys { past[id] = nil } }
+        if state == .down { for id in unit.entries.keys { previousRecords[id] = nil } }
         unit.state = state
         units[name] = unit
         forgetIfEmpty(name)
-        show(name, wall)
+        publish(name, wall)
     }
 
     /// Starts or stops draining all of a unit's services.
@@ -134,7 +140,7 @@ package struct Offers: Equatable, Sendable {
         guard units[name]?.isDrained ?? false != isDrained else { return }
         units[name, default: Unit()].isDrained = isDrained
         forgetIfEmpty(name)
-        show(name, wall)
+        publish(name, wall)
     }
 
     private mutating func forgetIfEmpty(_ name: String) {
@@ -149,49 +155,49 @@ package struct Offers: Equatable, Sendable {
     package var nextDue: Instant {
         var next = Instant.never
         for unit in units.values where unit.state == .up {
-            for entry in unit.entries.values where entry.offer.check.isLook {
-                next = min(next, entry.checkup.due)
+            for entry in unit.entries.values where entry.service.check.needsProbe {
+                next = min(next, entry.health.due)
             }
         }
         return next
     }
 
     /// Returns the probes that are due. Each counts as running until `recordProbe`.
-    package mutating func due(at now: Instant) -> [Probe] {
+    package mutating func takeDueProbes(at now: Instant) -> [Probe] {
         var probes: [Probe] = []
         for (name, unit) in units where unit.state == .up {
             for (id, entry) in unit.entries
-            where entry.offer.check.isLook && entry.checkup.due <= now {
-                units[name]?.entries[id]?.checkup.begin()
+            where entry.service.check.needsProbe && entry.health.due <= now {
+                units[name]?.entries[id]?.health.beginProbe()
                 probes.append(
                     Probe(
-                        id: id, check: entry.offer.check, address: address(of: entry.offer),
-                        port: entry.offer.port, timeout: entry.offer.rhythm.timeout))
+                        id: id, check: entry.service.check, address: address(of: entry.service),
+                        port: entry.service.port, timeout: entry.service.probeSettings.timeout))
             }
         }
         return probes.sorted { $0.id < $1.id }
     }
 
     /// Records a probe result: nil for success, otherwise the reason for the failure.
-    package mutating func hear(
+    package mutating func recordProbe(
         _ id: String, _ complaint: String?, at now: Instant, wall: Instant
     ) {
         guard let name = unitOf[id], var entry = units[name]?.entries[id] else { return }
-        var rhythm = entry.offer.rhythm
+        var probeSettings = entry.service.probeSettings
         // A TTL report takes effect at once, and the next is due after a full interval.
-        if entry.offer.check == .ttl { (rhythm.rise, rhythm.fall) = (1, 1) }
-        entry.checkup.hear(complaint, rhythm, at: now, &chance)
-        if entry.offer.check == .ttl { entry.checkup.wait(until: now + rhythm.interval) }
+        if entry.service.check == .ttl { (probeSettings.rise, probeSettings.fall) = (1, 1) }
+        entry.health.record(complaint, probeSettings, at: now, &generator)
+        if entry.service.check == .ttl { entry.health.wait(until: now + probeSettings.interval) }
         units[name]?.entries[id] = entry
-        show(name, wall)
+        publish(name, wall)
     }
 
     /// Records a unit's own health report for its `ttl` checks. Returns false if it has none.
-    package mutating func hear(
+    package mutating func recordReport(
         from name: String, _ complaint: String?, at now: Instant, wall: Instant
     ) -> Bool {
-        let own = units[name]?.entries.filter { $0.value.offer.check == .ttl }.keys.sorted() ?? []
-        for id in own { hear(id, complaint, at: now, wall: wall) }
+        let own = units[name]?.entries.filter { $0.value.service.check == .ttl }.keys.sorted() ?? []
+        for id in own { recordProbe(id, complaint, at: now, wall: wall) }
         return !own.isEmpty
     }
 
@@ -204,42 +210,42 @@ package struct Offers: Equatable, Sendable {
     }
 
     /// The draining that must finish before the unit stops; nil if it is down or has no services.
-    package func farewell(of name: String, at now: Instant) -> Farewell? {
+    package func connectionDrain(of name: String, at now: Instant) -> ConnectionDrain? {
         guard let unit = units[name], unit.state != .down, !unit.entries.isEmpty else { return nil }
-        let offers = unit.entries.values.map(\.offer)
-        return Farewell(
-            begun: now, drain: offers.map(\.drain).max() ?? Limits.drain,
+        let offers = unit.entries.values.map(\.service)
+        return ConnectionDrain(
+            startedAt: now, timeout: offers.map(\.drain).max() ?? Limits.drain,
             ports: offers.filter { $0.transport == .tcp }.map(\.port).sorted(),
-            isWell: unit.entries.values.contains { $0.checkup.condition == .healthy })
+            wasHealthy: unit.entries.values.contains { $0.health.condition == .healthy })
     }
 
-    private func address(of offer: Offer) -> String {
+    private func address(of offer: ServiceRegistration) -> String {
         offer.address.isEmpty ? host.address : offer.address
     }
 
-    private mutating func show(_ name: String, _ wall: Instant) {
+    private mutating func publish(_ name: String, _ wall: Instant) {
         guard let unit = units[name] else { return }
         for id in unit.entries.keys.sorted() {
             let entry = unit.entries[id]!
             var next = unit.state == .down ? nil : instance(entry, name, unit)
-            let before = entry.shown ?? past[id]
+            let before = entry.published ?? previousRecords[id]
             let isSame = before?.condition == next?.condition
             next?.since = isSame ? before?.since ?? 0 : wall.nanoseconds
-            guard next != entry.shown else { continue }
-            units[name]?.entries[id]?.shown = next
+            guard next != entry.published else { continue }
+            units[name]?.entries[id]?.published = next
             changes.append(Change(id: id, instance: next))
         }
     }
 
     private func instance(_ entry: Entry, _ unit: String, _ facts: Unit) -> Instance {
-        let offer = entry.offer
+        let offer = entry.service
         let goes = facts.isDrained || facts.state == .leaving
         return Instance(
             service: offer.name, machine: host.machine, unit: unit, address: address(of: offer),
             port: UInt32(offer.port), transport: offer.transport,
-            condition: goes ? .draining : entry.checkup.condition, tags: offer.tags,
+            condition: goes ? .draining : entry.health.condition, tags: offer.tags,
             weight: offer.weight, priority: offer.priority,
             zone: offer.zone.isEmpty ? host.zone : offer.zone, labels: offer.labels,
-            reason: goes ? "" : entry.checkup.reason)
+            reason: goes ? "" : entry.health.reason)
     }
 }

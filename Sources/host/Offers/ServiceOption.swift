@@ -5,7 +5,7 @@ internal import Wire
 /// messages and the man page are derived from it.
 package struct ServiceOption: Sendable {
     /// Stores the value of an assignment; returns false if it is invalid.
-    typealias Setter = @Sendable (inout Offer, _ key: String, _ value: String) -> Bool
+    typealias Setter = @Sendable (inout ServiceRegistration, _ key: String, _ value: String) -> Bool
 
     /// A name that ends in `*` matches every key with that prefix.
     let name: String
@@ -34,7 +34,7 @@ package struct ServiceOption: Sendable {
         ServiceOption(
             "Name", "The service's name, as in the DNS name NAME.service.martlet.",
             values: nameSyntax, default: "the unit's name up to the first '@' or '.'"
-        ) { $0.assign(Offer.isName($2) ? $2 : nil, to: \.name) },
+        ) { $0.assign(ServiceRegistration.isName($2) ? $2 : nil, to: \.name) },
         ServiceOption(
             "Port", "The port that the service listens on.",
             values: "a port from 1 to 65535", default: nil
@@ -45,7 +45,7 @@ package struct ServiceOption: Sendable {
         ServiceOption(
             "Address", "The address at which clients and the health check reach the instance.",
             values: "an IPv4 or IPv6 address", default: "the machine's address (--address)"
-        ) { $0.assign(Offer.isAddress($2) ? $2 : nil, to: \.address) },
+        ) { $0.assign(ServiceRegistration.isAddress($2) ? $2 : nil, to: \.address) },
         ServiceOption(
             "Tags",
             "Tags by which clients select instances, as in TAG.NAME.service.martlet. Each "
@@ -68,7 +68,7 @@ package struct ServiceOption: Sendable {
             "Zone",
             "The instance's zone, used by 'zone-first' routes and NAME.service.ZONE.martlet.",
             values: nameSyntax, default: "the machine's zone (--zone)"
-        ) { $0.assign(Offer.isName($2) ? $2 : nil, to: \.zone) },
+        ) { $0.assign(ServiceRegistration.isName($2) ? $2 : nil, to: \.zone) },
         ServiceOption(
             "Check", "The health check.", values: Check.forms,
             default: "tcp, or none with Protocol=udp"
@@ -77,22 +77,24 @@ package struct ServiceOption: Sendable {
             "CheckInterval",
             "The interval between health checks. With Check=ttl, how long a report stays valid.",
             values: "a duration from 100ms to 24h", default: "5s"
-        ) { $0.assign(duration($2, atLeast: Limits.shortestInterval), to: \.rhythm.interval) },
+        ) {
+            $0.assign(duration($2, atLeast: Limits.shortestInterval), to: \.probeSettings.interval)
+        },
         ServiceOption(
             "Timeout", "The timeout of one health check.",
             values: "a duration from 1ms to 24h", default: "2s"
-        ) { $0.assign(duration($2, atLeast: .milliseconds(1)), to: \.rhythm.timeout) },
+        ) { $0.assign(duration($2, atLeast: .milliseconds(1)), to: \.probeSettings.timeout) },
         ServiceOption(
             "Rise",
             "The number of consecutive successful checks after which a failing instance is "
                 + "healthy. A starting instance needs only one.",
             values: "an integer from 1 to 100", default: "2"
-        ) { $0.assign(number($2, 1...100).map { Int($0) }, to: \.rhythm.rise) },
+        ) { $0.assign(number($2, 1...100).map { Int($0) }, to: \.probeSettings.rise) },
         ServiceOption(
             "Fall",
             "The number of consecutive failed checks after which a healthy instance is failing.",
             values: "an integer from 1 to 100", default: "3"
-        ) { $0.assign(number($2, 1...100).map { Int($0) }, to: \.rhythm.fall) },
+        ) { $0.assign(number($2, 1...100).map { Int($0) }, to: \.probeSettings.fall) },
         ServiceOption(
             "Drain",
             "How long to wait for connections to close before the unit is stopped. The wait ends "
@@ -139,7 +141,7 @@ package struct ServiceOption: Sendable {
     }
 }
 
-extension Offer {
+extension ServiceRegistration {
     /// Applies one assignment. Returns the error message if it is invalid.
     mutating func set(_ key: String, _ value: String) -> String? {
         guard value.utf8.count <= Limits.value else {
@@ -154,7 +156,7 @@ extension Offer {
     }
 
     fileprivate mutating func assign<Value>(
-        _ value: Value?, to property: WritableKeyPath<Offer, Value>
+        _ value: Value?, to property: WritableKeyPath<ServiceRegistration, Value>
     ) -> Bool {
         guard let value else { return false }
         self[keyPath: property] = value
@@ -173,6 +175,6 @@ extension Offer {
         guard !value.isEmpty else { return assign([], to: \.tags) }
         let more = value.split { $0 == " " || $0 == "," }.map(String.init)
         tags += more.filter { !tags.contains($0) }
-        return more.allSatisfy(Offer.isName) && tags.count <= Limits.tags
+        return more.allSatisfy(ServiceRegistration.isName) && tags.count <= Limits.tags
     }
 }

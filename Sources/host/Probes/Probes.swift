@@ -24,7 +24,7 @@ package final class Prober {
         fetcher = Fetcher(on: loop, agent: agent)
     }
 
-    package func look(_ probe: Offers.Probe, then: @escaping Then) {
+    package func probe(_ probe: LocalServices.Probe, then: @escaping Then) {
         let address = Address.host(probe.address, port: probe.port)
         switch probe.check {
         case .none, .watchdog: loop.nextTurn { then(nil) }
@@ -40,11 +40,11 @@ package final class Prober {
             fetcher.get(url, limit: probe.timeout) { outcome in
                 switch outcome {
                 case .success(let answer):
-                    then(look.complaint(status: answer.status, body: answer.body))
+                    then(look.failure(status: answer.status, body: answer.body))
                 case .failure(let failure): then(failure.message)
                 }
             }
-        case .dns(let name): ask(address, name, probe.timeout, then)
+        case .dns(let name): queryDNS(address, name, probe.timeout, then)
         case .exec(let words): run(words, probe.timeout, then)
         }
     }
@@ -62,46 +62,47 @@ package final class Prober {
     }
 
     /// Queries a DNS server over TCP, which all must support (RFC 7766).
-    private func ask(
+    private func queryDNS(
         _ address: Address, _ name: String, _ limit: Instant.Span, _ then: @escaping Then
     ) {
         connect(address, limit, then) { [loop] stream in
-            let look = Look(on: loop, limit, then) { stream.close() }
+            let look = PendingProbe(on: loop, limit, then) { stream.close() }
             stream.onRead = { bytes in
-                guard let answer = NameAnswer(bytes.array) else { return 0 }
-                look.end(answer.complaint(name))
+                guard let answer = DNSCheckResponse(bytes.array) else { return 0 }
+                look.complete(answer.failure(name))
                 return bytes.count
             }
-            stream.onEnd = { _ in look.end("the connection was closed without a response") }
+            stream.onEnd = { _ in look.complete("the connection was closed without a response") }
             stream.resumeReading()
-            stream.send { $0 += NameAnswer.question(name) }
+            stream.send { $0 += DNSCheckResponse.query(name) }
         }
     }
 
     private func run(_ words: [String], _ limit: Instant.Span, _ then: @escaping Then) {
         var child: Child?
-        let look = Look(on: loop, limit, then) { child?.kill(SIGKILL) }
+        let look = PendingProbe(on: loop, limit, then) { child?.kill(SIGKILL) }
         let program = Child.Program(
             words[0], Array(words.dropFirst()), output: .nothing, errors: .nothing)
         do throws(LoopFailure) {
             child = try Child.start(on: loop, program) { exit in
                 child = nil
                 switch exit {
-                case .status(0): look.end(nil)
-                case .status(let code): look.end("'\(words[0])' exited with code \(code)")
-                case .signal(let number): look.end("'\(words[0])' was killed by signal \(number)")
+                case .status(0): look.complete(nil)
+                case .status(let code): look.complete("'\(words[0])' exited with code \(code)")
+                case .signal(let number):
+                    look.complete("'\(words[0])' was killed by signal \(number)")
                 }
             }
         } catch {
-            loop.nextTurn { look.end(error.description) }
+            loop.nextTurn { look.complete(error.description) }
         }
     }
 }
 
 /// A running probe with a timeout. It completes once, and then releases its resources.
-private final class Look {
+private final class PendingProbe {
     private var then: Prober.Then?
-    private var undo: (() -> Void)?
+    private var cleanUp: (() -> Void)?
     private var timer: Timer?
 
     init(
@@ -109,16 +110,16 @@ private final class Look {
         undo: @escaping () -> Void
     ) {
         self.then = then
-        self.undo = undo
-        timer = Timer(on: loop) { _ in self.end("the health check timed out") }
+        self.cleanUp = undo
+        timer = Timer(on: loop) { _ in self.complete("the health check timed out") }
         timer?.start(after: limit)
     }
 
-    func end(_ complaint: String?) {
+    func complete(_ complaint: String?) {
         guard let then = then.take() else { return }
         timer?.close()
         timer = nil
-        undo.take()?()
+        cleanUp.take()?()
         then(complaint)
     }
 }

@@ -2,8 +2,8 @@
 /// same options with the same text as `--help`. Hidden options and subcommands are left out.
 ///
 /// - `Roff` reads that description (the JSON of `_dumpHelp()`) and formats its parts in man(7).
-/// - `Page` is a finished man page, and can write itself to a directory.
-/// - `Page.init(daemon:)` builds a daemon's page; each `Chapter` adds a section of free text.
+/// - `RoffPage` is a finished man page, and can write itself to a directory.
+/// - `RoffPage.init(daemon:)` builds a daemon's page; each `ManPageSection` adds a section of free text.
 ///
 /// Imports: `Base`, the C library. Never: ArgumentParser, or knowledge of what an option means.
 package import Base

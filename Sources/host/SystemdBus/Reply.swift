@@ -89,7 +89,7 @@ internal import Glibc
         return body()
     }
 
-    private static func kind(_ letter: String) -> CChar { CChar(letter.utf8.first!) }
+    private static func kind(_ builder: String) -> CChar { CChar(builder.utf8.first!) }
 }
 
 extension UnsafeMutablePointer<CChar> {

@@ -150,7 +150,7 @@ internal import Glibc
 
     func ask(
         _ path: String, _ interface: String, _ method: String, _ words: [String] = [],
-        more: (Letter) -> Int32 = { _ in 0 }, then: @escaping (Reply) -> Void
+        more: (MessageBuilder) -> Int32 = { _ in 0 }, then: @escaping (Reply) -> Void
     ) {
         guard let bus = unsafe bus else { return }
         var message: OpaquePointer?
@@ -159,7 +159,7 @@ internal import Glibc
         for word in words where status >= 0 {
             status = unsafe sd_bus_message_append_basic(message, CChar(UInt8(ascii: "s")), word)
         }
-        if status >= 0 { status = unsafe more(Letter(message)) }
+        if status >= 0 { status = unsafe more(MessageBuilder(message)) }
         let call = unsafe Call(message, then)
         guard status >= 0 else { return loop.nextTurn { [weak self] in self?.lose() } }
         queued.append(call)
@@ -173,7 +173,7 @@ internal import Glibc
 
     private func send(_ call: Call) {
         guard let bus = unsafe bus else { return }
-        let onReply = Listener { [weak self, then = call.then] in
+        let onReply = ReplyHandler { [weak self, then = call.then] in
             self?.pending -= 1
             self?.sendQueued()
             then($0)
@@ -182,7 +182,7 @@ internal import Glibc
         let listener = unsafe Unmanaged.passRetained(onReply).toOpaque()
         guard unsafe sd_bus_call_async(bus, &slot, call.message, SystemdBus.heard, listener, 0) >= 0
         else {
-            unsafe Unmanaged<Listener>.fromOpaque(listener).release()
+            unsafe Unmanaged<ReplyHandler>.fromOpaque(listener).release()
             return loop.nextTurn { [weak self] in self?.lose() }
         }
         pending += 1
@@ -192,7 +192,7 @@ internal import Glibc
     /// The listener lives for as long as the library may call it.
     private func keep(_ slot: OpaquePointer?) {
         unsafe _ = sd_bus_slot_set_destroy_callback(slot) {
-            unsafe Unmanaged<Listener>.fromOpaque($0!).release()
+            unsafe Unmanaged<ReplyHandler>.fromOpaque($0!).release()
         }
         unsafe _ = sd_bus_slot_set_floating(slot, 1)
         unsafe _ = sd_bus_slot_unref(slot)
@@ -200,19 +200,21 @@ internal import Glibc
     }
 
     private static let heard: sd_bus_message_handler_t = { message, listener, _ in
-        unsafe Unmanaged<Listener>.fromOpaque(listener!).takeUnretainedValue()
-            .hear(Reply(message))
+        unsafe Unmanaged<ReplyHandler>.fromOpaque(listener!).takeUnretainedValue()
+            .handle(Reply(message))
         return 0
     }
 
     private func match(_ rule: String, _ hear: @escaping (Reply) -> Void) {
         guard let bus = unsafe bus else { return }
         var slot: OpaquePointer?
-        let listener = unsafe Unmanaged.passRetained(Listener(hear)).toOpaque()
+        let listener = unsafe Unmanaged.passRetained(ReplyHandler(hear)).toOpaque()
         let status = unsafe sd_bus_add_match_async(
             bus, &slot, "type='signal',sender='\(SystemdBus.manager)',\(rule)", SystemdBus.heard,
             nil, listener)
-        guard status >= 0 else { return unsafe Unmanaged<Listener>.fromOpaque(listener).release() }
+        guard status >= 0 else {
+            return unsafe Unmanaged<ReplyHandler>.fromOpaque(listener).release()
+        }
         unsafe keep(slot)
     }
 
@@ -285,7 +287,7 @@ internal import Glibc
     // MARK: Commands
 
     /// A job to queue for a unit; org.freedesktop.systemd1(5).
-    package enum Order: String, Sendable {
+    package enum JobType: String, Sendable {
         case start = "StartUnit"
         case stop = "StopUnit"
         case restart = "RestartUnit"
@@ -293,18 +295,18 @@ internal import Glibc
 
     /// Queues the job. `then` receives an error if systemd rejects it; `onUnit` reports its
     /// progress.
-    package func order(
-        _ order: Order, _ unit: String, then: @escaping (String?) -> Void
+    package func enqueue(
+        _ order: JobType, _ unit: String, then: @escaping (String?) -> Void
     ) {
         // One that has failed too often is not started before this.
-        if order != .stop { forgive(unit) }
+        if order != .stop { resetFailed(unit) }
         ask(
             SystemdBus.root, "\(SystemdBus.manager).Manager", order.rawValue, [unit, "replace"]
         ) { then($0.failure) }
     }
 
     /// A unit that has failed is as if it had never run.
-    package func forgive(_ unit: String) {
+    package func resetFailed(_ unit: String) {
         ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "ResetFailedUnit", [unit]) { _ in }
     }
 
@@ -312,14 +314,14 @@ internal import Glibc
     func launch(
         _ unit: String, _ properties: [Property], then: @escaping (String?) -> Void
     ) {
-        forgive(unit)
+        resetFailed(unit)
         ask(
             SystemdBus.root, "\(SystemdBus.manager).Manager", "StartTransientUnit",
             [unit, "replace"],
-            more: { letter in
-                letter.array("(sv)") { for property in properties { letter.write(property) } }
-                letter.array("(sa(sv))") {}
-                return letter.status
+            more: { builder in
+                builder.array("(sv)") { for property in properties { builder.write(property) } }
+                builder.array("(sa(sv))") {}
+                return builder.status
             }, then: { then($0.failure) })
     }
 
@@ -356,7 +358,7 @@ internal import Glibc
     deinit { unsafe _ = sd_bus_message_unref(message) }
 }
 
-private final class Listener {
-    let hear: (Reply) -> Void
-    init(_ hear: @escaping (Reply) -> Void) { self.hear = hear }
+private final class ReplyHandler {
+    let handle: (Reply) -> Void
+    init(_ hear: @escaping (Reply) -> Void) { self.handle = hear }
 }

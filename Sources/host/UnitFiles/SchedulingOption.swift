@@ -1,6 +1,6 @@
 /// One option of the sections `[X-Martlet]` and `[X-Fleet]`.
 ///
-/// `all` is the only list of these options. `Demand` accepts exactly the names in it, and the
+/// `all` is the only list of these options. `UnitSpec` accepts exactly the names in it, and the
 /// UNIT OPTIONS section of martlet-scheduler(8) is generated from it.
 package struct SchedulingOption: Sendable {
     /// Without the "=".

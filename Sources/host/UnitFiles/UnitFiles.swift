@@ -6,7 +6,7 @@
 /// - `UnitName` is a valid unit name; it distinguishes templates, instances and namespaces.
 /// - `UnitFile` is a file's settings with their line numbers, following systemd.syntax(7).
 /// - `InstallLink` is a symbolic link that `[Install]` requests.
-/// - `Demand` is the parsed `[X-Fleet]` and `[X-Martlet]`; `Requirement` is one condition on a
+/// - `UnitSpec` is the parsed `[X-Fleet]` and `[X-Martlet]`; `Requirement` is one condition on a
 ///   machine's labels.
 /// - `SchedulingOption` is the table of those options, shared by the parser and the man page.
 /// - `Calendar` computes when a scheduled job is due.

@@ -19,7 +19,7 @@ extension SystemKeys {
 /// calls are the plain ones.
 extension Client {
     /// The machine's name, if this client has the certificate of a worker.
-    package var workerName: String? { keyring?.context.papers?.certificate.workerName }
+    package var workerName: String? { keyring?.context.certifiedKey?.certificate.workerName }
 
     /// Reads a key for which a worker's permission may still be on its way.
     package func rangeOncePermitted(_ request: RangeRequest, then: @escaping Then<RangeResponse>) {
@@ -41,7 +41,7 @@ extension Client {
             case .failure(let failure): then(.failure(failure))
             case .success(let lease):
                 let key = SystemKeys.request(by: workerName, for: request.key)
-                put(PutRequest(key: key, lease: lease.id), Patience(mayRepeat: true)) { [self] in
+                put(PutRequest(key: key, lease: lease.id), CallPolicy(mayRepeat: true)) { [self] in
                     if case .failure(let failure) = $0 { return then(.failure(failure)) }
                     rangeOncePermitted(request, then: then)
                 }

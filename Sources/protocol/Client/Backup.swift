@@ -6,8 +6,8 @@ package import Wire
 package final class Backup {
     private let client: Client
     private let request: BackupRequest
-    private let policy: Patience
-    private var operation: Errand?
+    private let policy: CallPolicy
+    private var operation: RetriedCall?
     private var silence: Timer?
     private var parts: UInt64 = 0
     private var bytes: UInt64 = 0
@@ -15,7 +15,7 @@ package final class Backup {
     private let then: Client.Then<BackupResponse>
 
     fileprivate init(
-        _ client: Client, _ request: BackupRequest, _ policy: Patience,
+        _ client: Client, _ request: BackupRequest, _ policy: CallPolicy,
         _ onPart: @escaping (BackupResponse) -> Void,
         _ then: @escaping Client.Then<BackupResponse>
     ) {
@@ -29,7 +29,7 @@ package final class Backup {
     fileprivate func start() {
         var policy = policy
         policy.timeout = nil
-        let operation = Errand(
+        let operation = RetriedCall(
             client, .backup, .read, policy, isStream: true,
             encode: { self.request.encode(into: &$0) },
             onPart: { body, address in self.take(body, address) },
@@ -49,7 +49,7 @@ package final class Backup {
 
     private func fellSilent(_ timeout: Instant.Span) {
         guard let operation, !operation.isOver else { return }
-        let because = operation.because
+        let because = operation.lastFailure
         cancel()
         then(.failure(.timedOut(timeout, because: because, mayHaveHappened: false)))
     }
@@ -97,7 +97,7 @@ extension Client {
     /// gets the end, when every part has come. `policy.timeout` is how long nothing may come.
     @discardableResult
     package func backup(
-        _ request: BackupRequest, _ policy: Patience = .init(),
+        _ request: BackupRequest, _ policy: CallPolicy = .init(),
         onPart: @escaping (BackupResponse) -> Void, then: @escaping Then<BackupResponse>
     ) -> Backup {
         let backup = Backup(self, request, policy, onPart, then)

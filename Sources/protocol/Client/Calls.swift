@@ -8,41 +8,41 @@ extension Client {
 
     @discardableResult
     package func put(
-        _ request: PutRequest, _ policy: Patience = .init(), then: @escaping Then<PutResponse>
-    ) -> Errand {
+        _ request: PutRequest, _ policy: CallPolicy = .init(), then: @escaping Then<PutResponse>
+    ) -> RetriedCall {
         write(.put, request, policy, then)
     }
 
     /// One answer of one frame; `scan` is for what may be longer.
     @discardableResult
     package func range(
-        _ request: RangeRequest, _ policy: Patience = .init(),
+        _ request: RangeRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<RangeResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         read(.range, request, policy, then)
     }
 
     @discardableResult
     package func delete(
-        _ request: DeleteRangeRequest, _ policy: Patience = .init(),
+        _ request: DeleteRangeRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<DeleteRangeResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.deleteRange, request, policy, then)
     }
 
     @discardableResult
     package func transact(
-        _ request: TxnRequest, _ policy: Patience = .init(), then: @escaping Then<TxnResponse>
-    ) -> Errand {
+        _ request: TxnRequest, _ policy: CallPolicy = .init(), then: @escaping Then<TxnResponse>
+    ) -> RetriedCall {
         request.isReadOnly
             ? read(.txn, request, policy, then) : write(.txn, request, policy, then)
     }
 
     @discardableResult
     package func compact(
-        _ request: CompactRequest, _ policy: Patience = .init(),
+        _ request: CompactRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<CompactResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.compact, request, policy, then)
     }
 
@@ -50,34 +50,34 @@ extension Client {
 
     @discardableResult
     package func grant(
-        _ request: LeaseGrantRequest, _ policy: Patience = .init(),
+        _ request: LeaseGrantRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseGrantResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.leaseGrant, request, policy, then)
     }
 
     @discardableResult
     package func revoke(
-        _ request: LeaseRevokeRequest, _ policy: Patience = .init(),
+        _ request: LeaseRevokeRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseRevokeResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.leaseRevoke, request, policy, then)
     }
 
     /// Twice is as good as once.
     @discardableResult
     package func keepAlive(
-        _ request: LeaseKeepAliveRequest, _ policy: Patience = .init(),
+        _ request: LeaseKeepAliveRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseKeepAliveResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         call(.leaseKeepAlive, .repeatable, request, policy, then)
     }
 
     @discardableResult
     package func timeToLive(
-        _ request: LeaseTimeToLiveRequest, _ policy: Patience = .init(),
+        _ request: LeaseTimeToLiveRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseTimeToLiveResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         read(.leaseTimeToLive, request, policy, then)
     }
 
@@ -86,62 +86,62 @@ extension Client {
     /// Of the member at `address`, or of any.
     @discardableResult
     package func status(
-        of address: Address? = nil, _ policy: Patience = .init(),
+        of address: Address? = nil, _ policy: CallPolicy = .init(),
         then: @escaping Then<StatusResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         call(.status, .read, StatusRequest(), policy, only: address, then)
     }
 
     @discardableResult
     package func members(
-        _ policy: Patience = .init(), then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+        _ policy: CallPolicy = .init(), then: @escaping Then<MemberListResponse>
+    ) -> RetriedCall {
         read(.memberList, MemberListRequest(), policy, then)
     }
 
     @discardableResult
     package func addMember(
-        _ request: MemberAddRequest, _ policy: Patience = .init(),
+        _ request: MemberAddRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.memberAdd, request, policy, then)
     }
 
     @discardableResult
     package func removeMember(
-        _ request: MemberRemoveRequest, _ policy: Patience = .init(),
+        _ request: MemberRemoveRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.memberRemove, request, policy, then)
     }
 
     @discardableResult
     package func promoteMember(
-        _ request: MemberPromoteRequest, _ policy: Patience = .init(),
+        _ request: MemberPromoteRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.memberPromote, request, policy, then)
     }
 
     @discardableResult
     package func moveLeader(
-        _ request: MoveLeaderRequest, _ policy: Patience = .init(),
+        _ request: MoveLeaderRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MoveLeaderResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.moveLeader, request, policy, then)
     }
 
     // MARK: All alike
 
     func read<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
-    ) -> Errand {
+        _ method: Method, _ request: Request, _ policy: CallPolicy, _ then: @escaping Then<Answer>
+    ) -> RetriedCall {
         call(method, .read, request, policy, then)
     }
 
     func write<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
-    ) -> Errand {
+        _ method: Method, _ request: Request, _ policy: CallPolicy, _ then: @escaping Then<Answer>
+    ) -> RetriedCall {
         if let once, !policy.mayRepeat, WriteSession.carries(method) {
             return once.write(method, request.encoded, policy, then)
         }
@@ -150,11 +150,11 @@ extension Client {
 
     @discardableResult
     func call<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ kind: CallKind, _ request: Request, _ policy: Patience,
+        _ method: Method, _ kind: CallKind, _ request: Request, _ policy: CallPolicy,
         only: Address? = nil, isStream: Bool = false, _ then: @escaping Then<Answer>
-    ) -> Errand {
+    ) -> RetriedCall {
         let body = request.encoded
-        let operation = Errand(
+        let operation = RetriedCall(
             self, method, kind, policy, only: only, isStream: isStream, encode: { $0 += body },
             then: { outcome, address in then(Client.read(outcome, address)) })
         operation.size = body.count

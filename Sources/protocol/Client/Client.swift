@@ -1,26 +1,26 @@
-internal import Base
 /// The store client: typed calls with failover between members.
 ///
 /// It stays with the nearest working endpoint, and moves to the next when that one fails.
 ///
-/// - `Endpoints` chooses the endpoint, and `Reaction` decides whether to retry. Both are pure
+/// - `Endpoints` chooses the endpoint, and `RetryDecision` decides whether to retry. Both are pure
 ///   values.
-/// - `Errand` is one call with all its attempts. `Client` runs them over one `Channel` per
+/// - `RetriedCall` is one call with all its attempts. `Client` runs them over one `Channel` per
 ///   address.
 /// - `WriteSession` makes writes exactly-once, so that they can be retried.
-/// - `AddressBook` updates the endpoints when the membership changes.
-/// - `OwnRecords` keeps this program's own keys in the store across outages.
+/// - `EndpointSync` updates the endpoints when the membership changes.
+/// - `LeasedRecords` keeps this program's own keys in the store across outages.
 /// - `Watch` and `Scan` resume after a failure by requesting only what is still missing.
 ///
 /// Invariants:
 /// - A write is retried only if it was certainly not executed, runs in a `WriteSession`, or is
-///   declared idempotent (`Patience.mayRepeat`).
+///   declared idempotent (`CallPolicy.mayRepeat`).
 /// - Every call completes once, in a later turn than it started, unless it is cancelled.
 /// - A watch delivers every event once and in order, across reconnections.
 /// - All requests of one turn are sent in one write per connection.
 ///
 /// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: daemon internals, files, terminal
 /// output.
+internal import Base
 package import EventLoop
 internal import RPC
 package import TLS
@@ -30,9 +30,9 @@ package final class Client {
     package let loop: Loop
     let settings: RPC.Settings
     private var endpoints: Endpoints
-    private var chance: Chance
+    private var generator: SeededGenerator
     private var channels: [Address: Channel] = [:]
-    private var parked: [Errand] = []
+    private var parked: [RetriedCall] = []
     private var timer: Timer?
     private var armed = Instant.never
     private let maximumCalls: Int
@@ -54,8 +54,8 @@ package final class Client {
         self.maximumCalls = maximumCalls
         self.credentials = credentials
         self.loop = loop
-        chance = Chance(seed: seed, name: "client")
-        endpoints = Endpoints(addresses, chance: Chance(seed: seed, name: "endpoints"))
+        generator = SeededGenerator(seed: seed, name: "client")
+        endpoints = Endpoints(addresses, generator: SeededGenerator(seed: seed, name: "endpoints"))
         var settings = RPC.Settings(software: software)
         settings.handshake = Limits.connect
         self.settings = settings
@@ -66,7 +66,7 @@ package final class Client {
 
     package var addresses: [Address] { endpoints.addresses }
 
-    /// Where members are reached beside the addresses that this was made with: see `AddressBook`.
+    /// Where members are reached beside the addresses that this was made with: see `EndpointSync`.
     package func learn(_ addresses: [Address]) { endpoints.learn(addresses) }
 
     /// Drops every connection. What is open is cancelled.
@@ -85,25 +85,25 @@ package final class Client {
 
     // MARK: Tries
 
-    func start(_ operation: Errand) {
+    func start(_ operation: RetriedCall) {
         if enter(operation) { attempt(operation) }
     }
 
     /// False when it cannot be taken; then it ends in the next turn.
-    func enter(_ operation: Errand) -> Bool {
+    func enter(_ operation: RetriedCall) -> Bool {
         open += 1
         guard let failure = obstacle(to: operation) else { return true }
         loop.nextTurn { operation.end(.failure(failure), nil) }
         return false
     }
 
-    private func obstacle(to operation: Errand) -> ClientFailure? {
+    private func obstacle(to operation: RetriedCall) -> ClientFailure? {
         if isClosed { return .cancelled }
         if open > maximumCalls { return .tooManyCalls }
         return operation.size > Wire.Limits.maximumFrame ? .tooLong(operation.size) : nil
     }
 
-    func attempt(_ operation: Errand) {
+    func attempt(_ operation: RetriedCall) {
         guard !operation.isOver else { return }
         let now = loop.now
         guard now < operation.deadline else { return expire(operation) }
@@ -114,7 +114,7 @@ package final class Client {
         send(operation, to: choice.address)
     }
 
-    private func send(_ operation: Errand, to address: Address) {
+    private func send(_ operation: RetriedCall, to address: Address) {
         let channel = channel(to: address)
         operation.channel = channel
         operation.call = channel.call(
@@ -123,26 +123,26 @@ package final class Client {
             then: { failure, body in
                 operation.call = nil
                 guard let failure else { return self.answered(operation, address, body.array) }
-                self.failed(operation, address, Trouble(failure))
+                self.failed(operation, address, AttemptFailure(failure))
             })
     }
 
-    private func answered(_ operation: Errand, _ address: Address, _ body: [UInt8]) {
+    private func answered(_ operation: RetriedCall, _ address: Address, _ body: [UInt8]) {
         endpoints.served(address)
         operation.end(.success(body), address)
     }
 
-    func failed(_ operation: Errand, _ address: Address, _ trouble: Trouble) {
+    func failed(_ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure) {
         leave(operation)
-        operation.because = trouble.message
+        operation.lastFailure = trouble.message
         if trouble.isLostSession, let onSessionLost = operation.onSessionLost,
             onSessionLost(address)
         {
             return endpoints.served(address)
         }
-        switch Reaction(to: trouble, of: operation.kind) {
+        switch RetryDecision(to: trouble, of: operation.kind) {
         case .giveUp(let mayHaveHappened):
-            if trouble.isWordOfStore { endpoints.served(address) }
+            if trouble.isStoreResponse { endpoints.served(address) }
             giveUp(operation, address, trouble, mayHaveHappened)
         case .tryElsewhere(let pause):
             tryElsewhere(operation, address, trouble, pause)
@@ -153,13 +153,14 @@ package final class Client {
             else { return tryElsewhere(operation, address, trouble, nil) }
             operation.hops += 1
             operation.target = leader
-            operation.onTrouble?(trouble)
+            operation.onRetry?(trouble)
             attempt(operation)
         }
     }
 
     private func giveUp(
-        _ operation: Errand, _ address: Address, _ trouble: Trouble, _ mayHaveHappened: Bool
+        _ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure,
+        _ mayHaveHappened: Bool
     ) {
         switch trouble {
         case .refused(let error): operation.end(.failure(.refused(error, by: address)), address)
@@ -167,30 +168,33 @@ package final class Client {
         case .expired:
             operation.isInDoubt = operation.isInDoubt || mayHaveHappened
             expire(operation)
-        case .lost(let why), .notSent(let why), .notLookedAt(let why):
+        case .lost(let why), .notSent(let why), .notProcessed(let why):
             operation.end(.failure(.lost(address, why)), address)
         }
     }
 
     private func tryElsewhere(
-        _ operation: Errand, _ address: Address, _ trouble: Trouble, _ pause: Instant.Span?
+        _ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure,
+        _ pause: Instant.Span?
     ) {
         let now = loop.now
         endpoints.failed(address, trouble.message, pause: pause, at: now)
-        operation.isInDoubt = operation.isInDoubt || trouble.leavesDoubt
+        operation.isInDoubt = operation.isInDoubt || trouble.mayHaveExecuted
         operation.hops = 0
         if operation.only != nil || operation.target != nil {
-            operation.notBefore = now + (pause ?? Endpoints.pause(after: operation.pauses, &chance))
+            operation.notBefore =
+                now + (pause ?? Endpoints.pause(after: operation.pauses, &generator))
             operation.pauses += 1
             operation.target = nil
         }
         if case .notSent(let why) = trouble, isUnreachable(operation, address, why) { return }
-        operation.onTrouble?(trouble)
+        operation.onRetry?(trouble)
         attempt(operation)
     }
 
     /// Whether every endpoint was tried as often as the retry policy allows.
-    private func isUnreachable(_ operation: Errand, _ address: Address, _ why: String) -> Bool {
+    private func isUnreachable(_ operation: RetriedCall, _ address: Address, _ why: String) -> Bool
+    {
         operation.unreached.removeAll { $0.address == address }
         operation.unreached.append(.init(address, why))
         operation.unreachedCount += 1
@@ -213,19 +217,19 @@ package final class Client {
         return known + unreached.filter { !addresses.contains($0.address) }
     }
 
-    private func expire(_ operation: Errand) {
+    private func expire(_ operation: RetriedCall) {
         let span = operation.policy.timeout ?? loop.now.since(operation.started)
         operation.end(
             .failure(
                 .timedOut(
-                    span, because: operation.because,
+                    span, because: operation.lastFailure,
                     mayHaveHappened: operation.isInDoubt && operation.kind != .read)),
             nil)
     }
 
     // MARK: Waiting for the next try
 
-    private func park(_ operation: Errand, until instant: Instant) {
+    private func park(_ operation: RetriedCall, until instant: Instant) {
         operation.notBefore = min(instant, operation.deadline)
         parked.append(operation)
         arm(at: operation.notBefore)
@@ -250,10 +254,10 @@ package final class Client {
     }
 
     /// Called when a call has completed or was cancelled.
-    func left(_ operation: Errand) {
+    func left(_ operation: RetriedCall) {
         open -= 1
-        operation.whenOver?()
-        operation.whenOver = nil
+        operation.onCompletion?()
+        operation.onCompletion = nil
         leave(operation)
     }
 
@@ -261,12 +265,13 @@ package final class Client {
 
     private func channel(to address: Address) -> Channel {
         if let channel = channels[address] { return channel }
-        let seed = chance.next()
+        let seed = generator.next()
         let channel = Channel(
-            on: loop, to: address, settings, chance: Chance(seed: seed, name: "channel"),
+            on: loop, to: address, settings,
+            generator: SeededGenerator(seed: seed, name: "channel"),
             keyring: keyring)
         channels[address] = channel
-        channel.introduction = credentials?.introduction
+        channel.initialCall = credentials?.initialCall
         channel.onDown = { [weak self, unowned channel] in self?.down(channel, $0) }
         return channel
     }
@@ -280,7 +285,7 @@ package final class Client {
         closeWhenEmpty(channel)
     }
 
-    private func leave(_ operation: Errand) {
+    private func leave(_ operation: RetriedCall) {
         guard let channel = operation.channel else { return }
         operation.channel = nil
         if channels[channel.address] !== channel { closeWhenEmpty(channel) }
@@ -291,7 +296,7 @@ package final class Client {
     }
 }
 
-extension Trouble {
+extension AttemptFailure {
     init(_ failure: CallFailure) {
         switch failure.cause {
         case .deadline:
@@ -300,7 +305,7 @@ extension Trouble {
             self = failure.mayHaveRun ? .lost(failure.message) : .notSent(failure.message)
         case .notSent: self = .notSent(failure.message)
         case .answered where !failure.mayHaveRun && failure.code == .shuttingDown:
-            self = .notLookedAt(failure.message)
+            self = .notProcessed(failure.message)
         case .answered:
             self = .refused(
                 WireError(
@@ -314,14 +319,14 @@ extension Trouble {
     package var message: String {
         switch self {
         case .refused(let error): error.message
-        case .notSent(let why), .notLookedAt(let why), .lost(let why), .expired(let why),
+        case .notSent(let why), .notProcessed(let why), .lost(let why), .expired(let why),
             .badAnswer(let why):
             why
         }
     }
 
     /// The store responded, so the member is working.
-    var isWordOfStore: Bool {
+    var isStoreResponse: Bool {
         if case .refused = self { true } else { false }
     }
 
@@ -331,5 +336,7 @@ extension Trouble {
     }
 
     /// A write that failed this way may have been executed.
-    var leavesDoubt: Bool { Reaction(to: self, of: .write) == .giveUp(mayHaveHappened: true) }
+    var mayHaveExecuted: Bool {
+        RetryDecision(to: self, of: .write) == .giveUp(mayHaveHappened: true)
+    }
 }

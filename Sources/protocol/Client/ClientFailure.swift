@@ -52,7 +52,7 @@ extension ClientFailure {
         case .lost: true
         case .timedOut(_, _, let mayHaveHappened): mayHaveHappened
         case .refused(let error, _):
-            Reaction(to: .refused(error), of: .write) == .giveUp(mayHaveHappened: true)
+            RetryDecision(to: .refused(error), of: .write) == .giveUp(mayHaveHappened: true)
         case .badAnswer: true
         case .unreachable, .tooManyCalls, .tooLong, .cancelled: false
         }

@@ -7,18 +7,18 @@ extension Client {
     /// Twice is as good as once.
     @discardableResult
     package func keepAlive(
-        _ request: LeaseKeepAliveManyRequest, _ policy: Patience = .init(),
+        _ request: LeaseKeepAliveManyRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseKeepAliveManyResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         call(.leaseKeepAliveMany, .repeatable, request, policy, then)
     }
 
     /// One page of the leases.
     @discardableResult
     package func leases(
-        _ request: LeaseListRequest, _ policy: Patience = .init(),
+        _ request: LeaseListRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<LeaseListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         call(.leaseList, .read, request, policy, then)
     }
 
@@ -27,56 +27,56 @@ extension Client {
     /// harmless; cancelling gives the position up.
     @discardableResult
     package func lock(
-        _ request: LockRequest, _ policy: Patience = .init(), then: @escaping Then<LockResponse>
-    ) -> Errand {
+        _ request: LockRequest, _ policy: CallPolicy = .init(), then: @escaping Then<LockResponse>
+    ) -> RetriedCall {
         wait(.lock, request, policy, then)
     }
 
     @discardableResult
     package func unlock(
-        _ request: UnlockRequest, _ policy: Patience = .init(),
+        _ request: UnlockRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<UnlockResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.unlock, request, policy, then)
     }
 
     /// Waits until the election is won, as `lock` does.
     @discardableResult
     package func campaign(
-        _ request: CampaignRequest, _ policy: Patience = .init(),
+        _ request: CampaignRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<CampaignResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         wait(.campaign, request, policy, then)
     }
 
     @discardableResult
     package func proclaim(
-        _ request: ProclaimRequest, _ policy: Patience = .init(),
+        _ request: ProclaimRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<ProclaimResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.proclaim, request, policy, then)
     }
 
     @discardableResult
     package func resign(
-        _ request: ResignRequest, _ policy: Patience = .init(),
+        _ request: ResignRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<ResignResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.resign, request, policy, then)
     }
 
     @discardableResult
     package func electionLeader(
-        _ request: ElectionLeaderRequest, _ policy: Patience = .init(),
+        _ request: ElectionLeaderRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<ElectionLeaderResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         call(.electionLeader, .read, request, policy, then)
     }
 
     /// One try lasts as long as all of it: giving up a try would give up the place in line.
     private func wait<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ policy: Patience, _ then: @escaping Then<Answer>
-    ) -> Errand {
+        _ method: Method, _ request: Request, _ policy: CallPolicy, _ then: @escaping Then<Answer>
+    ) -> RetriedCall {
         var policy = policy
         if let timeout = policy.timeout { policy.attempt = timeout }
         return call(
@@ -87,10 +87,10 @@ extension Client {
     /// the present leader at first, then of every change; `then` why it could not begin.
     @discardableResult
     package func observe(
-        _ request: ElectionObserveRequest, _ policy: Patience = .init(),
+        _ request: ElectionObserveRequest, _ policy: CallPolicy = .init(),
         onAnswer: @escaping (ElectionLeaderResponse) -> Void,
         then: @escaping (ClientFailure) -> Void
-    ) -> Errand {
+    ) -> RetriedCall {
         var told: KeyValue??
         return follow(
             .electionObserve, request, policy,
@@ -106,25 +106,25 @@ extension Client {
     /// it could not begin.
     @discardableResult
     package func watchMembers(
-        _ policy: Patience = .init(), onAnswer: @escaping (MemberListResponse) -> Void,
+        _ policy: CallPolicy = .init(), onAnswer: @escaping (MemberListResponse) -> Void,
         then: @escaping (ClientFailure) -> Void
-    ) -> Errand {
+    ) -> RetriedCall {
         follow(.memberWatch, MemberWatchRequest(), policy, onAnswer: onAnswer, then: then)
     }
 
     /// A stream that tells how things are, so that it can begin anew at any member.
     private func follow<Request: WireMessage, Answer: WireMessage>(
-        _ method: Method, _ request: Request, _ policy: Patience,
+        _ method: Method, _ request: Request, _ policy: CallPolicy,
         onAnswer: @escaping (Answer) -> Void, then: @escaping (ClientFailure) -> Void
-    ) -> Errand {
-        weak var known: Errand?
-        let operation = Errand(
+    ) -> RetriedCall {
+        weak var known: RetriedCall?
+        let operation = RetriedCall(
             self, method, .read, policy, isStream: true,
             encode: { request.encode(into: &$0) },
             onPart: { body, address in
                 do throws(MessageFault) {
                     let answer = try Answer(decoding: body)
-                    known?.persist()
+                    known?.retryForever()
                     onAnswer(answer)
                 } catch {
                     known?.cancel()
@@ -152,7 +152,7 @@ package final class LeaseKeeper {
     private let lease: Int64
     private let ttl: Int64
     private var timer: Timer?
-    private var operation: Errand?
+    private var operation: RetriedCall?
     /// It is certain to live until then.
     private var safeUntil: Instant
     private var onLost: ((String) -> Void)?
@@ -187,7 +187,7 @@ package final class LeaseKeeper {
     private func beat() {
         let sent = client.loop.now
         guard sent < safeUntil else { return lost("the keep-alive timed out") }
-        var policy = Patience(timeout: safeUntil.since(sent), rounds: nil)
+        var policy = CallPolicy(timeout: safeUntil.since(sent), rounds: nil)
         policy.attempt = min(policy.attempt, .milliseconds(UInt64(ttl) * 1_000 / 3))
         // A twentieth of its life is no loss, and lets many share a sync.
         let request = LeaseKeepAliveRequest(id: lease, patienceMs: UInt32(min(ttl, 20)) * 50)

@@ -11,7 +11,7 @@ package struct Credentials: Equatable, Sendable {
         self.password = password
     }
 
-    var introduction: Introduction {
-        Introduction(.authenticate, AuthenticateRequest(user: user, password: password).encoded)
+    var initialCall: InitialCall {
+        InitialCall(.authenticate, AuthenticateRequest(user: user, password: password).encoded)
     }
 }

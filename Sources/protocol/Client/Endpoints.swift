@@ -16,9 +16,9 @@ package struct Endpoints: Equatable, Sendable {
     }
 
     private var entries: [Entry]
-    private var chance: Chance
+    private var generator: SeededGenerator
 
-    package init(_ addresses: [Address], chance: Chance) {
+    package init(_ addresses: [Address], generator: SeededGenerator) {
         precondition(!addresses.isEmpty, "a client needs somewhere to call")
         precondition(addresses.count <= Limits.endpoints, "too many endpoints")
         var unique: [Address] = []
@@ -26,7 +26,7 @@ package struct Endpoints: Equatable, Sendable {
         entries = (0...2).flatMap { distance in
             unique.filter { Endpoints.distance(to: $0) == distance }.map { Entry(address: $0) }
         }
-        self.chance = chance
+        self.generator = generator
     }
 
     /// 0 for a unix socket, 1 for loopback, 2 for all else.
@@ -73,7 +73,7 @@ package struct Endpoints: Equatable, Sendable {
             pause
             ?? Endpoints.pause(
                 after: entries[index].failures,
-                atMost: isNear ? Limits.longestPauseNearby : Limits.longestPause, &chance)
+                atMost: isNear ? Limits.longestPauseNearby : Limits.longestPause, &generator)
         entries[index].failures += 1
         entries[index].notBefore = now + pause
         entries[index].why = why
@@ -90,10 +90,10 @@ package struct Endpoints: Equatable, Sendable {
     /// clients of one member do not come back all at once.
     package static func pause(
         after failures: Int, atMost longest: Instant.Span = Limits.longestPause,
-        _ chance: inout Chance
+        _ generator: inout SeededGenerator
     ) -> Instant.Span {
         let doubled = Limits.shortestPause.nanoseconds << UInt64(min(failures, 20))
         let whole = min(doubled, longest.nanoseconds)
-        return Instant.Span(nanoseconds: whole / 2 + chance.below(whole / 2 + 1))
+        return Instant.Span(nanoseconds: whole / 2 + generator.below(whole / 2 + 1))
     }
 }

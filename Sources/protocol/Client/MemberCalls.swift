@@ -4,25 +4,25 @@ package import Wire
 extension Client {
     @discardableResult
     package func updateMember(
-        _ request: MemberUpdateRequest, _ policy: Patience = .init(),
+        _ request: MemberUpdateRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.memberUpdate, request, policy, then)
     }
 
     @discardableResult
     package func replaceMember(
-        _ request: MemberReplaceRequest, _ policy: Patience = .init(),
+        _ request: MemberReplaceRequest, _ policy: CallPolicy = .init(),
         then: @escaping Then<MemberListResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         write(.memberReplace, request, policy, then)
     }
 
     @discardableResult
     package func clusterVersion(
-        _ request: ClusterVersionRequest = .init(), _ policy: Patience = .init(),
+        _ request: ClusterVersionRequest = .init(), _ policy: CallPolicy = .init(),
         then: @escaping Then<ClusterVersionResponse>
-    ) -> Errand {
+    ) -> RetriedCall {
         read(.clusterVersion, request, policy, then)
     }
 }

@@ -5,9 +5,9 @@ package import Wire
 /// A range of any length, read in parts, all at one revision, over any number of connections.
 package final class Scan {
     private let client: Client
-    private let policy: Patience
+    private let policy: CallPolicy
     private var cursor: RangeCursor
-    private var operation: Errand?
+    private var operation: RetriedCall?
     private var silence: Timer?
     private let onPart: (RangeResponse) -> Void
     private let then: Client.Then<RangeResponse>
@@ -15,7 +15,7 @@ package final class Scan {
     /// `onPart` gets the pairs as they come, in order; `then` an answer without pairs, with the
     /// count and the revision, or the failure.
     fileprivate init(
-        _ client: Client, _ request: RangeRequest, _ policy: Patience,
+        _ client: Client, _ request: RangeRequest, _ policy: CallPolicy,
         _ onPart: @escaping (RangeResponse) -> Void, _ then: @escaping Client.Then<RangeResponse>
     ) {
         self.client = client
@@ -26,7 +26,7 @@ package final class Scan {
     }
 
     fileprivate func start() {
-        let operation = Errand(
+        let operation = RetriedCall(
             client, .range, .read, policy, isStream: true,
             encode: { self.cursor.next().encode(into: &$0) },
             onPart: { body, address in self.take(body, address) },
@@ -73,7 +73,7 @@ package final class Scan {
     private func fellSilent() {
         guard let operation, !operation.isOver, let timeout = policy.timeout else { return }
         silence?.start(after: limit(timeout))
-        guard let address = operation.abandonTry() else { return }
+        guard let address = operation.cancelAttempt() else { return }
         client.failed(operation, address, .expired("timed out waiting for data from \(address)"))
     }
 
@@ -90,7 +90,7 @@ package final class Scan {
 extension Client {
     @discardableResult
     package func scan(
-        _ request: RangeRequest, _ policy: Patience = .init(),
+        _ request: RangeRequest, _ policy: CallPolicy = .init(),
         onPart: @escaping (RangeResponse) -> Void, then: @escaping Then<RangeResponse>
     ) -> Scan {
         let scan = Scan(self, request, policy, onPart, then)

@@ -21,7 +21,7 @@ package final class TreeReplica {
     private let client: Client
     private let path: [UInt8]
     private let onNotice: (Notice) -> Void
-    private var listing: Errand?
+    private var listing: RetriedCall?
     private var watch: TreeWatch?
     private var pause: Timer?
     private var isStale = false

@@ -16,9 +16,9 @@ package final class Watch {
 
     private let client: Client
     private let request: WatchRequest
-    private let policy: Patience
+    private let policy: CallPolicy
     private var cursor: WatchCursor
-    private var operation: Errand?
+    private var operation: RetriedCall?
     private var hasBegun = false
     private var isInterrupted = false
     private var opening: Timer?
@@ -28,7 +28,7 @@ package final class Watch {
     private let then: (ClientFailure) -> Void
 
     fileprivate init(
-        _ client: Client, _ request: WatchRequest, _ policy: Patience,
+        _ client: Client, _ request: WatchRequest, _ policy: CallPolicy,
         _ onNotice: @escaping (Notice) -> Void,
         _ onCreated: @escaping (WatchResponse) -> Void,
         _ onAnswer: @escaping (WatchResponse) -> Void, _ then: @escaping (ClientFailure) -> Void
@@ -47,7 +47,7 @@ package final class Watch {
     package var next: Int64 { cursor.next }
 
     fileprivate func start(after pause: Instant.Span = .milliseconds(0)) {
-        let operation = Errand(
+        let operation = RetriedCall(
             client, .watch, .read, policy, isStream: true,
             encode: { out in
                 var request = self.request
@@ -56,20 +56,20 @@ package final class Watch {
             },
             onPart: { body, address in self.take(body, address) },
             then: { outcome, address in self.ended(outcome, address) })
-        operation.onTrouble = { self.interrupted($0.message) }
+        operation.onRetry = { self.interrupted($0.message) }
         operation.notBefore = client.loop.now + pause
         self.operation = operation
-        if hasBegun { operation.persist() } else { watchOpening(operation) }
+        if hasBegun { operation.retryForever() } else { watchOpening(operation) }
         client.start(operation)
     }
 
     /// Until it has begun, a watch is a call like others: it must begin in time.
-    private func watchOpening(_ operation: Errand) {
+    private func watchOpening(_ operation: RetriedCall) {
         guard let timeout = policy.timeout else { return }
         let timer = Timer(on: client.loop) { _ in
             guard !operation.isOver, !self.hasBegun else { return }
             self.cancel()
-            self.then(.timedOut(timeout, because: operation.because, mayHaveHappened: false))
+            self.then(.timedOut(timeout, because: operation.lastFailure, mayHaveHappened: false))
         }
         timer.start(after: timeout)
         opening = timer
@@ -97,7 +97,7 @@ package final class Watch {
         hasBegun = true
         isInterrupted = false
         opening?.close()
-        operation?.persist()
+        operation?.retryForever()
         onCreated(answer)
         onNotice(.began(from: cursor.next))
     }
@@ -135,7 +135,7 @@ extension Client {
     /// revisions in order, and progress marks if they were asked for; `then` why it ended, if that was not by `cancel`.
     @discardableResult
     package func watch(
-        _ request: WatchRequest, _ policy: Patience = .init(),
+        _ request: WatchRequest, _ policy: CallPolicy = .init(),
         onNotice: @escaping (Watch.Notice) -> Void = { _ in },
         onCreated: @escaping (WatchResponse) -> Void = { _ in },
         onAnswer: @escaping (WatchResponse) -> Void,

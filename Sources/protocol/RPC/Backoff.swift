@@ -6,19 +6,19 @@ package struct Backoff: Equatable, Sendable {
     private let first: Instant.Span
     private let longest: Instant.Span
     private var next: Instant.Span
-    private var chance: Chance
+    private var generator: SeededGenerator
 
-    package init(first: Instant.Span, longest: Instant.Span, chance: Chance) {
+    package init(first: Instant.Span, longest: Instant.Span, generator: SeededGenerator) {
         self.first = first
         self.longest = longest
-        self.chance = chance
+        self.generator = generator
         next = first
     }
 
     package mutating func pause() -> Instant.Span {
         let whole = next.nanoseconds
         next = min(longest, Instant.Span(nanoseconds: 2 * whole))
-        return Instant.Span(nanoseconds: whole - chance.below(whole / 2 + 1))
+        return Instant.Span(nanoseconds: whole - generator.below(whole / 2 + 1))
     }
 
     package mutating func reset() {

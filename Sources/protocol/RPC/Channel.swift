@@ -16,27 +16,27 @@ package final class Channel {
     private let settings: Settings
     private let timer: Timer
     private var queue: [Call] = []
-    private var pending = Table<Call>()
+    private var pending = CallTable<Call>()
     private var connection: Connection?
     private var lastFailure = ""
     private var armed = Instant.never
     private var isClosed = false
     /// What is said before all else on every new connection, if anything.
-    package var introduction: Introduction?
-    private var isIntroducing = false
+    package var initialCall: InitialCall?
+    private var isAuthenticating = false
     /// The connection is there; and it is gone, with the reason.
     package var onUp: ((Hello) -> Void)?
     package var onDown: ((String) -> Void)?
 
     package init(
-        on loop: Loop, to address: Address, _ settings: Settings, chance: Chance,
+        on loop: Loop, to address: Address, _ settings: Settings, generator: SeededGenerator,
         waits: Bool = false, keyring: Keyring? = nil
     ) {
         self.loop = loop
         self.waits = waits
         self.settings = settings
         dialer = Dialer(
-            on: loop, to: address, settings, chance: chance,
+            on: loop, to: address, settings, generator: generator,
             security: Security(keyring, dialling: address))
         let relay = Relay()
         timer = Timer(on: loop) { _ in relay.channel?.expire() }
@@ -138,7 +138,7 @@ package final class Channel {
 
     private func enqueue(_ call: Call, _ encode: (inout [UInt8]) -> Void) {
         if !isClosed, !isUp { dialer.start() }
-        guard !isClosed, isUp || waits || dialer.isTrying || isIntroducing else {
+        guard !isClosed, isUp || waits || dialer.isTrying || isAuthenticating else {
             let words = isClosed ? "the connection to \(address) was closed" : lastFailure
             return failLater(call, disconnected(words, mayHaveRun: false))
         }
@@ -165,30 +165,30 @@ package final class Channel {
         connection.onFrame = { self.frame($1, $2) }
         connection.onGoaway = { self.goaway($0, $1) }
         connection.onCredit = { _, _, _ in self.sendQueued() }
-        guard let call = introduction else { return welcome(connection, hello) }
-        introduce(call, connection, hello)
+        guard let call = initialCall else { return becomeReady(connection, hello) }
+        authenticate(call, connection, hello)
     }
 
     /// Calls wait until the other side knows who makes them.
-    private func introduce(
-        _ introduction: Introduction, _ connection: Connection, _ hello: Hello
+    private func authenticate(
+        _ introduction: InitialCall, _ connection: Connection, _ hello: Hello
     ) {
-        isIntroducing = true
+        isAuthenticating = true
         let call = Call(
-            introduction.method, deadline: loop.now + settings.introduction, channel: self,
+            introduction.method, deadline: loop.now + settings.initialCallTimeout, channel: self,
             returnsCredit: true, onPart: nil
         ) { failure, _ in
-            guard self.isIntroducing, !self.isClosed else { return }
-            self.isIntroducing = false
+            guard self.isAuthenticating, !self.isClosed else { return }
+            self.isAuthenticating = false
             // An older program does not ask who is there.
             if let failure, failure.code != .unknownMethod {
-                self.unwelcome(failure, connection)
+                self.authenticationFailed(failure, connection)
             } else {
-                self.welcome(connection, hello)
+                self.becomeReady(connection, hello)
             }
         }
         let body = introduction.body
-        let milliseconds = UInt32(clamping: settings.introduction.nanoseconds / 1_000_000)
+        let milliseconds = UInt32(clamping: settings.initialCallTimeout.nanoseconds / 1_000_000)
         guard
             let number = connection.open(
                 introduction.method, deadline: milliseconds, { $0 += body })
@@ -199,7 +199,7 @@ package final class Channel {
     }
 
     /// A no is final for those who wait; all else only says that this member cannot tell now.
-    private func unwelcome(_ failure: CallFailure, _ connection: Connection) {
+    private func authenticationFailed(_ failure: CallFailure, _ connection: Connection) {
         var told = failure
         switch failure.code {
         case .unauthenticated, .notPermitted, .invalidArgument: told.mayHaveRun = false
@@ -213,7 +213,7 @@ package final class Channel {
         connection.close()
     }
 
-    private func welcome(_ connection: Connection, _ hello: Hello) {
+    private func becomeReady(_ connection: Connection, _ hello: Hello) {
         self.connection = connection
         sendQueued()
         onUp?(hello)
@@ -268,7 +268,7 @@ package final class Channel {
 
     private func down(_ words: String) {
         connection = nil
-        isIntroducing = false
+        isAuthenticating = false
         lastFailure = words
         fail(sent: words)
         if !waits { fail(queued: words) }
@@ -282,7 +282,7 @@ package final class Channel {
 
     private func fail(sent words: String) {
         let lost = pending
-        pending = Table()
+        pending = CallTable()
         for number in lost.numbers {
             lost[number]?.fail(disconnected(words, mayHaveRun: true))
         }

@@ -16,9 +16,9 @@ package final class Connection {
         /// The network did.
         case failed(LoopFailure)
         /// They broke a rule, or we did not agree.
-        case fault(Session.Failure)
+        case fault(ProtocolState.Failure)
         /// They say that we did.
-        case parted(Session.Failure)
+        case parted(ProtocolState.Failure)
         /// No Hello came in time.
         case noHello
         /// No answer to a ping came in time.
@@ -34,7 +34,7 @@ package final class Connection {
     }
 
     package let stream: EventLoop.Stream
-    package private(set) var session: Session
+    package private(set) var session: ProtocolState
     package private(set) var isClosed = false
     /// Both Hellos were said.
     package var onReady: ((Connection, Hello) -> Void)?
@@ -57,11 +57,11 @@ package final class Connection {
     package private(set) var peer = Peer.unknown
     /// What they have shown.
     package private(set) var certificate: Certificate?
-    private let tls: Line?
-    private let turnstile: Turnstile?
+    private let tls: TLSLayer?
+    private let handshakeLimiter: HandshakeLimiter?
     /// The TLS handshake is not done yet.
     private(set) var isSecuring: Bool
-    var isStranger: Bool { isSecuring && !isClosed }
+    var isHandshaking: Bool { isSecuring && !isClosed }
     /// Too much is unsent.
     package private(set) var isHeldUp = false
     /// Whoever asks and does not read the answers is not read from. A caller always reads: what he has
@@ -70,20 +70,20 @@ package final class Connection {
     private var isDraining = false
 
     package convenience init(
-        _ stream: EventLoop.Stream, _ side: Session.Side, _ settings: Settings,
+        _ stream: EventLoop.Stream, _ side: ProtocolState.Side, _ settings: Settings,
         _ security: Security? = nil
     ) {
-        self.init(stream, side, settings, security, turnstile: nil)
+        self.init(stream, side, settings, security, handshakeLimiter: nil)
     }
 
     init(
-        _ stream: EventLoop.Stream, _ side: Session.Side, _ settings: Settings,
-        _ security: Security?, turnstile: Turnstile?
+        _ stream: EventLoop.Stream, _ side: ProtocolState.Side, _ settings: Settings,
+        _ security: Security?, handshakeLimiter: HandshakeLimiter?
     ) {
         self.stream = stream
-        self.turnstile = turnstile
-        session = Session(side, settings, at: stream.loop.now)
-        tls = security.map { Line(stream, side, $0) }
+        self.handshakeLimiter = handshakeLimiter
+        session = ProtocolState(side, settings, at: stream.loop.now)
+        tls = security.map { TLSLayer(stream, side, $0) }
         isSecuring = tls != nil
         if let user = stream.credentials?.user { peer = .unix(uid: user) }
         stream.onRead = tls == nil ? { self.read($0) } : { self.unseal($0) }
@@ -108,11 +108,13 @@ package final class Connection {
 
     private func unseal(_ bytes: Bytes) -> Int {
         guard let tls else { return bytes.count }
-        if isSecuring, let turnstile, !turnstile.pass(else: { self.stream.resumeReading() }) {
+        if isSecuring, let handshakeLimiter,
+            !handshakeLimiter.admit(else: { self.stream.resumeReading() })
+        {
             stream.pauseReading()
             return 0
         }
-        session.hear(at: stream.loop.now)
+        session.recordInput(at: stream.loop.now)
         tls.receive(bytes)
         if isSecuring, tls.state == .open || tls.hasInput { secured(tls) }
         deliver()
@@ -126,7 +128,7 @@ package final class Connection {
         return bytes.count
     }
 
-    private func secured(_ tls: Line) {
+    private func secured(_ tls: TLSLayer) {
         isSecuring = false
         certificate = tls.certificate
         if let name = certificate?.commonName { peer = .certificate(name: name) }
@@ -135,7 +137,7 @@ package final class Connection {
 
     private func deliver() {
         guard let tls, tls.hasInput, !isClosed, !isDeaf else { return }
-        tls.show { self.read($0) }
+        tls.deliver { self.read($0) }
     }
 
     private func insecure(_ failure: TLS::Failure) {
@@ -159,7 +161,7 @@ package final class Connection {
 
     private func read(_ bytes: Bytes) -> Int {
         session.prefetch()
-        session.hear(at: stream.loop.now)
+        session.recordInput(at: stream.loop.now)
         let limit = Int(session.settings.hello.maximumFrame)
         var used = 0
         while used < bytes.count, !isClosed, !isDeaf {
@@ -192,7 +194,7 @@ package final class Connection {
         }
     }
 
-    private func takeRare(_ verdict: Session.Verdict, _ header: FrameHeader, _ body: Bytes) {
+    private func takeRare(_ verdict: ProtocolState.Action, _ header: FrameHeader, _ body: Bytes) {
         switch verdict {
         case .request, .answer, .part, .ignored: break
         case .ready: onReady?(self, session.peer)
@@ -202,7 +204,7 @@ package final class Connection {
         case .echo:
             write(.ping, flags: .ack) { $0.append(body) }
         case .goaway: tookGoaway()
-        case .parted: close(.parted(session.failure!))
+        case .peerError: close(.parted(session.failure!))
         case .fault: part(verdict)
         }
     }
@@ -232,7 +234,7 @@ package final class Connection {
     }
 
     /// Says why, and closes when it has been said.
-    private func part(_ verdict: Session.Verdict) {
+    private func part(_ verdict: ProtocolState.Action) {
         guard let failure = session.failure else { return }
         if failure.code == .unknownFeature {
             write(.goaway) {
@@ -442,9 +444,9 @@ package final class Connection {
     // MARK: Time and end
 
     /// To be called now and then: asks whether the other side is still there.
-    package func look(at now: Instant) {
+    package func checkTimeouts(at now: Instant) {
         guard !isClosed else { return }
-        switch session.look(at: now) {
+        switch session.checkTimeouts(at: now) {
         case .nothing: break
         case .ping: write(.ping) { $0.append(little: now.nanoseconds) }
         case .handshakeTimeout: close(isSecuring ? .noHandshake : .noHello)
@@ -454,8 +456,8 @@ package final class Connection {
 
     /// Says goodbye: no new calls; closes when those that are open have ended.
     package func drain(_ code: ErrorCode = .shuttingDown, _ message: String = "shutting down") {
-        guard !isClosed, !session.isLeaving else { return }
-        let goaway = session.leave(code, message)
+        guard !isClosed, !session.hasSentGoaway else { return }
+        let goaway = session.goAway(code, message)
         write(.goaway) { goaway.encode(into: &$0) }
         isDraining = true
         endDrain()
@@ -472,7 +474,7 @@ package final class Connection {
     func close(_ reason: CloseReason) {
         guard !isClosed else { return }
         isClosed = true
-        tls?.part()
+        tls?.shutDown()
         switch reason {
         case .closed, .fault, .finished, .noHello, .insecure: stream.finish()
         case .failed, .parted, .silent, .slow, .noHandshake, .cutShort: stream.close()

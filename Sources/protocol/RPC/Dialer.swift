@@ -32,7 +32,7 @@ package final class Dialer {
 
     /// With `security`, and unless `address` is a unix socket, connections are secret.
     package init(
-        on loop: Loop, to address: Address, _ settings: Settings, chance: Chance,
+        on loop: Loop, to address: Address, _ settings: Settings, generator: SeededGenerator,
         security: Security? = nil
     ) {
         if case .host = address { self.security = security } else { self.security = nil }
@@ -40,7 +40,7 @@ package final class Dialer {
         self.address = address
         self.settings = settings
         backoff = Backoff(
-            first: settings.firstPause, longest: settings.longestPause, chance: chance)
+            first: settings.firstPause, longest: settings.longestPause, generator: generator)
     }
 
     /// The connection, when there is one and it was greeted.
@@ -129,7 +129,8 @@ package final class Dialer {
     private func beat() {
         switch state {
         case .pausing: dial()
-        case .greeting(let connection), .up(let connection, _): connection.look(at: loop.now)
+        case .greeting(let connection), .up(let connection, _):
+            connection.checkTimeouts(at: loop.now)
         case .idle, .dialling, .stopped: break
         }
     }

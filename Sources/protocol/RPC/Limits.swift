@@ -34,7 +34,7 @@ package enum Limits {
     /// From connecting to the other side's Hello.
     package static let handshake = Instant.Span.seconds(5)
     /// For the first call of a connection, which says who is calling.
-    package static let introduction = Instant.Span.seconds(5)
+    package static let initialCallTimeout = Instant.Span.seconds(5)
     /// Connections of one server that have not yet shown who they are. With a further one the oldest
     /// of them is closed: whoever means it is through in milliseconds.
     package static let handshakes = 1_024

@@ -17,17 +17,17 @@ package final class Server {
     package var security: Security?
     package private(set) var listeners: [Listener] = []
     private var connections: [Connection] = []
-    private var vestibule = Vestibule()
-    private let turnstile: Turnstile
+    private var pendingHandshakes = PendingHandshakes()
+    private let handshakeLimiter: HandshakeLimiter
     private let sweeper: Timer
     private var isDraining = false
     private var drained: (() -> Void)?
-    private var patience: Timer?
+    private var drainTimer: Timer?
 
     package init(on loop: Loop, _ settings: Settings) {
         self.loop = loop
         self.settings = settings
-        turnstile = Turnstile(on: loop)
+        handshakeLimiter = HandshakeLimiter(on: loop)
         let relay = Relay()
         sweeper = Timer(on: loop) { _ in relay.server?.sweep() }
         relay.server = self
@@ -37,7 +37,7 @@ package final class Server {
 
     package var count: Int { connections.count }
     /// Connections that have not yet shown who they are.
-    package var handshakes: Int { vestibule.count }
+    package var handshakes: Int { pendingHandshakes.count }
 
     /// Listens on `address`.
     @discardableResult
@@ -65,7 +65,8 @@ package final class Server {
     private func take(_ stream: EventLoop.Stream) {
         guard !isDraining else { return stream.close() }
         let connection = Connection(
-            stream, .callee, settings, stream.kind == .tcp ? security : nil, turnstile: turnstile)
+            stream, .callee, settings, stream.kind == .tcp ? security : nil,
+            handshakeLimiter: handshakeLimiter)
         guard connections.count < settings.connections else {
             return connection.drain(
                 .overloaded, "too many connections; the limit is \(settings.connections)")
@@ -79,8 +80,8 @@ package final class Server {
     }
 
     private func admit(_ connection: Connection) {
-        connection.onSecure = { [weak self] _ in self?.vestibule.leave() }
-        vestibule.enter(connection, limit: settings.handshakes)?.close(.noHandshake)
+        connection.onSecure = { [weak self] _ in self?.pendingHandshakes.removeOne() }
+        pendingHandshakes.add(connection, limit: settings.handshakes)?.close(.noHandshake)
     }
 
     private func drop(_ connection: Connection, _ reason: Connection.CloseReason) {
@@ -89,7 +90,7 @@ package final class Server {
             connections[connection.slot] = last
             last.slot = connection.slot
         }
-        if connection.isSecuring { vestibule.leave() }
+        if connection.isSecuring { pendingHandshakes.removeOne() }
         if connections.isEmpty { sweeper.stop() }
         onClose?(connection, reason)
         if isDraining, connections.isEmpty { endDrain() }
@@ -99,7 +100,7 @@ package final class Server {
         let now = loop.now
         // From the end, so that one that goes makes way without being skipped over.
         for index in connections.indices.reversed() where index < connections.count {
-            connections[index].look(at: now)
+            connections[index].checkTimeouts(at: now)
         }
     }
 
@@ -122,7 +123,7 @@ package final class Server {
         for connection in connections { connection.drain() }
         let timer = Timer(on: loop) { _ in self.cutShort() }
         timer.start(after: span)
-        patience = timer
+        drainTimer = timer
         if connections.isEmpty { loop.nextTurn { self.endDrain() } }
     }
 
@@ -139,7 +140,7 @@ package final class Server {
 
     private func endDrain() {
         guard let then = drained.take() else { return }
-        patience?.close()
+        drainTimer?.close()
         sweeper.close()
         then()
     }

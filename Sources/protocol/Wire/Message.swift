@@ -54,7 +54,7 @@ extension Packed {
             (arena) throws(MessageFault) -> Self in
             let descriptor = unsafe UnsafeMutableRawPointer(fresh(in: arena))
                 .assumingMemoryBound(to: ProtobufCMessage.self).pointee.descriptor!
-            try unsafe Inspection(message: name).inspect(body, 0..<body.count, descriptor)
+            try unsafe MessageValidator(message: name).validate(body, 0..<body.count, descriptor)
             var allocator = unsafe arena.allocator
             let built = unsafe body.withUnsafeBufferPointer { bytes in
                 unsafe protobuf_c_message_unpack(

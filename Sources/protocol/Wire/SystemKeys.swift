@@ -8,15 +8,15 @@ package enum SystemKeys {
     /// Of the scheduler; see proto/scheduler.proto.
     package static let units = key("units/")
     package static let machines = key("machines/")
-    package static let marks = key("marks/")
-    package static let work = key("work/")
+    package static let machineMarks = key("marks/")
+    package static let assignments = key("work/")
     package static let reports = key("reports/")
-    package static let verdicts = key("verdicts/")
-    package static let claims = key("claims/")
+    package static let pendingReasons = key("verdicts/")
+    package static let unitLocks = key("claims/")
     package static let secrets = key("secrets/")
     package static let scheduler = key("scheduler")
     /// Tickets for logs and commands on machines; see proto/machine.proto.
-    package static let calls = key("calls/")
+    package static let tickets = key("calls/")
 
     /// The key of a machine's report on a unit. The unit comes first, so that a namespace is one
     /// range.

@@ -31,7 +31,7 @@ package struct WorkerAccess: Equatable, Sendable {
     private var wantedKeys: Set<[UInt8]> = []
 
     package static func workPrefix(of machine: String) -> [UInt8] {
-        SystemKeys.work + Array("\(machine)/".utf8)
+        SystemKeys.assignments + Array("\(machine)/".utf8)
     }
 
     /// `held` is what the worker's own role permits now.
@@ -50,7 +50,9 @@ package struct WorkerAccess: Equatable, Sendable {
         for folder in [SystemKeys.machines, SystemKeys.nodes, SystemKeys.key("reboots/")] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
-        for folder in [SystemKeys.wishes, SystemKeys.requests, SystemKeys.key("calls/shell/")] {
+        for folder in [
+            SystemKeys.discoveryRequests, SystemKeys.requests, SystemKeys.key("calls/shell/"),
+        ] {
             add(WorkerAccess.prefix(folder + Array("\(machine)/".utf8), .readWrite))
         }
         // Never writable: a forged assignment could name any secret.
@@ -64,13 +66,13 @@ package struct WorkerAccess: Equatable, Sendable {
         else { return }
         add(WorkerAccess.single(SystemKeys.report(of: unit.description, by: machine), .readWrite))
         var faults: [UnitFault] = []
-        let demand = Demand(UnitFile(assignment.text), of: unit, &faults)
+        let unitSpec = UnitSpec(UnitFile(assignment.text), of: unit, &faults)
         // A claim is given back after the assignment has stopped asking for it.
-        let claim = WorkerAccess.prefix(SystemKeys.claims + Array("\(unit)/".utf8), .readWrite)
-        if demand.isExclusive || held[claim.key] != nil { add(claim) }
+        let claim = WorkerAccess.prefix(SystemKeys.unitLocks + Array("\(unit)/".utf8), .readWrite)
+        if unitSpec.isExclusive || held[claim.key] != nil { add(claim) }
         guard assignment.target != .gone else { return }
         let owner = unit.namespace.map { $0 + ":" } ?? ""
-        for secret in demand.secrets {
+        for secret in unitSpec.secrets {
             add(WorkerAccess.single(SystemKeys.secrets + Array((owner + secret).utf8), .read))
         }
     }

@@ -1,4 +1,3 @@
-package import Base
 /// Applies a cloud-config to this machine or to a directory tree.
 ///
 /// `apply` serves `martlet provision apply` and `boot` serves `martlet-provision boot`. Both read
@@ -15,6 +14,7 @@ package import Base
 ///
 /// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
 /// Never: the store, the network.
+package import Base
 package import CloudConfig
 package import EventLoop
 internal import Glibc

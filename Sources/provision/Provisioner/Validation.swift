@@ -28,7 +28,7 @@ package enum Validation {
     private static func checkAuthority(_ cluster: CloudConfig.Cluster) -> [Diagnostic] {
         guard let pem = cluster.caCertificate else { return [] }
         let chain: [Certificate]
-        do throws(PaperFault) {
+        do throws(CertificateError) {
             chain = try Certificate.all(pem: pem.bytes.span)
         } catch {
             return [Diagnostic(.error, line: pem.line, "invalid 'ca-cert': \(error)")]
@@ -37,8 +37,8 @@ package enum Validation {
             return [Diagnostic(.error, line: pem.line, "'ca-cert' is not the certificate of a CA")]
         }
         guard let key = cluster.caKey else { return [] }
-        do throws(PaperFault) {
-            _ = try Papers(chain: chain, key: try PrivateKey(pem: key.bytes.span))
+        do throws(CertificateError) {
+            _ = try CertifiedKey(chain: chain, key: try PrivateKey(pem: key.bytes.span))
             return []
         } catch {
             return [Diagnostic(.error, line: key.line, "invalid 'ca-key': \(error)")]

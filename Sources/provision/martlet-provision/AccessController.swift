@@ -28,7 +28,8 @@ final class AccessController {
         self.log = log
         users = StoreUsers(client: client)
         retry = Timer(on: client.loop) { [weak self] _ in self?.tryAgain() }
-        replicas = [SystemKeys.identities, SystemKeys.work, SystemKeys.requests].map { prefix in
+        replicas = [SystemKeys.identities, SystemKeys.assignments, SystemKeys.requests].map {
+            prefix in
             client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
                 self?.receive($0, under: prefix)
             }

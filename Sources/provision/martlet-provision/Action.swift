@@ -19,11 +19,11 @@ func inOrder(_ actions: [Action], from index: Int = 0, _ done: @escaping Complet
 /// A call to the store. The error `tolerated` counts as success, and `use` gets the answer.
 func storeCall<Answer>(
     tolerating tolerated: ErrorCode? = nil,
-    _ call: @escaping (Patience, @escaping Client.Then<Answer>) -> Any,
+    _ call: @escaping (CallPolicy, @escaping Client.Then<Answer>) -> Any,
     use: @escaping (Answer) -> Void = { _ in }
 ) -> Action {
     { done in
-        _ = call(Patience(timeout: Limits.storeCall, rounds: nil, mayRepeat: true)) { outcome in
+        _ = call(CallPolicy(timeout: Limits.storeCall, rounds: nil, mayRepeat: true)) { outcome in
             switch outcome {
             case .success(let answer):
                 use(answer)

@@ -29,7 +29,7 @@ final class JoinClient {
                 let pem = status.ca
                 guard let shown = try? Certificate.all(pem: pem.span).first,
                     shown.fingerprint == settings.token.caHash,
-                    let trusting = try? Context(papers: nil, authorities: [shown])
+                    let trusting = try? TLSContext(certifiedKey: nil, authorities: [shown])
                 else { return reportOtherCluster(to: member) { done(.otherCluster) } }
                 ca = shown
                 verifiedProbe(member, trusting, done)
@@ -38,7 +38,7 @@ final class JoinClient {
     }
 
     private func verifiedProbe(
-        _ member: String, _ tls: Context, _ done: @escaping (Joiner.Probe) -> Void
+        _ member: String, _ tls: TLSContext, _ done: @escaping (Joiner.Probe) -> Void
     ) {
         status(of: member, tls) { outcome in
             switch outcome {
@@ -75,28 +75,28 @@ final class JoinClient {
         }
     }
 
-    private func anonymous() throws(JoinFailure) -> Context {
-        guard let ca, let tls = try? Context(papers: nil, authorities: [ca]) else {
+    private func anonymous() throws(JoinFailure) -> TLSContext {
+        guard let ca, let tls = try? TLSContext(certifiedKey: nil, authorities: [ca]) else {
             throw .transient("no member has sent the CA certificate yet")
         }
         return tls
     }
 
     private func status(
-        of member: String, _ tls: Context,
+        of member: String, _ tls: TLSContext,
         then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
         call(.joinStatus, JoinStatusRequest(), member, tls, Limits.probe, done)
     }
 
     private func call<Answer: WireMessage>(
-        _ method: Method, _ request: some WireMessage, _ member: String, _ tls: Context,
+        _ method: Method, _ request: some WireMessage, _ member: String, _ tls: TLSContext,
         _ timeout: Instant.Span, _ done: @escaping (Result<Answer, JoinFailure>) -> Void
     ) {
         let loop = context.loop
         let channel = Channel(
             on: loop, to: .host(member, port: Join.port), Settings(software: context.software),
-            chance: Chance(seed: Loop.seed(), name: "join"), keyring: Keyring(tls))
+            generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: Keyring(tls))
         channel.call(method, timeout: timeout) {
             request.encode(into: &$0)
         } then: { failure, body in

@@ -174,7 +174,7 @@ final class JoinService: Service {
         guard let ca = members.ca, let certificate = try? Certificate.all(pem: pem.span).first,
             certificate.workerName == name, certificate.publicKey?.pem == key
         else { throw .transient("the member sent no certificate for this machine") }
-        if let objection = certificate.objection(trusting: [ca]) {
+        if let objection = certificate.rejection(trusting: [ca]) {
             throw .transient("cannot use the member's response: \(objection)")
         }
         if machine?.hasPinnedCA != true { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
@@ -209,7 +209,7 @@ final class JoinService: Service {
     }
 
     private func enableAccessControl(_ done: @escaping Completion) {
-        guard let key = keyring?.context.papers?.key.publicKey,
+        guard let key = keyring?.context.certifiedKey?.key.publicKey,
             let address = machine?.store?.address
         else { return done(.transient("this machine has no certificate yet")) }
         let identity = Identity(

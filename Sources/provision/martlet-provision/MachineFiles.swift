@@ -91,14 +91,14 @@ enum MachineFiles {
     }
 
     /// TLS with the machine's certificate. As a server it also accepts clients without one.
-    static func context() throws(JoinFailure) -> Context {
+    static func context() throws(JoinFailure) -> TLSContext {
         guard let authority = try certificate(at: ca), let own = try certificate(at: certificate)
         else { throw .transient("this machine has no certificate yet") }
         let key = try privateKey()
         do {
-            return try Context(
-                papers: try Papers(chain: [own], key: key), authorities: [authority],
-                wantsClientCertificate: false)
+            return try TLSContext(
+                certifiedKey: try CertifiedKey(chain: [own], key: key), authorities: [authority],
+                requiresClientCertificate: false)
         } catch {
             throw .refused("cannot use '\(certificate)': \(error)")
         }

@@ -4,20 +4,20 @@ import Roff
 
 /// martlet-provision(8).
 enum ManPage {
-    static var page: Page {
-        Page(
+    static var page: RoffPage {
+        RoffPage(
             daemon: MartletProvision._dumpHelp(), version: DaemonMain.version, [ports, files],
             seeAlso: [("martlet", 1), ("martlet-cluster", 1), ("martlet-store", 8)])
     }
 
-    private static let ports = Chapter(
+    private static let ports = ManPageSection(
         "Ports",
         terms: [
             ("2386 (TCP, TLS)", "On members: machines join and renew their certificates here."),
             ("4407 (TCP, loopback)", "Metrics and health; see --metrics-address."),
         ])
 
-    private static let files = Chapter(
+    private static let files = ManPageSection(
         "Files",
         terms: [
             ("/etc/martlet/provision.conf", "The settings, from the cloud-config."),

@@ -49,7 +49,7 @@ struct MartletProvision: DaemonCommand {
 
     var configName: String { "provision" }
     var metricsPort: UInt16? { 4407 }
-    static var manPage: Page { ManPage.page }
+    static var manPage: RoffPage { ManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
         let lifetime = try lifetime()

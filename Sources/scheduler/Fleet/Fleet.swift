@@ -1,9 +1,9 @@
 /// An in-memory view of the cluster's units and machines, and fleet's HTTP API v1 on top of it.
 ///
-/// - `UnitBook` holds desired states, machines, assignments and reports. It is updated key by key,
+/// - `SchedulerState` holds desired states, machines, assignments and reports. It is updated key by key,
 ///   in any order.
 /// - `FleetPlan` is the result of a request: a response, or a write followed by a response.
-/// - `FleetAnswer` is a status and a body; `UnitOptions` converts between unit files and fleet's
+/// - `FleetResponse` is a status and a body; `FleetUnitOptions` converts between unit files and fleet's
 ///   option lists.
 ///
 /// Paths, fields, status codes and page tokens match fleet. The differences:

@@ -20,29 +20,29 @@ package struct FleetRequest: Equatable, Sendable {
 
 /// What a request comes to.
 package enum FleetPlan: Equatable, Sendable {
-    case answer(FleetAnswer)
-    /// Write these keys (nil deletes) if they are unchanged since the `UnitBook` read them, then
+    case answer(FleetResponse)
+    /// Write these keys (nil deletes) if they are unchanged since the `SchedulerState` read them, then
     /// respond.
-    case write([Change], then: FleetAnswer)
+    case write([Change], then: FleetResponse)
 
     package struct Change: Equatable, Sendable {
         package var key: [UInt8]
         package var value: [UInt8]?
     }
 
-    package init(_ request: FleetRequest, _ book: UnitBook) {
+    package init(_ request: FleetRequest, _ cluster: SchedulerState) {
         let halves = request.target.split(
             separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         guard let path = halves.first.flatMap(FleetPlan.path) else {
             self = .answer(.error(404, "path not found"))
             return
         }
-        let desk = Clerk(request: request, book: book)
+        let handler = RequestHandler(request: request, cluster: cluster)
         do throws(FleetFault) {
             let query = try Query(halves.count > 1 ? halves[1] : "")
-            self = try desk.plan(path, query)
+            self = try handler.plan(path, query)
         } catch {
-            var answer = FleetAnswer.error(error.status, error.message)
+            var answer = FleetResponse.error(error.status, error.message)
             answer.allowed = error.allowed
             self = .answer(answer)
         }
@@ -103,52 +103,54 @@ struct Query {
 }
 
 /// Handles one request against the cached cluster state.
-private struct Clerk {
+private struct RequestHandler {
     var request: FleetRequest
-    var book: UnitBook
+    var cluster: SchedulerState
 
     func plan(_ path: [String], _ query: Query) throws(FleetFault) -> FleetPlan {
         switch (path.first, path.count) {
         case ("units", 1):
-            try permit("GET")
-            let names = Set(book.units).union(book.wishes.keys).sorted()
-                .filter { book.wish(of: $0) != nil }
-            return try page(of: names, "units", query) { book.entity(unit: $0).map { [$0] } ?? [] }
+            try requireMethod("GET")
+            let names = Set(cluster.units).union(cluster.desiredStates.keys).sorted()
+                .filter { cluster.desiredState(of: $0) != nil }
+            return try page(of: names, "units", query) {
+                cluster.entity(unit: $0).map { [$0] } ?? []
+            }
         case ("units", 2):
-            try permit("GET", "PUT", "DELETE")
+            try requireMethod("GET", "PUT", "DELETE")
             return try unit(path[1])
         case ("state", 1):
-            try permit("GET")
+            try requireMethod("GET")
             return try states(query)
         case ("state", 2):
-            try permit("GET")
-            guard let state = book.states(of: path[1]).first else { throw missing(path[1]) }
-            return .answer(FleetAnswer(200, state))
+            try requireMethod("GET")
+            guard let state = cluster.states(of: path[1]).first else { throw notFound(path[1]) }
+            return .answer(FleetResponse(200, state))
         case ("machines", 1):
-            try permit("GET", "PATCH")
+            try requireMethod("GET", "PATCH")
             if request.method == "PATCH" { return try patch() }
-            return try page(of: book.machines.keys.sorted(), "machines", query) {
-                book.entity(machine: $0).map { [$0] } ?? []
+            return try page(of: cluster.machines.keys.sorted(), "machines", query) {
+                cluster.entity(machine: $0).map { [$0] } ?? []
             }
         case ("discovery", 1):
-            try permit("GET")
-            return .answer(FleetAnswer(200, Discovery.document))
+            try requireMethod("GET")
+            return .answer(FleetResponse(200, DiscoveryDocument.document))
         case ("metrics", 1):
-            try permit("GET")
-            return .answer(FleetAnswer(text: book.metrics))
+            try requireMethod("GET")
+            return .answer(FleetResponse(text: cluster.metrics))
         default:
             throw FleetFault(404, "path not found; use /units, /state, /machines or /discovery")
         }
     }
 
-    private func permit(_ methods: String...) throws(FleetFault) {
+    private func requireMethod(_ methods: String...) throws(FleetFault) {
         guard !methods.contains(request.method) else { return }
         var fault = FleetFault(405, "method not allowed; use \(methods.joined(separator: ", "))")
         fault.allowed = methods
         throw fault
     }
 
-    private func missing(_ name: String) -> FleetFault {
+    private func notFound(_ name: String) -> FleetFault {
         FleetFault(404, "unit '\(name)' not found")
     }
 
@@ -171,20 +173,20 @@ private struct Clerk {
         if end < names.count {
             members.append(.init("nextPageToken", .string(PageToken.text(number + 1))))
         }
-        return .answer(FleetAnswer(200, .object(members)))
+        return .answer(FleetResponse(200, .object(members)))
     }
 
     private func states(_ query: Query) throws(FleetFault) -> FleetPlan {
-        let machine = query["machineID"].map { book.machine(called: $0) ?? $0 }
-        let names = book.places.keys.sorted().filter { name in
+        let machine = query["machineID"].map { cluster.machine(called: $0) ?? $0 }
+        let names = cluster.locations.keys.sorted().filter { name in
             guard query["unitName"] ?? name == name else { return false }
-            return book.places[name]!.contains {
+            return cluster.locations[name]!.contains {
                 $0.report != nil && (machine ?? $0.machine) == $0.machine
             }
         }
-        let id = machine.map(book.id)
+        let id = machine.map(cluster.id)
         return try page(of: names, "states", query) { name in
-            book.states(of: name).filter { id == nil || $0["machineID"]?.text == id }
+            cluster.states(of: name).filter { id == nil || $0["machineID"]?.text == id }
         }
     }
 
@@ -193,17 +195,17 @@ private struct Clerk {
     private func unit(_ name: String) throws(FleetFault) -> FleetPlan {
         switch request.method {
         case "GET":
-            guard let entity = book.entity(unit: name) else { throw missing(name) }
-            return .answer(FleetAnswer(200, entity))
+            guard let entity = cluster.entity(unit: name) else { throw notFound(name) }
+            return .answer(FleetResponse(200, entity))
         case "DELETE":
-            guard book.wishes[name] != nil else { throw missing(name) }
-            return .write([change(name, nil)], then: FleetAnswer(204))
+            guard cluster.desiredStates[name] != nil else { throw notFound(name) }
+            return .write([change(name, nil)], then: FleetResponse(204))
         default: return try put(name)
         }
     }
 
-    private func change(_ unit: String, _ wish: UnitWish?) -> FleetPlan.Change {
-        .init(key: SystemKeys.units + Array(unit.utf8), value: wish?.encoded)
+    private func change(_ unit: String, _ desired: UnitWish?) -> FleetPlan.Change {
+        .init(key: SystemKeys.units + Array(unit.utf8), value: desired?.encoded)
     }
 
     private func document() throws(FleetFault) -> JSON {
@@ -234,22 +236,22 @@ private struct Clerk {
             throw FleetFault(
                 400, "invalid desiredState '\(state)': expected inactive, loaded or launched")
         }
-        let known = book.wishes[text]
-        var wish = known ?? UnitWish()
+        let known = cluster.desiredStates[text]
+        var desired = known ?? UnitWish()
         let options = json["options"]?.items ?? []
-        let isNew = try take(options, for: name, into: &wish, known)
+        let isNew = try applyOptions(options, for: name, into: &desired, known)
         guard isNew || target != nil else {
             throw FleetFault(409, "unit '\(text)' already exists and desiredState is missing")
         }
-        wish.target = target ?? wish.target
-        try checkTemplate(name, wish)
-        let answer = FleetAnswer(isNew ? 201 : 204)
-        return wish == known ? .answer(answer) : .write([change(text, wish)], then: answer)
+        desired.target = target ?? desired.target
+        try checkTemplate(name, desired)
+        let answer = FleetResponse(isNew ? 201 : 204)
+        return desired == known ? .answer(answer) : .write([change(text, desired)], then: answer)
     }
 
     /// Applies the options to the desired state. Returns whether the unit file changed.
-    private func take(
-        _ options: [JSON], for name: UnitName, into wish: inout UnitWish, _ known: UnitWish?
+    private func applyOptions(
+        _ options: [JSON], for name: UnitName, into desired: inout UnitWish, _ known: UnitWish?
     ) throws(FleetFault) -> Bool {
         guard !options.isEmpty else {
             guard known == nil else { return false }
@@ -259,10 +261,10 @@ private struct Clerk {
         }
         var faults: [UnitFault] = []
         do throws(UnitFault) {
-            let text = try UnitOptions.text(options)
-            if let known, UnitOptions.areAlike(text, known.text) { return false }
-            wish.text = text
-            _ = Demand(UnitFile(text), of: name, &faults)
+            let text = try FleetUnitOptions.text(options)
+            if let known, FleetUnitOptions.areEquivalent(text, known.text) { return false }
+            desired.text = text
+            _ = UnitSpec(UnitFile(text), of: name, &faults)
         } catch {
             faults = [error]
         }
@@ -272,10 +274,10 @@ private struct Clerk {
         return true
     }
 
-    private func checkTemplate(_ name: UnitName, _ wish: UnitWish) throws(FleetFault) {
-        guard name.isTemplate, wish.target != .inactive, wish.count == 0 else { return }
+    private func checkTemplate(_ name: UnitName, _ desired: UnitWish) throws(FleetFault) {
+        guard name.isTemplate, desired.target != .inactive, desired.count == 0 else { return }
         var faults: [UnitFault] = []
-        guard Demand(UnitFile(wish.text), of: name, &faults).count == nil else { return }
+        guard UnitSpec(UnitFile(desired.text), of: name, &faults).count == nil else { return }
         throw FleetFault(400, "cannot run the template '\(name)': start an instance, or set Count=")
     }
 
@@ -288,10 +290,10 @@ private struct Clerk {
         }
         var marks: [(machine: String, mark: MachineMark)] = []
         for operation in operations {
-            let (machine, label) = try place(operation)
+            let (machine, label) = try parsePath(operation)
             let value = try value(operation)
             let known = marks.firstIndex { $0.machine == machine }
-            if known == nil { marks.append((machine, book.marks[machine] ?? MachineMark())) }
+            if known == nil { marks.append((machine, cluster.marks[machine] ?? MachineMark())) }
             let index = known ?? marks.count - 1
             marks[index].mark.labels.removeAll { $0.name == label }
             // An empty value hides the label that the machine reports itself.
@@ -299,20 +301,21 @@ private struct Clerk {
         }
         let changes = marks.map {
             FleetPlan.Change(
-                key: SystemKeys.marks + Array($0.machine.utf8), value: $0.mark.encoded)
+                key: SystemKeys.machineMarks + Array($0.machine.utf8), value: $0.mark.encoded)
         }
         return changes.isEmpty
-            ? .answer(FleetAnswer(204)) : .write(changes, then: FleetAnswer(204))
+            ? .answer(FleetResponse(204)) : .write(changes, then: FleetResponse(204))
     }
 
     /// "/MACHINE/metadata/NAME"
-    private func place(_ operation: JSON) throws(FleetFault) -> (machine: String, label: String) {
+    private func parsePath(_ operation: JSON) throws(FleetFault) -> (machine: String, label: String)
+    {
         let path = operation["path"]?.text ?? ""
         let parts = path.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 4, parts[0].isEmpty, parts[2] == "metadata", !parts[3].isEmpty else {
             throw FleetFault(400, "invalid path '\(path)': expected /MACHINE/metadata/NAME")
         }
-        guard let machine = book.machine(called: parts[1]) else {
+        guard let machine = cluster.machine(called: parts[1]) else {
             throw FleetFault(400, "machine '\(parts[1])' not found")
         }
         return (machine, parts[3])

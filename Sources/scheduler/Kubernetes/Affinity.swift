@@ -1,99 +1,99 @@
 internal import UnitFiles
 
 /// Where a Pod goes, and beside whom.
-struct Affinity: Part {
+struct Affinity: ManifestPart {
     var machines = Machines()
     var together = Neighbours()
     var apart = Neighbours()
 
-    mutating func fill(_ form: inout Form) {
-        form.part("nodeAffinity", &machines)
-        form.part("podAffinity", &together)
-        form.part("podAntiAffinity", &apart)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.part("nodeAffinity", &machines)
+        coder.part("podAffinity", &together)
+        coder.part("podAntiAffinity", &apart)
     }
 
-    struct Machines: Part {
+    struct Machines: ManifestPart {
         var needed = Terms()
         var preferred: [Preference] = []
-        mutating func fill(_ form: inout Form) {
-            form.part("requiredDuringSchedulingIgnoredDuringExecution", &needed)
-            form.parts("preferredDuringSchedulingIgnoredDuringExecution", &preferred)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.part("requiredDuringSchedulingIgnoredDuringExecution", &needed)
+            coder.parts("preferredDuringSchedulingIgnoredDuringExecution", &preferred)
         }
     }
-    struct Terms: Part {
+    struct Terms: ManifestPart {
         var terms: [Term] = []
-        mutating func fill(_ form: inout Form) {
-            let line = form.line("nodeSelectorTerms")
-            form.parts("nodeSelectorTerms", &terms)
+        mutating func fill(_ coder: inout MappingCoder) {
+            let line = coder.line("nodeSelectorTerms")
+            coder.parts("nodeSelectorTerms", &terms)
             if terms.count > 1 {
-                form.refuse(
+                coder.reject(
                     "multiple 'nodeSelectorTerms' are not supported: use a single term", line
                 )
             }
         }
     }
-    struct Term: Part {
+    struct Term: ManifestPart {
         var rules: [Rule] = []
-        mutating func fill(_ form: inout Form) { form.parts("matchExpressions", &rules) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.parts("matchExpressions", &rules) }
     }
-    struct Preference: Part {
+    struct Preference: ManifestPart {
         var weight: Int?
         var term = Term()
-        mutating func fill(_ form: inout Form) {
-            form.one("weight", &weight)
-            form.part("preference", &term)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("weight", &weight)
+            coder.part("preference", &term)
         }
     }
-    struct Rule: Part {
+    struct Rule: ManifestPart {
         var label = ""
         var comparison: String?
         var values: [String] = []
-        mutating func fill(_ form: inout Form) {
-            form.needed("key", &label)
-            form.choice("operator", &comparison, ["In", "NotIn", "Gt", "Lt"])
-            form.many("values", &values)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.requiredField("key", &label)
+            coder.choice("operator", &comparison, ["In", "NotIn", "Gt", "Lt"])
+            coder.many("values", &values)
         }
     }
-    struct Neighbours: Part {
+    struct Neighbours: ManifestPart {
         var needed: [Neighbour] = []
-        var preferred: [Wish] = []
-        mutating func fill(_ form: inout Form) {
-            form.parts("requiredDuringSchedulingIgnoredDuringExecution", &needed)
-            form.parts("preferredDuringSchedulingIgnoredDuringExecution", &preferred)
+        var preferred: [WeightedNeighbour] = []
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.parts("requiredDuringSchedulingIgnoredDuringExecution", &needed)
+            coder.parts("preferredDuringSchedulingIgnoredDuringExecution", &preferred)
         }
     }
-    struct Wish: Part {
+    struct WeightedNeighbour: ManifestPart {
         var weight: Int?
         var neighbour = Neighbour()
-        mutating func fill(_ form: inout Form) {
-            form.one("weight", &weight)
-            form.part("podAffinityTerm", &neighbour)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("weight", &weight)
+            coder.part("podAffinityTerm", &neighbour)
         }
     }
-    struct Neighbour: Part {
+    struct Neighbour: ManifestPart {
         var selector = Selector()
         var topology = ""
-        mutating func fill(_ form: inout Form) {
-            form.part("labelSelector", &selector)
-            form.needed("topologyKey", &topology)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.part("labelSelector", &selector)
+            coder.requiredField("topologyKey", &topology)
         }
     }
 }
 
-struct Selector: Part {
+struct Selector: ManifestPart {
     var labels: [Pair] = []
-    mutating func fill(_ form: inout Form) { form.pairs("matchLabels", &labels) }
+    mutating func fill(_ coder: inout MappingCoder) { coder.pairs("matchLabels", &labels) }
 }
 
-struct Spread: Part {
+struct Spread: ManifestPart {
     var skew: Int?
     var topology = ""
     var otherwise: String?
     var selector = Selector()
-    mutating func fill(_ form: inout Form) {
-        form.one("maxSkew", &skew)
-        form.needed("topologyKey", &topology)
-        form.choice("whenUnsatisfiable", &otherwise, ["ScheduleAnyway"])
-        form.part("labelSelector", &selector)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("maxSkew", &skew)
+        coder.requiredField("topologyKey", &topology)
+        coder.choice("whenUnsatisfiable", &otherwise, ["ScheduleAnyway"])
+        coder.part("labelSelector", &selector)
     }
 }

@@ -1,5 +1,5 @@
 /// One container of a Pod, as a manifest has it.
-struct Container: Part {
+struct Container: ManifestPart {
     var name = ""
     var image = ""
     var pull: String?
@@ -18,130 +18,130 @@ struct Container: Part {
     var mounts: [Mount] = []
     var hasInput: Bool?
     var hasTerminal: Bool?
-    var place = Place()
+    var source = SourceLine()
 
-    mutating func fill(_ form: inout Form) {
-        if form.isReading { place.line = form.line("name") }
-        form.needed("name", &name)
-        form.needed("image", &image)
-        form.choice("imagePullPolicy", &pull, ["Always", "IfNotPresent", "Never"])
-        form.many("command", &command)
-        form.many("args", &arguments)
-        form.one("workingDir", &folder)
-        form.parts("env", &environment)
-        form.parts("envFrom", &sources)
-        form.parts("ports", &ports)
-        form.part("resources", &resources)
-        form.optional("livenessProbe", &liveness)
-        form.optional("readinessProbe", &readiness)
-        form.optional("startupProbe", &startup)
-        form.part("lifecycle", &lifecycle)
-        form.part("securityContext", &security)
-        form.parts("volumeMounts", &mounts)
-        form.truth("stdin", &hasInput)
-        form.truth("tty", &hasTerminal)
+    mutating func fill(_ coder: inout MappingCoder) {
+        if coder.isReading { source.line = coder.line("name") }
+        coder.requiredField("name", &name)
+        coder.requiredField("image", &image)
+        coder.choice("imagePullPolicy", &pull, ["Always", "IfNotPresent", "Never"])
+        coder.many("command", &command)
+        coder.many("args", &arguments)
+        coder.one("workingDir", &folder)
+        coder.parts("env", &environment)
+        coder.parts("envFrom", &sources)
+        coder.parts("ports", &ports)
+        coder.part("resources", &resources)
+        coder.optional("livenessProbe", &liveness)
+        coder.optional("readinessProbe", &readiness)
+        coder.optional("startupProbe", &startup)
+        coder.part("lifecycle", &lifecycle)
+        coder.part("securityContext", &security)
+        coder.parts("volumeMounts", &mounts)
+        coder.flag("stdin", &hasInput)
+        coder.flag("tty", &hasTerminal)
     }
 }
 
-struct Variable: Part {
+struct Variable: ManifestPart {
     /// What is known only where it runs.
-    struct Source: Part {
-        struct Field: Part {
+    struct Source: ManifestPart {
+        struct Field: ManifestPart {
             var path: String?
-            mutating func fill(_ form: inout Form) {
-                form.choice(
+            mutating func fill(_ coder: inout MappingCoder) {
+                coder.choice(
                     "fieldPath", &path, ["metadata.name", "metadata.namespace", "spec.nodeName"])
             }
         }
         var field: Field?
-        mutating func fill(_ form: inout Form) { form.optional("fieldRef", &field) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.optional("fieldRef", &field) }
     }
     var name = ""
     var value: String?
     var source: Source?
 
-    mutating func fill(_ form: inout Form) {
-        form.needed("name", &name)
-        form.one("value", &value)
-        form.optional("valueFrom", &source)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.requiredField("name", &name)
+        coder.one("value", &value)
+        coder.optional("valueFrom", &source)
     }
 }
 
 /// A secret of the cluster whose text is lines as "NAME=value".
-struct VariableSource: Part {
-    struct Secret: Part {
+struct VariableSource: ManifestPart {
+    struct Secret: ManifestPart {
         var name = ""
-        mutating func fill(_ form: inout Form) { form.needed("name", &name) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.requiredField("name", &name) }
     }
     var secret: Secret?
-    mutating func fill(_ form: inout Form) { form.optional("secretRef", &secret) }
+    mutating func fill(_ coder: inout MappingCoder) { coder.optional("secretRef", &secret) }
 }
 
-struct Port: Part {
+struct Port: ManifestPart {
     var number: Int?
     var name: String?
     var outside: Int?
     var address: String?
     var transport: String?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("containerPort", &number)
-        form.one("name", &name)
-        form.one("hostPort", &outside)
-        form.one("hostIP", &address)
-        form.choice("protocol", &transport, ["TCP", "UDP", "SCTP"], usual: "TCP")
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("containerPort", &number)
+        coder.one("name", &name)
+        coder.one("hostPort", &outside)
+        coder.one("hostIP", &address)
+        coder.choice("protocol", &transport, ["TCP", "UDP", "SCTP"], usual: "TCP")
     }
 }
 
-struct Resources: Part {
-    struct Amounts: Part {
+struct Resources: ManifestPart {
+    struct Amounts: ManifestPart {
         var cpu: Cores?
         var memory: ByteCount?
-        mutating func fill(_ form: inout Form) {
-            form.one("cpu", &cpu)
-            form.one("memory", &memory)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("cpu", &cpu)
+            coder.one("memory", &memory)
         }
     }
     var requests = Amounts()
     var limits = Amounts()
 
-    mutating func fill(_ form: inout Form) {
-        form.part("requests", &requests)
-        form.part("limits", &limits)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.part("requests", &requests)
+        coder.part("limits", &limits)
     }
 }
 
-struct Action: Part {
-    struct Command: Part {
+struct Action: ManifestPart {
+    struct Command: ManifestPart {
         var words: [String] = []
-        mutating func fill(_ form: inout Form) { form.many("command", &words) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.many("command", &words) }
     }
-    struct Request: Part {
+    struct Request: ManifestPart {
         var path: String?
         var port: Reference?
         var scheme: String?
-        mutating func fill(_ form: inout Form) {
-            form.one("path", &path)
-            form.one("port", &port)
-            form.choice("scheme", &scheme, ["HTTP", "HTTPS"], usual: "HTTP")
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("path", &path)
+            coder.one("port", &port)
+            coder.choice("scheme", &scheme, ["HTTP", "HTTPS"], usual: "HTTP")
         }
     }
-    struct Socket: Part {
+    struct Socket: ManifestPart {
         var port: Reference?
-        mutating func fill(_ form: inout Form) { form.one("port", &port) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.one("port", &port) }
     }
     var command: Command?
     var request: Request?
     var socket: Socket?
 
-    mutating func fill(_ form: inout Form) {
-        form.optional("exec", &command)
-        form.optional("httpGet", &request)
-        form.optional("tcpSocket", &socket)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.optional("exec", &command)
+        coder.optional("httpGet", &request)
+        coder.optional("tcpSocket", &socket)
     }
 }
 
-struct Probe: Part {
+struct Probe: ManifestPart {
     var action = Action()
     var delay: Int?
     var period: Int?
@@ -149,44 +149,44 @@ struct Probe: Part {
     var successes: Int?
     var failures: Int?
 
-    mutating func fill(_ form: inout Form) {
-        action.fill(&form)
-        form.one("initialDelaySeconds", &delay)
-        form.one("periodSeconds", &period)
-        form.one("timeoutSeconds", &timeout)
-        form.one("successThreshold", &successes)
-        form.one("failureThreshold", &failures)
+    mutating func fill(_ coder: inout MappingCoder) {
+        action.fill(&coder)
+        coder.one("initialDelaySeconds", &delay)
+        coder.one("periodSeconds", &period)
+        coder.one("timeoutSeconds", &timeout)
+        coder.one("successThreshold", &successes)
+        coder.one("failureThreshold", &failures)
     }
 }
 
-struct Lifecycle: Part {
-    struct Hook: Part {
+struct Lifecycle: ManifestPart {
+    struct Hook: ManifestPart {
         var command: Action.Command?
-        mutating func fill(_ form: inout Form) { form.optional("exec", &command) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.optional("exec", &command) }
     }
     var begun: Hook?
     var ending: Hook?
 
-    mutating func fill(_ form: inout Form) {
-        form.optional("postStart", &begun)
-        form.optional("preStop", &ending)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.optional("postStart", &begun)
+        coder.optional("preStop", &ending)
     }
 }
 
 /// What a container may do. A Pod says some of it for all of its containers.
-struct Security: Part {
-    struct Capabilities: Part {
+struct Security: ManifestPart {
+    struct Capabilities: ManifestPart {
         var added: [String] = []
         var dropped: [String] = []
-        mutating func fill(_ form: inout Form) {
-            form.many("add", &added)
-            form.many("drop", &dropped)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.many("add", &added)
+            coder.many("drop", &dropped)
         }
     }
-    struct Filter: Part {
+    struct Filter: ManifestPart {
         var type: String?
-        mutating func fill(_ form: inout Form) {
-            form.choice("type", &type, ["RuntimeDefault", "Unconfined"])
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.choice("type", &type, ["RuntimeDefault", "Unconfined"])
         }
     }
     var user: Int?
@@ -198,28 +198,28 @@ struct Security: Part {
     var capabilities = Capabilities()
     var filter: Filter?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("runAsUser", &user)
-        form.one("runAsGroup", &group)
-        form.one("runAsNonRoot", &isNotRoot)
-        form.truth("readOnlyRootFilesystem", &isReadOnly)
-        form.one("allowPrivilegeEscalation", &mayGainRights)
-        form.truth("privileged", &isPrivileged)
-        form.part("capabilities", &capabilities)
-        form.optional("seccompProfile", &filter)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("runAsUser", &user)
+        coder.one("runAsGroup", &group)
+        coder.one("runAsNonRoot", &isNotRoot)
+        coder.flag("readOnlyRootFilesystem", &isReadOnly)
+        coder.one("allowPrivilegeEscalation", &mayGainRights)
+        coder.flag("privileged", &isPrivileged)
+        coder.part("capabilities", &capabilities)
+        coder.optional("seccompProfile", &filter)
     }
 }
 
-struct Mount: Part {
+struct Mount: ManifestPart {
     var volume = ""
     var path = ""
     var isReadOnly: Bool?
     var inner: String?
 
-    mutating func fill(_ form: inout Form) {
-        form.needed("name", &volume)
-        form.needed("mountPath", &path)
-        form.truth("readOnly", &isReadOnly)
-        form.one("subPath", &inner)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.requiredField("name", &volume)
+        coder.requiredField("mountPath", &path)
+        coder.flag("readOnly", &isReadOnly)
+        coder.one("subPath", &inner)
     }
 }

@@ -23,13 +23,13 @@ enum HostPod {
 
     static func manifest(_ unit: Manifests.Unit) -> YAML {
         var faults: [UnitFault] = []
-        let demand = Demand(UnitFile(unit.text), of: unit.name, &faults)
+        let unitSpec = UnitSpec(UnitFile(unit.text), of: unit.name, &faults)
         let name = resourceName(unit.name)
         let labels = YAML.map([YAML.Entry("martlet/unit-of", .text(name))])
         var spec: [YAML.Entry] = []
-        if !demand.isGlobal {
+        if !unitSpec.isGlobal {
             spec.append(
-                YAML.Entry("replicas", (demand.count ?? (unit.name.isTemplate ? 0 : 1)).yaml))
+                YAML.Entry("replicas", (unitSpec.count ?? (unit.name.isTemplate ? 0 : 1)).yaml))
             spec.append(YAML.Entry("strategy", .map([YAML.Entry("type", .text("Recreate"))])))
         }
         spec.append(YAML.Entry("selector", .map([YAML.Entry("matchLabels", labels)])))
@@ -44,11 +44,11 @@ enum HostPod {
                     YAML.Entry(
                         "metadata",
                         .map([YAML.Entry("labels", labels), YAML.Entry("annotations", notes)])),
-                    YAML.Entry("spec", pod(unit.name, demand)),
+                    YAML.Entry("spec", pod(unit.name, unitSpec)),
                 ])))
         return .map([
             YAML.Entry("apiVersion", .text("apps/v1")),
-            YAML.Entry("kind", .text(demand.isGlobal ? "DaemonSet" : "Deployment")),
+            YAML.Entry("kind", .text(unitSpec.isGlobal ? "DaemonSet" : "Deployment")),
             YAML.Entry("metadata", .map([YAML.Entry("name", .text(name))])),
             YAML.Entry("spec", .map(spec)),
         ])
@@ -62,7 +62,7 @@ enum HostPod {
         return "unit-" + String(decoding: letters, as: UTF8.self)
     }
 
-    private static func pod(_ unit: UnitName, _ demand: Demand) -> YAML {
+    private static func pod(_ unit: UnitName, _ unitSpec: UnitSpec) -> YAML {
         // One of several is called as its Pod.
         let own = unit.isTemplate ? "\(unit.prefix)@$(POD).\(unit.kind)" : unit.description
         let variables = [
@@ -77,16 +77,18 @@ enum HostPod {
             YAML.Entry("securityContext", .map([YAML.Entry("privileged", .word("true"))])),
         ]
         var requests = Resources()
-        if demand.cpu > 0 { requests.requests.cpu = Cores(demand.cpu) }
-        if demand.memory > 0 { requests.requests.memory = ByteCount(word: String(demand.memory)) }
+        if unitSpec.cpu > 0 { requests.requests.cpu = Cores(unitSpec.cpu) }
+        if unitSpec.memory > 0 {
+            requests.requests.memory = ByteCount(word: String(unitSpec.memory))
+        }
         if requests != Resources() {
-            container.append(YAML.Entry("resources", Form.write(requests)))
+            container.append(YAML.Entry("resources", MappingCoder.write(requests)))
         }
         var spec = [
             YAML.Entry("hostPID", .word("true")),
             YAML.Entry("containers", .list([.map(container)])),
         ]
-        let labels = demand.metadata.filter { $0.comparison == .equal && $0.values.count == 1 }
+        let labels = unitSpec.metadata.filter { $0.comparison == .equal && $0.values.count == 1 }
         if !labels.isEmpty {
             spec.append(
                 YAML.Entry(

@@ -2,7 +2,7 @@
 ///
 /// - `Manifests` is the entry point: YAML to units, and units to YAML.
 /// - `Workload`, `Pod`, `Container` and their parts are a decoded manifest.
-/// - `Form` reads or writes a YAML mapping, and `Paper` a unit file that runs podman. Each part
+/// - `MappingCoder` reads or writes a YAML mapping, and `PodmanUnit` a unit file that runs podman. Each part
 ///   lists its fields once, and the same function converts in both directions.
 ///
 /// Invariants:
@@ -89,7 +89,7 @@ package enum Manifests {
         for family in families(units) {
             let outcome = read(family)
             if let workload = outcome.workload {
-                documents.append(Form.write(workload))
+                documents.append(MappingCoder.write(workload))
             } else if onHosts {
                 documents += family.map { HostPod.manifest($0) }
             } else {
@@ -104,15 +104,15 @@ package enum Manifests {
     private static func families(_ units: [Unit]) -> [[Unit]] {
         var families: [[Unit]] = []
         for unit in units.sorted(by: { ($0.name.prefix, $0.name) < ($1.name.prefix, $1.name) }) {
-            let (names, container) = Names.read(unit.name)
+            let (names, container) = WorkloadNames.read(unit.name)
             let place = container == nil ? nil : families.firstIndex { isHead($0[0], names) }
             if let place { families[place].append(unit) } else { families.append([unit]) }
         }
         return families
     }
 
-    private static func isHead(_ unit: Unit, _ names: Names) -> Bool {
-        let own = Names.read(unit.name)
+    private static func isHead(_ unit: Unit, _ names: WorkloadNames) -> Bool {
+        let own = WorkloadNames.read(unit.name)
         return own.container == nil && own.names == names
     }
 
@@ -125,7 +125,7 @@ package enum Manifests {
                 [UnitFault("the unit is an instance of a template: export '\(template)' instead")]
             )
         }
-        let (names, part) = Names.read(family[0].name)
+        let (names, part) = WorkloadNames.read(family[0].name)
         guard Name.isSound(names.name), part == nil else {
             return (
                 nil,
@@ -137,11 +137,11 @@ package enum Manifests {
             )
         }
         var faults: [UnitFault] = []
-        let demand = Demand(head, of: family[0].name, &faults)
+        let unitSpec = UnitSpec(head, of: family[0].name, &faults)
         guard faults.isEmpty else { return (nil, faults) }
-        var group = Workload.Group(names: names, head: head, demand: demand)
+        var group = Workload.Group(names: names, head: head, unitSpec: unitSpec)
         group.members = family.dropFirst().map {
-            (Names.read($0.name).container!, UnitFile($0.text))
+            (WorkloadNames.read($0.name).container!, UnitFile($0.text))
         }
         guard family[0].name.kind == "service", let found = Workload.read(group) else {
             return (nil, [UnitFault("the unit does not run a podman container")])
@@ -153,10 +153,10 @@ package enum Manifests {
 extension Manifests.Imported {
     fileprivate mutating func take(_ document: YAML) {
         if let unit = HostPod.unit(of: document) { return add(unit, document.line) }
-        let (workload, form): (Workload, Form) = Form.read(document)
-        remarks += form.remarks
-        faults += form.faults
-        guard form.faults.isEmpty else { return }
+        let (workload, coder): (Workload, MappingCoder) = MappingCoder.read(document)
+        remarks += coder.warnings
+        faults += coder.faults
+        guard coder.faults.isEmpty else { return }
         for (name, text) in workload.files() {
             do throws(UnitFault) {
                 add(Manifests.Unit(try UnitName(name), text), document.line)
@@ -168,7 +168,7 @@ extension Manifests.Imported {
 
     private mutating func add(_ unit: Manifests.Unit, _ line: Int) {
         var found: [UnitFault] = []
-        _ = Demand(UnitFile(unit.text), of: unit.name, &found)
+        _ = UnitSpec(UnitFile(unit.text), of: unit.name, &found)
         faults += found.map {
             UnitFault("cannot create unit '\(unit.name)': \($0.message)", line: line)
         }

@@ -1,5 +1,5 @@
 /// What a manifest says of the containers that run together.
-struct Pod: Part {
+struct Pod: ManifestPart {
     var first: [Container] = []
     var containers: [Container] = []
     var volumes: [Volume] = []
@@ -26,49 +26,49 @@ struct Pod: Part {
     /// Seconds between being told to end and being ended.
     static let usualGrace = 30
 
-    mutating func fill(_ form: inout Form) {
-        form.parts("initContainers", &first)
-        form.parts("containers", &containers)
-        form.parts("volumes", &volumes)
-        form.choice("restartPolicy", &restart, ["Always", "OnFailure", "Never"], usual: "Always")
-        form.one("terminationGracePeriodSeconds", &grace)
-        if form.isReading, grace == Pod.usualGrace { grace = nil }
-        form.one("nodeName", &machine)
-        form.pairs("nodeSelector", &labels)
-        form.part("affinity", &affinity)
-        form.parts("topologySpreadConstraints", &spread)
-        form.parts("tolerations", &tolerations)
-        form.one("priorityClassName", &priority)
-        form.truth("hostNetwork", &hasHostNetwork)
-        form.truth("hostPID", &hasHostProcesses)
-        form.truth("hostIPC", &hasHostIPC)
-        form.truth("shareProcessNamespace", &sharesProcesses)
-        form.one("hostname", &hostname)
-        form.choice(
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.parts("initContainers", &first)
+        coder.parts("containers", &containers)
+        coder.parts("volumes", &volumes)
+        coder.choice("restartPolicy", &restart, ["Always", "OnFailure", "Never"], usual: "Always")
+        coder.one("terminationGracePeriodSeconds", &grace)
+        if coder.isReading, grace == Pod.usualGrace { grace = nil }
+        coder.one("nodeName", &machine)
+        coder.pairs("nodeSelector", &labels)
+        coder.part("affinity", &affinity)
+        coder.parts("topologySpreadConstraints", &spread)
+        coder.parts("tolerations", &tolerations)
+        coder.one("priorityClassName", &priority)
+        coder.flag("hostNetwork", &hasHostNetwork)
+        coder.flag("hostPID", &hasHostProcesses)
+        coder.flag("hostIPC", &hasHostIPC)
+        coder.flag("shareProcessNamespace", &sharesProcesses)
+        coder.one("hostname", &hostname)
+        coder.choice(
             "dnsPolicy", &nameService,
             ["ClusterFirst", "ClusterFirstWithHostNet", "Default", "None"], usual: "ClusterFirst")
-        form.part("dnsConfig", &resolver)
-        form.parts("hostAliases", &aliases)
-        form.part("securityContext", &security)
-        let line = form.line("automountServiceAccountToken")
-        form.one("automountServiceAccountToken", &wantsToken)
-        if form.isReading, wantsToken == true {
-            form.refuse(
+        coder.part("dnsConfig", &resolver)
+        coder.parts("hostAliases", &aliases)
+        coder.part("securityContext", &security)
+        let line = coder.line("automountServiceAccountToken")
+        coder.one("automountServiceAccountToken", &wantsToken)
+        if coder.isReading, wantsToken == true {
+            coder.reject(
                 "'automountServiceAccountToken' is not supported: there is no Kubernetes API "
                     + "server",
                 line)
         }
-        form.one("enableServiceLinks", &wantsLinks, isIdle: true)
+        coder.one("enableServiceLinks", &wantsLinks, isIdle: true)
     }
 }
 
-struct PodSecurity: Part {
-    struct Setting: Part {
+struct PodSecurity: ManifestPart {
+    struct Setting: ManifestPart {
         var name = ""
         var value = ""
-        mutating func fill(_ form: inout Form) {
-            form.needed("name", &name)
-            form.needed("value", &value)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.requiredField("name", &name)
+            coder.requiredField("value", &value)
         }
     }
     var user: Int?
@@ -79,91 +79,91 @@ struct PodSecurity: Part {
     var settings: [Setting] = []
     var filter: Security.Filter?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("runAsUser", &user)
-        form.one("runAsGroup", &group)
-        form.one("runAsNonRoot", &isNotRoot)
-        form.one("fsGroup", &filesGroup)
-        form.many("supplementalGroups", &groups)
-        form.parts("sysctls", &settings)
-        form.optional("seccompProfile", &filter)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("runAsUser", &user)
+        coder.one("runAsGroup", &group)
+        coder.one("runAsNonRoot", &isNotRoot)
+        coder.one("fsGroup", &filesGroup)
+        coder.many("supplementalGroups", &groups)
+        coder.parts("sysctls", &settings)
+        coder.optional("seccompProfile", &filter)
     }
 }
 
-struct Resolver: Part {
-    struct Option: Part {
+struct Resolver: ManifestPart {
+    struct Option: ManifestPart {
         var name = ""
         var value: String?
-        mutating func fill(_ form: inout Form) {
-            form.needed("name", &name)
-            form.one("value", &value)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.requiredField("name", &name)
+            coder.one("value", &value)
         }
     }
     var servers: [String] = []
     var domains: [String] = []
     var options: [Option] = []
 
-    mutating func fill(_ form: inout Form) {
-        form.many("nameservers", &servers)
-        form.many("searches", &domains)
-        form.parts("options", &options)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.many("nameservers", &servers)
+        coder.many("searches", &domains)
+        coder.parts("options", &options)
     }
 }
 
-struct Alias: Part {
+struct Alias: ManifestPart {
     var address = ""
     var names: [String] = []
-    mutating func fill(_ form: inout Form) {
-        form.needed("ip", &address)
-        form.many("hostnames", &names)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.requiredField("ip", &address)
+        coder.many("hostnames", &names)
     }
 }
 
-struct Toleration: Part {
+struct Toleration: ManifestPart {
     var key: String?
     var comparison: String?
     var value: String?
     var effect: String?
     var seconds: Int?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("key", &key)
-        form.choice("operator", &comparison, ["Exists", "Equal"])
-        form.one("value", &value)
-        form.choice("effect", &effect, ["NoSchedule", "PreferNoSchedule", "NoExecute"])
-        form.one("tolerationSeconds", &seconds)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("key", &key)
+        coder.choice("operator", &comparison, ["Exists", "Equal"])
+        coder.one("value", &value)
+        coder.choice("effect", &effect, ["NoSchedule", "PreferNoSchedule", "NoExecute"])
+        coder.one("tolerationSeconds", &seconds)
     }
 }
 
-struct Volume: Part {
-    struct Host: Part {
+struct Volume: ManifestPart {
+    struct Host: ManifestPart {
         var path = ""
         var type: String?
-        mutating func fill(_ form: inout Form) {
-            form.needed("path", &path)
-            form.choice(
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.requiredField("path", &path)
+            coder.choice(
                 "type", &type, ["", "Directory", "DirectoryOrCreate", "File", "Socket"], usual: "")
         }
     }
-    struct Scratch: Part {
+    struct Scratch: ManifestPart {
         var medium: String?
-        mutating func fill(_ form: inout Form) {
-            form.choice("medium", &medium, ["", "Memory"], usual: "")
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.choice("medium", &medium, ["", "Memory"], usual: "")
         }
     }
-    struct Claimed: Part {
+    struct Claimed: ManifestPart {
         var claim = ""
-        mutating func fill(_ form: inout Form) { form.needed("claimName", &claim) }
+        mutating func fill(_ coder: inout MappingCoder) { coder.requiredField("claimName", &claim) }
     }
     var name = ""
     var host: Host?
     var scratch: Scratch?
     var claimed: Claimed?
 
-    mutating func fill(_ form: inout Form) {
-        form.needed("name", &name)
-        form.optional("hostPath", &host)
-        form.optional("emptyDir", &scratch)
-        form.optional("persistentVolumeClaim", &claimed)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.requiredField("name", &name)
+        coder.optional("hostPath", &host)
+        coder.optional("emptyDir", &scratch)
+        coder.optional("persistentVolumeClaim", &claimed)
     }
 }

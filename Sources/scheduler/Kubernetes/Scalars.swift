@@ -53,7 +53,8 @@ struct Cores: Scalar {
     init(_ thousandths: Int) { self.thousandths = thousandths }
 
     init?(_ yaml: YAML) {
-        guard case .scalar(let text, _) = yaml.content, let cores = try? Demand.cores(text) else {
+        guard case .scalar(let text, _) = yaml.content, let cores = try? UnitSpec.parseCPU(text)
+        else {
             return nil
         }
         thousandths = cores
@@ -118,7 +119,7 @@ struct ByteCount: Scalar {
     }
 
     init?(word: String) {
-        guard let bytes = try? Demand.bytes(word) else { return nil }
+        guard let bytes = try? UnitSpec.parseMemory(word) else { return nil }
         self.bytes = bytes
     }
 }

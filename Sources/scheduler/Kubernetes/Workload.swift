@@ -2,7 +2,7 @@ internal import UnitFiles
 internal import YAML
 
 /// A manifest of one of the kinds that run containers.
-struct Workload: Part {
+struct Workload: ManifestPart {
     enum Kind: String, CaseIterable, Sendable {
         case pod = "Pod"
         case deployment = "Deployment"
@@ -29,39 +29,40 @@ struct Workload: Part {
     var job = Job()
     var cron = CronJob()
 
-    mutating func fill(_ form: inout Form) {
+    mutating func fill(_ coder: inout MappingCoder) {
         var version: String? = kind.version
         var name: String? = kind.rawValue
-        let line = form.line("kind")
-        if form.isReading { (version, name) = (nil, nil) }
-        form.one("apiVersion", &version)
-        form.one("kind", &name)
+        let line = coder.line("kind")
+        if coder.isReading { (version, name) = (nil, nil) }
+        coder.one("apiVersion", &version)
+        coder.one("kind", &name)
         guard let found = name.flatMap(Kind.init(rawValue:)) else {
             let kinds = Kind.allCases.map(\.rawValue).joined(separator: ", ")
-            return form.abandon("unsupported kind '\(name ?? "")': expected one of \(kinds)", line)
+            return coder.rejectMapping(
+                "unsupported kind '\(name ?? "")': expected one of \(kinds)", line)
         }
         kind = found
         if version != kind.version {
-            form.refuse(
+            coder.reject(
                 "unsupported apiVersion '\(version ?? "")' for \(kind.rawValue): use "
                     + "'\(kind.version)'",
                 line)
         }
-        form.part("metadata", &meta)
-        if form.isReading, !Name.isSound(meta.name ?? "") {
-            form.refuse(
+        coder.part("metadata", &meta)
+        if coder.isReading, !Name.isSound(meta.name ?? "") {
+            coder.reject(
                 "invalid 'metadata.name': use lower-case letters, digits, '-' and '.'",
-                form.line("metadata"))
+                coder.line("metadata"))
         }
         switch kind {
-        case .pod: form.part("spec", &pod)
-        case .deployment: form.part("spec", &deployment)
-        case .stateful: form.part("spec", &stateful)
-        case .daemon: form.part("spec", &daemon)
-        case .job: form.part("spec", &job)
-        case .cron: form.part("spec", &cron)
+        case .pod: coder.part("spec", &pod)
+        case .deployment: coder.part("spec", &deployment)
+        case .stateful: coder.part("spec", &stateful)
+        case .daemon: coder.part("spec", &daemon)
+        case .job: coder.part("spec", &job)
+        case .cron: coder.part("spec", &cron)
         }
-        if form.isReading { check(&form) }
+        if coder.isReading { check(&coder) }
     }
 
     /// Where its containers are described.
@@ -112,7 +113,7 @@ enum Name {
     }
 }
 
-struct Meta: Part {
+struct Meta: ManifestPart {
     var name: String?
     var namespace: String?
     var labels: [Pair] = []
@@ -120,15 +121,15 @@ struct Meta: Part {
 
     init() {}
 
-    mutating func fill(_ form: inout Form) {
-        form.one("name", &name)
-        form.one("namespace", &namespace)
-        form.pairs("labels", &labels)
-        form.pairs("annotations", &annotations)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("name", &name)
+        coder.one("namespace", &namespace)
+        coder.pairs("labels", &labels)
+        coder.pairs("annotations", &annotations)
     }
 }
 
-struct Template: Part {
+struct Template: ManifestPart {
     var meta = Meta()
     var pod = Pod()
 
@@ -138,37 +139,37 @@ struct Template: Part {
         self.pod = pod
     }
 
-    mutating func fill(_ form: inout Form) {
-        form.part("metadata", &meta)
-        form.part("spec", &pod)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.part("metadata", &meta)
+        coder.part("spec", &pod)
     }
 }
 
 /// How Pods get another text.
-struct Strategy: Part {
-    struct Rolling: Part {
+struct Strategy: ManifestPart {
+    struct Rolling: ManifestPart {
         var surge: Reference?
         var unavailable: Reference?
-        mutating func fill(_ form: inout Form) {
-            form.one("maxSurge", &surge)
-            form.one("maxUnavailable", &unavailable)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("maxSurge", &surge)
+            coder.one("maxUnavailable", &unavailable)
             for share in [surge, unavailable].compactMap({ $0 })
             where share.share(of: 1, roundingUp: true) == nil {
-                form.refuse(
+                coder.reject(
                     "'maxSurge' and 'maxUnavailable' must be a number or a percentage, such as '25%'",
-                    form.line("maxSurge"))
+                    coder.line("maxSurge"))
             }
         }
     }
     var type: String?
     var rolling: Rolling?
-    mutating func fill(_ form: inout Form) {
-        form.choice("type", &type, ["RollingUpdate", "Recreate"])
-        form.optional("rollingUpdate", &rolling)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.choice("type", &type, ["RollingUpdate", "Recreate"])
+        coder.optional("rollingUpdate", &rolling)
     }
 }
 
-struct Deployment: Part {
+struct Deployment: ManifestPart {
     var replicas: Int? = 1
     var selector = Selector()
     var template = Template()
@@ -177,42 +178,46 @@ struct Deployment: Part {
     var history: Int?
     var deadline: Int?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("replicas", &replicas)
-        form.part("selector", &selector)
-        form.part("template", &template)
-        form.optional("strategy", &strategy)
-        form.one("minReadySeconds", &settled)
-        form.one("revisionHistoryLimit", &history, isIdle: true)
-        form.one("progressDeadlineSeconds", &deadline)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("replicas", &replicas)
+        coder.part("selector", &selector)
+        coder.part("template", &template)
+        coder.optional("strategy", &strategy)
+        coder.one("minReadySeconds", &settled)
+        coder.one("revisionHistoryLimit", &history, isIdle: true)
+        coder.one("progressDeadlineSeconds", &deadline)
     }
 }
 
-struct StatefulSet: Part {
-    struct Claim: Part {
-        struct Spec: Part {
-            struct Resources: Part {
-                struct Requests: Part {
+struct StatefulSet: ManifestPart {
+    struct Claim: ManifestPart {
+        struct Spec: ManifestPart {
+            struct Resources: ManifestPart {
+                struct Requests: ManifestPart {
                     var storage: String?
-                    mutating func fill(_ form: inout Form) { form.one("storage", &storage) }
+                    mutating func fill(_ coder: inout MappingCoder) {
+                        coder.one("storage", &storage)
+                    }
                 }
                 var requests = Requests()
-                mutating func fill(_ form: inout Form) { form.part("requests", &requests) }
+                mutating func fill(_ coder: inout MappingCoder) {
+                    coder.part("requests", &requests)
+                }
             }
             var modes: [String] = []
             var storage: String?
             var resources = Resources()
-            mutating func fill(_ form: inout Form) {
-                form.many("accessModes", &modes)
-                form.one("storageClassName", &storage)
-                form.part("resources", &resources)
+            mutating func fill(_ coder: inout MappingCoder) {
+                coder.many("accessModes", &modes)
+                coder.one("storageClassName", &storage)
+                coder.part("resources", &resources)
             }
         }
         var meta = Meta()
         var spec = Spec()
-        mutating func fill(_ form: inout Form) {
-            form.part("metadata", &meta)
-            form.part("spec", &spec)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.part("metadata", &meta)
+            coder.part("spec", &spec)
         }
     }
     var replicas: Int? = 1
@@ -225,37 +230,37 @@ struct StatefulSet: Part {
     var settled: Int?
     var history: Int?
 
-    mutating func fill(_ form: inout Form) {
-        form.one("serviceName", &service)
-        form.one("replicas", &replicas)
-        form.choice(
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("serviceName", &service)
+        coder.one("replicas", &replicas)
+        coder.choice(
             "podManagementPolicy", &order, ["OrderedReady", "Parallel"], usual: "OrderedReady")
-        form.part("selector", &selector)
-        form.part("template", &template)
-        form.parts("volumeClaimTemplates", &claims)
-        form.optional("updateStrategy", &strategy)
-        form.one("minReadySeconds", &settled)
-        form.one("revisionHistoryLimit", &history, isIdle: true)
+        coder.part("selector", &selector)
+        coder.part("template", &template)
+        coder.parts("volumeClaimTemplates", &claims)
+        coder.optional("updateStrategy", &strategy)
+        coder.one("minReadySeconds", &settled)
+        coder.one("revisionHistoryLimit", &history, isIdle: true)
     }
 }
 
-struct DaemonSet: Part {
+struct DaemonSet: ManifestPart {
     var selector = Selector()
     var template = Template()
     var strategy: Strategy?
     var settled: Int?
     var history: Int?
 
-    mutating func fill(_ form: inout Form) {
-        form.part("selector", &selector)
-        form.part("template", &template)
-        form.optional("updateStrategy", &strategy)
-        form.one("minReadySeconds", &settled)
-        form.one("revisionHistoryLimit", &history, isIdle: true)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.part("selector", &selector)
+        coder.part("template", &template)
+        coder.optional("updateStrategy", &strategy)
+        coder.one("minReadySeconds", &settled)
+        coder.one("revisionHistoryLimit", &history, isIdle: true)
     }
 }
 
-struct Job: Part {
+struct Job: ManifestPart {
     var parallel: Int?
     var completions: Int?
     var retries: Int?
@@ -263,23 +268,23 @@ struct Job: Part {
     var kept: Int?
     var template = Template()
 
-    mutating func fill(_ form: inout Form) {
-        form.one("parallelism", &parallel)
-        form.one("completions", &completions)
-        form.one("backoffLimit", &retries)
-        form.one("activeDeadlineSeconds", &deadline)
-        form.one("ttlSecondsAfterFinished", &kept, isIdle: true)
-        form.part("template", &template)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.one("parallelism", &parallel)
+        coder.one("completions", &completions)
+        coder.one("backoffLimit", &retries)
+        coder.one("activeDeadlineSeconds", &deadline)
+        coder.one("ttlSecondsAfterFinished", &kept, isIdle: true)
+        coder.part("template", &template)
     }
 }
 
-struct CronJob: Part {
-    struct JobTemplate: Part {
+struct CronJob: ManifestPart {
+    struct JobTemplate: ManifestPart {
         var meta = Meta()
         var job = Job()
-        mutating func fill(_ form: inout Form) {
-            form.part("metadata", &meta)
-            form.part("spec", &job)
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.part("metadata", &meta)
+            coder.part("spec", &job)
         }
     }
     var schedule = ""
@@ -290,13 +295,13 @@ struct CronJob: Part {
     var bad: Int?
     var template = JobTemplate()
 
-    mutating func fill(_ form: inout Form) {
-        form.needed("schedule", &schedule)
-        if form.isReading, let known = Schedule(cron: schedule) { schedule = known.cron }
-        form.choice("concurrencyPolicy", &overlap, ["Forbid"])
-        form.one("startingDeadlineSeconds", &late, isIdle: true)
-        form.one("successfulJobsHistoryLimit", &good, isIdle: true)
-        form.one("failedJobsHistoryLimit", &bad, isIdle: true)
-        form.part("jobTemplate", &template)
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.requiredField("schedule", &schedule)
+        if coder.isReading, let known = Schedule(cron: schedule) { schedule = known.cron }
+        coder.choice("concurrencyPolicy", &overlap, ["Forbid"])
+        coder.one("startingDeadlineSeconds", &late, isIdle: true)
+        coder.one("successfulJobsHistoryLimit", &good, isIdle: true)
+        coder.one("failedJobsHistoryLimit", &bad, isIdle: true)
+        coder.part("jobTemplate", &template)
     }
 }

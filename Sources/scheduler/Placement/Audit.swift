@@ -44,7 +44,7 @@ extension Placement {
         guard let host = machines.known(machine) else { return [] }
         return machines.hosts[host].jobs.compactMap { place in
             let job = jobs[Int(place)]
-            return job.seats[on: host]?.assigned.map { (job.name, $0) }
+            return job.assignments[on: host]?.assigned.map { (job.name, $0) }
         }
     }
 }

@@ -8,10 +8,10 @@ package import UnitFiles
 ///
 /// - A `Rollout` brings another text to those who run already.
 /// - A `Run` counts which instances of a job have ended.
-/// - `Reboots` says which machine may go down.
+/// - `RebootLocks` says which machine may go down.
 package struct Controller: Equatable, Sendable {
     /// The desired state of a unit.
-    package struct Wish: Equatable, Sendable {
+    package struct DesiredState: Equatable, Sendable {
         package var edition: Edition
         /// Nil: the unit is stored but not assigned to any machine.
         package var target: Placement.Target?
@@ -70,28 +70,28 @@ package struct Controller: Equatable, Sendable {
         case release(String, from: String)
         case explain(String, String?)
         /// To be kept in the store for whoever leads next; nil: no more.
-        case noteRollout(String, RolloutNote?)
+        case noteRollout(String, RolloutStatus?)
         case noteRun(String, Run?)
         /// Replaces the desired unit file that has this hash, and stores the rollout status in the
         /// same transaction.
-        case revert(String, to: String, from: UInt64, RolloutNote)
-        case noteReboot(String, Reboots.Note)
+        case revert(String, to: String, from: UInt64, RolloutStatus)
+        case noteReboot(String, RebootLocks.Request)
     }
 
     package internal(set) var placement: Placement
-    var wishes: [String: Wish] = [:]
+    var desiredStates: [String: DesiredState] = [:]
     /// By which text a unit runs on a machine ("MACHINE/UNIT"), where that is not what is wanted now.
     var strays: [String: Edition] = [:]
     /// What stays as it is until its turn comes.
     var holdings: [String: Edition] = [:]
-    var rollouts: [String: Spread] = [:]
+    var rollouts: [String: ActiveRollout] = [:]
     /// Those of `rollouts`, in order.
-    var spreading: [String] = []
-    var rolloutNotes: [String: RolloutNote] = [:]
-    var crews: [String: Crew] = [:]
-    var working: [String] = []
+    var rolloutNames: [String] = []
+    var rolloutStatuses: [String: RolloutStatus] = [:]
+    var jobInstances: [String: JobInstances] = [:]
+    var jobNames: [String] = []
     var runs: [String: Run] = [:]
-    package var reboots = Reboots()
+    package var reboots = RebootLocks()
     /// Decisions for the next plan.
     private var news: [Decision] = []
     private var machines: [String: Machine] = [:]
@@ -130,7 +130,7 @@ package struct Controller: Equatable, Sendable {
     /// Who is to go down is emptied, whatever people have marked it with.
     private mutating func tell(of name: String, at now: Instant) {
         var machine = machines[name]
-        if reboots.hasTurn(name) { machine?.isDraining = true }
+        if reboots.holdsLock(name) { machine?.isDraining = true }
         placement.set(machine: name, machine, at: now)
     }
 
@@ -143,7 +143,7 @@ package struct Controller: Equatable, Sendable {
             strays[key] = nil
             return placement.set(unit, on: machine, nil)
         }
-        let isStray = target == .running && wish(of: unit.description)?.edition != edition
+        let isStray = target == .running && desiredState(of: unit.description)?.edition != edition
         strays[key] = isStray ? edition : nil
         placement.set(
             unit, on: machine,
@@ -161,8 +161,8 @@ package struct Controller: Equatable, Sendable {
     }
 
     /// What a leader before this one has noted.
-    package mutating func remember(rollout note: RolloutNote, of unit: String) {
-        rolloutNotes[unit] = note
+    package mutating func remember(rollout note: RolloutStatus, of unit: String) {
+        rolloutStatuses[unit] = note
     }
 
     package mutating func remember(_ run: Run, of unit: String) { runs[unit] = run }
@@ -172,61 +172,61 @@ package struct Controller: Equatable, Sendable {
 
     /// Nil: it is to be stopped and forgotten. What is wrong with it is told, and then all stays as it was.
     package mutating func set(
-        unit name: UnitName, _ wish: Wish?, at now: Instant
+        unit name: UnitName, _ desired: DesiredState?, at now: Instant
     ) -> UnitFault? {
         let id = name.description
-        guard let wish else {
+        guard let desired else {
             end(id)
-            if rolloutNotes.removeValue(forKey: id) != nil { news.append(.noteRollout(id, nil)) }
+            if rolloutStatuses.removeValue(forKey: id) != nil { news.append(.noteRollout(id, nil)) }
             if runs.removeValue(forKey: id) != nil { news.append(.noteRun(id, nil)) }
-            wishes[id] = nil
+            desiredStates[id] = nil
             placement.set(unit: name, nil)
             return nil
         }
         var faults: [UnitFault] = []
-        var demand = Demand(UnitFile(wish.edition.text), of: name, &faults)
+        var unitSpec = UnitSpec(UnitFile(desired.edition.text), of: name, &faults)
         if let fault = faults.first {
             placement.set(unclear: name)
             return fault
         }
         // What is on all machines is not counted.
-        if wish.count > 0, !demand.isGlobal { demand.count = wish.count }
-        let old = wishes.updateValue(wish, forKey: id)
-        if let old, old.edition == wish.edition, old.target == wish.target,
-            old.count == wish.count
+        if desired.count > 0, !unitSpec.isGlobal { unitSpec.count = desired.count }
+        let old = desiredStates.updateValue(desired, forKey: id)
+        if let old, old.edition == desired.edition, old.target == desired.target,
+            old.count == desired.count
         {
-            rollouts[id]?.rollout.say(wish)
+            rollouts[id]?.rollout.say(desired)
             return nil
         }
         end(id)
-        if demand.isJob, wish.target == .running {
-            employ(name, wish, demand)
+        if unitSpec.isJob, desired.target == .running {
+            startJob(name, desired, unitSpec)
         } else {
-            spread(name, wish, demand, from: old?.edition, at: now)
+            startRollout(name, desired, unitSpec, from: old?.edition, at: now)
         }
         return nil
     }
 
     /// Whatever brings a text to its units, or lets them do their work, is over.
     private mutating func end(_ id: String) {
-        endSpread(id)
-        endCrew(id)
+        endRollout(id)
+        endJob(id)
     }
 
     // MARK: Words of one language
 
     /// What is wanted of a unit, by its own name or its template's.
-    func wish(of unit: String) -> Wish? { wishes.value(ofUnit: unit) }
+    func desiredState(of unit: String) -> DesiredState? { desiredStates.value(ofUnit: unit) }
 
-    mutating func place(_ name: UnitName, _ wish: Placement.Wish?) {
-        placement.set(unit: name, wish)
+    mutating func place(_ name: UnitName, _ desired: Placement.DesiredState?) {
+        placement.set(unit: name, desired)
     }
 
-    static func wish(
-        _ demand: Demand, _ edition: Edition, _ target: Placement.Target?
-    ) -> Placement.Wish {
-        Placement.Wish(
-            demand: demand, target: target, revision: target.map(edition.revision) ?? 0,
+    static func desiredState(
+        _ unitSpec: UnitSpec, _ edition: Edition, _ target: Placement.Target?
+    ) -> Placement.DesiredState {
+        Placement.DesiredState(
+            unitSpec: unitSpec, target: target, revision: target.map(edition.revision) ?? 0,
             version: edition.version)
     }
 
@@ -240,7 +240,7 @@ package struct Controller: Equatable, Sendable {
     func members(of name: UnitName, _ count: Int?) -> [UnitName] {
         guard name.isTemplate else { return [name] }
         return (1..<(max(0, count ?? 0) + 1)).map(name.instance)
-            .filter { wishes[$0.description] == nil }
+            .filter { desiredStates[$0.description] == nil }
     }
 
     // MARK: Decisions
@@ -253,19 +253,21 @@ package struct Controller: Equatable, Sendable {
         hasPlanned = true
         var decisions: [Decision] = []
         swap(&decisions, &news)
-        for id in spreading { advance(id, at: now, &decisions) }
-        for id in working { work(id, at: now, clock: clock, &decisions) }
+        for id in rolloutNames { advance(id, at: now, &decisions) }
+        for id in jobNames { advanceJob(id, at: now, clock: clock, &decisions) }
         force(at: now, clock: clock, &decisions)
         grant(at: now, clock: clock, &decisions)
         for decision in placement.plan(at: now) {
             switch decision {
             case .assign(let unit, let machine):
-                guard !isKept(unit, on: machine), let wish = wish(of: unit) else { continue }
-                let edition = edition(of: unit, wish)
-                if !strays.isEmpty || !holdings.isEmpty {
-                    strays["\(machine)/\(unit)"] = edition == wish.edition ? nil : edition
+                guard !isKept(unit, on: machine), let desired = desiredState(of: unit) else {
+                    continue
                 }
-                decisions.append(.assign(unit, to: machine, edition, wish.target ?? .running))
+                let edition = edition(of: unit, desired)
+                if !strays.isEmpty || !holdings.isEmpty {
+                    strays["\(machine)/\(unit)"] = edition == desired.edition ? nil : edition
+                }
+                decisions.append(.assign(unit, to: machine, edition, desired.target ?? .running))
             case .release(let unit, let machine):
                 strays["\(machine)/\(unit)"] = nil
                 // Should it come back there, it comes with what is wanted then.
@@ -284,18 +286,19 @@ package struct Controller: Equatable, Sendable {
             let parts = key.split(separator: "/", maxSplits: 1)
             guard let unit = try? UnitName(String(parts[1])) else { continue }
             var faults: [UnitFault] = []
-            let demand = Demand(UnitFile(edition.text), of: unit, &faults)
-            placement.set(unit, on: String(parts[0]), runsBy: demand)
+            let unitSpec = UnitSpec(UnitFile(edition.text), of: unit, &faults)
+            placement.set(unit, on: String(parts[0]), runsBy: unitSpec)
         }
     }
 
     mutating func wake(at time: Instant) { due = min(due, time) }
 
-    private func edition(of unit: String, _ wish: Wish) -> Edition {
+    private func edition(of unit: String, _ desired: DesiredState) -> Edition {
         if let edition = holdings[unit] { return edition }
-        guard !crews.isEmpty, crews.value(ofUnit: unit) != nil, let run = runs.value(ofUnit: unit)
-        else { return wish.edition }
-        return Edition(wish.edition, again: run.due)
+        guard !jobInstances.isEmpty, jobInstances.value(ofUnit: unit) != nil,
+            let run = runs.value(ofUnit: unit)
+        else { return desired.edition }
+        return Edition(desired.edition, again: run.due)
     }
 
     /// What must be gone by now is stopped, whether there is another place for it or not.
@@ -318,16 +321,19 @@ package struct Controller: Equatable, Sendable {
     // MARK: Reboots
 
     /// What the store has of a machine's wish to go down.
-    package mutating func set(reboot note: Reboots.Note?, of machine: String, at now: Instant) {
+    package mutating func set(
+        reboot note: RebootLocks.Request?, of machine: String, at now: Instant
+    ) {
         if reboots.set(note, of: machine) { tell(of: machine, at: now) }
     }
 
     private mutating func grant(at now: Instant, clock: UInt64, _ decisions: inout [Decision]) {
-        for machine in reboots.next() { tell(of: machine, at: now) }
-        for machine in reboots.emptying {
+        for machine in reboots.grantLocks() { tell(of: machine, at: now) }
+        for machine in reboots.draining {
             let left = placement.units(toMoveFrom: machine)
             let first = left.first?.description
-            if let note = reboots.look(machine, left: first, count: left.count, clock: clock) {
+            if let note = reboots.updateDrain(machine, left: first, count: left.count, clock: clock)
+            {
                 decisions.append(.noteReboot(machine, note))
             }
         }

@@ -13,13 +13,13 @@ extension Placement {
         calm(at: now)
         rebalance(at: now)
         var decisions: [Decision] = []
-        var batch = Ladder()
+        var batch = PriorityQueue()
         swap(&batch, &dirty)
         settleThoseThatTurned(at: now, &decisions)
         greet(&decisions)
         while decisions.count < Limits.plan, let job = batch.pop() {
             if !settled.isEmpty, settled.contains(job) { continue }
-            if jobs[job].isSpecial { settled.insert(job) }
+            if jobs[job].hasExtras { settled.insert(job) }
             jobs[job].isDirty = false
             settle(job, at: now, &decisions)
         }
@@ -74,12 +74,12 @@ extension Placement {
 
     private mutating func end(_ job: Int, _ decisions: inout [Decision]) {
         // Who runs what nobody has assigned, in a store that knows nothing of it, goes on.
-        for seat in jobs[job].seats where seat.assigned?.target != nil {
-            release(job, Int(seat.host), &decisions)
+        for assignment in jobs[job].assignments where assignment.assigned?.target != nil {
+            release(job, Int(assignment.host), &decisions)
         }
         explain(job, nil, &decisions)
-        if jobs[job].isSpecial { waive(job) }
-        if !jobs[job].isWanted, jobs[job].seats.isEmpty { forget(job) }
+        if jobs[job].hasExtras { waive(job) }
+        if !jobs[job].isWanted, jobs[job].assignments.isEmpty { forget(job) }
     }
 
     // MARK: On every machine
@@ -95,22 +95,22 @@ extension Placement {
     }
 
     private mutating func settleEverywhere(_ job: Int, _ decisions: inout [Decision]) {
-        var census = Census()
+        var exclusions = ExclusionCounts()
         for host in machines.hosts.indices where machines.hosts[host].machine != nil {
             guard decisions.count < Limits.plan else { return touch(job) }
             if let obstacle = settle(job, on: host, &decisions) {
-                census.note(obstacle, host, machines.rooms[host])
+                exclusions.add(obstacle, host, machines.capacities[host])
             }
         }
-        let isSomewhere = jobs[job].seats.contains(where: \.isKept)
-        explain(job, isSomewhere ? nil : words(census), &decisions)
+        let isSomewhere = jobs[job].assignments.contains(where: \.isAssigned)
+        explain(job, isSomewhere ? nil : pendingReason(exclusions), &decisions)
     }
 
     @discardableResult
     private mutating func settle(
         _ job: Int, on host: Int, _ decisions: inout [Decision]
     ) -> Obstacle? {
-        let isKept = jobs[job].seats[on: host]?.assigned?.target != nil
+        let isKept = jobs[job].assignments[on: host]?.assigned?.target != nil
         let obstacle = obstacle(job, host)
         // It stays where a machine is emptied: what is everywhere has nowhere to go.
         if obstacle == nil || (isKept && obstacle == .cordoned) {
@@ -126,10 +126,12 @@ extension Placement {
     private mutating func settleOnce(
         _ job: Int, _ target: Target, at now: Instant, _ decisions: inout [Decision]
     ) {
-        var place = jobs[job].seats.isEmpty ? nil : staying(job)
+        var place = jobs[job].assignments.isEmpty ? nil : staying(job)
         if place == nil {
-            if let reason = patience(job, at: now) { return explain(job, reason, &decisions) }
-            if !jobs[job].seats.isEmpty, mustWait(job, at: now) { return }
+            if let reason = lostMachineDelay(job, at: now) {
+                return explain(job, reason, &decisions)
+            }
+            if !jobs[job].assignments.isEmpty, mustWait(job, at: now) { return }
             place = claimed(job, at: now) ?? choose(job)
             guard let place else { return remain(job, at: now, &decisions) }
             if let reason = part(job, before: place, at: now, &decisions) {
@@ -138,39 +140,40 @@ extension Placement {
         }
         guard let place else { return }
         jobs[job].isWaiting = false
-        if jobs[job].isSpecial { waive(job) }
+        if jobs[job].hasExtras { waive(job) }
         if let reason = beAlone(job, on: place, target, at: now, &decisions) {
             return explain(job, reason, &decisions)
         }
         explain(job, nil, &decisions)
-        if !jobs[job].seats.isEmpty, isOnDuty(job, on: place) {
+        if !jobs[job].assignments.isEmpty, mustKeepOldVersion(job, on: place) {
             return alarms.add(job, at: now + Limits.again)
         }
         assign(job, place, &decisions)
-        if jobs[job].seats.count > 1 { leaveOthers(job, place, target, &decisions) }
+        if jobs[job].assignments.count > 1 { leaveOthers(job, place, target, &decisions) }
     }
 
     /// Where it is and may stay: best where it runs by what is wanted, then where it is about to do so, which
     /// ends it nowhere, and where it runs rather than where it is to.
     private mutating func staying(_ job: Int) -> Int? {
         var best: (rank: Int, host: Int)?
-        for seat in jobs[job].seats where seat.isKept && obstacle(job, Int(seat.host)) == nil {
-            let rank = rank(of: seat, job)
-            if rank < best?.rank ?? 4 { best = (rank, Int(seat.host)) }
+        for assignment in jobs[job].assignments
+        where assignment.isAssigned && obstacle(job, Int(assignment.host)) == nil {
+            let rank = rank(of: assignment, job)
+            if rank < best?.rank ?? 4 { best = (rank, Int(assignment.host)) }
         }
         let place = best?.host
-        if place != nil || jobs[job].seats.contains(where: \.isKept) { return place }
+        if place != nil || jobs[job].assignments.contains(where: \.isAssigned) { return place }
         // It was to go, and is wanted again. What never runs twice goes from everywhere else first.
-        let taken = jobs[job].seats.filter(\.isTaken)
+        let taken = jobs[job].assignments.filter(\.usesCapacity)
         guard taken.count < 2 || !kinds[jobs[job].kind!].need.isExclusive else { return nil }
         return taken.first { obstacle(job, Int($0.host)) == nil }.map { Int($0.host) }
     }
 
-    private func rank(of seat: Seat, _ job: Int) -> Int {
-        if isSteady(job, seat) { return 0 }
-        if seat.assigned?.revision == jobs[job].revision { return 1 }
-        if seat.condition == .up { return 2 }
-        return seat.assigned == nil ? 4 : 3
+    private func rank(of assignment: HostAssignment, _ job: Int) -> Int {
+        if isSteady(job, assignment) { return 0 }
+        if assignment.assigned?.revision == jobs[job].revision { return 1 }
+        if assignment.condition == .up { return 2 }
+        return assignment.assigned == nil ? 4 : 3
     }
 
     /// It may have been allowed to run twice by its text from before: then it ends everywhere else, and gets
@@ -179,14 +182,14 @@ extension Placement {
         _ job: Int, on place: Int, _ target: Target, at now: Instant,
         _ decisions: inout [Decision]
     ) -> String? {
-        guard jobs[job].seats.count > 1, kinds[jobs[job].kind!].need.isExclusive,
-            jobs[job].seats[on: place]?.assigned?.revision != jobs[job].revision
+        guard jobs[job].assignments.count > 1, kinds[jobs[job].kind!].need.isExclusive,
+            jobs[job].assignments[on: place]?.assigned?.revision != jobs[job].revision
         else { return nil }
-        let other = jobs[job].seats.first {
-            $0.host != place && $0.isTaken && machines.hosts[Int($0.host)].machine != nil
+        let other = jobs[job].assignments.first {
+            $0.host != place && $0.usesCapacity && machines.hosts[Int($0.host)].machine != nil
         }.map { machines.hosts[Int($0.host)].name }
-        let isUpThere = jobs[job].seats[on: place]?.condition == .up
-        if let other, !isUpThere, !mayBeAway(job) {
+        let isUpThere = jobs[job].assignments[on: place]?.condition == .up
+        if let other, !isUpThere, !mayDisrupt(job) {
             alarms.add(job, at: now + Limits.again)
             return "waiting for enough other instances to be up before stopping on '\(other)'"
         }
@@ -195,20 +198,21 @@ extension Placement {
     }
 
     /// It is up, and not about to begin anew by another text.
-    func isSteady(_ job: Int, _ seat: Seat) -> Bool {
-        seat.condition == .up && seat.version == jobs[job].version
+    func isSteady(_ job: Int, _ assignment: HostAssignment) -> Bool {
+        assignment.condition == .up && assignment.version == jobs[job].version
     }
 
     private mutating func leaveOthers(
         _ job: Int, _ place: Int, _ target: Target, _ decisions: inout [Decision]
     ) {
         let isThere =
-            target == .held || jobs[job].seats[on: place].map { isSteady(job, $0) } ?? false
+            target == .held || jobs[job].assignments[on: place].map { isSteady(job, $0) } ?? false
         let isExclusive = kinds[jobs[job].kind!].need.isExclusive
-        for seat in jobs[job].seats where seat.host != place && seat.isKept {
-            let isAway = machines.hosts[Int(seat.host)].machine == nil
-            if isThere || isExclusive || !(seat.isRunning || isAway) {
-                release(job, Int(seat.host), &decisions)
+        for assignment in jobs[job].assignments
+        where assignment.host != place && assignment.isAssigned {
+            let isAway = machines.hosts[Int(assignment.host)].machine == nil
+            if isThere || isExclusive || !(assignment.isRunning || isAway) {
+                release(job, Int(assignment.host), &decisions)
             }
         }
     }
@@ -216,25 +220,25 @@ extension Placement {
     /// There is no place for it. Better at one that does not suit than nowhere, but where others need the
     /// room more.
     private mutating func remain(_ job: Int, at now: Instant, _ decisions: inout [Decision]) {
-        let kept = jobs[job].seats.filter {
-            $0.isKept && machines.hosts[Int($0.host)].machine != nil
+        let kept = jobs[job].assignments.filter {
+            $0.isAssigned && machines.hosts[Int($0.host)].machine != nil
         }
         let best = kept.first { isSteady(job, $0) } ?? kept.first(where: \.isRunning) ?? kept.first
         let place = best.map { Int($0.host) }
-        let note = jobs[job].isSpecial ? notes[job] : nil
+        let note = jobs[job].hasExtras ? extras[job] : nil
         if place != nil, note?.isMovedForBalance == true {
             stay(job)
             return touch(job)
         }
         if let place, yields(job, place) {
-            if mayBeAway(job) {
+            if mayDisrupt(job) {
                 release(job, place, &decisions)
             } else {
                 alarms.add(job, at: now + Limits.again)
             }
             return wait(job, &decisions)
         }
-        if note?.claim != nil || (place == nil && makeRoom(for: job, at: now)) {
+        if note?.claim != nil || (place == nil && preempt(for: job, at: now)) {
             return explain(job, verdict(ofClaim: job), &decisions)
         }
         if let place, let target = jobs[job].target,
@@ -245,7 +249,9 @@ extension Placement {
         wait(job, &decisions)
         guard let place, let target = jobs[job].target else { return }
         guard !isCramped(job, place) else { return bear(job, place, target, &decisions) }
-        guard !isOnDuty(job, on: place) else { return alarms.add(job, at: now + Limits.again) }
+        guard !mustKeepOldVersion(job, on: place) else {
+            return alarms.add(job, at: now + Limits.again)
+        }
         assign(job, place, &decisions)
         leaveOthers(job, place, target, &decisions)
     }
@@ -258,9 +264,10 @@ extension Placement {
         if !machines.hosts[place].cramped.contains(Int32(job)) {
             machines.hosts[place].cramped.append(Int32(job))
         }
-        for seat in jobs[job].seats where seat.host != place && seat.isKept {
-            if machines.hosts[Int(seat.host)].machine != nil {
-                release(job, Int(seat.host), &decisions)
+        for assignment in jobs[job].assignments
+        where assignment.host != place && assignment.isAssigned {
+            if machines.hosts[Int(assignment.host)].machine != nil {
+                release(job, Int(assignment.host), &decisions)
             }
         }
     }
@@ -268,16 +275,16 @@ extension Placement {
     // MARK: Those who wait
 
     /// Why it does not look for another machine yet, though its own is away.
-    private mutating func patience(_ job: Int, at now: Instant) -> String? {
+    private mutating func lostMachineDelay(_ job: Int, at now: Instant) -> String? {
         let kind = jobs[job].kind!
-        guard !jobs[job].seats.isEmpty || kinds[kind].need.sticky != nil else { return nil }
+        guard !jobs[job].assignments.isEmpty || kinds[kind].need.sticky != nil else { return nil }
         let need = kinds[kind].need
-        let away = jobs[job].seats.filter {
-            (need.isExclusive ? $0.isTaken : $0.isKept)
+        let away = jobs[job].assignments.filter {
+            (need.isExclusive ? $0.usesCapacity : $0.isAssigned)
                 && machines.hosts[Int($0.host)].machine == nil
         }.map { Int($0.host) }
         for host in away where machines.hosts[host].lost == nil { machines.hosts[host].lost = now }
-        let last = jobs[job].seats.isEmpty ? jobs[job].last.map { Int($0) } : nil
+        let last = jobs[job].assignments.isEmpty ? jobs[job].last.map { Int($0) } : nil
         let host = away.max { machines.hosts[$0].lost! < machines.hosts[$1].lost! } ?? last
         guard let host, machines.hosts[host].machine == nil else { return nil }
         let lost = machines.hosts[host].lost ?? now
@@ -294,8 +301,8 @@ extension Placement {
 
     /// Whether too many machines have vanished at once to believe it. Nobody writes that down for each unit.
     private mutating func mustWait(_ job: Int, at now: Instant) -> Bool {
-        let isDisplaced = jobs[job].seats.contains {
-            $0.isKept && machines.hosts[Int($0.host)].machine == nil
+        let isDisplaced = jobs[job].assignments.contains {
+            $0.isAssigned && machines.hosts[Int($0.host)].machine == nil
         }
         guard isDisplaced, isStorm else { return false }
         guard now < mayMove else {
@@ -316,23 +323,25 @@ extension Placement {
         _ job: Int, before place: Int, at now: Instant, _ decisions: inout [Decision]
     ) -> String? {
         guard kinds[jobs[job].kind!].need.isExclusive else { return nil }
-        let others = jobs[job].seats.filter {
-            $0.host != place && $0.isTaken && machines.hosts[Int($0.host)].machine != nil
+        let others = jobs[job].assignments.filter {
+            $0.host != place && $0.usesCapacity && machines.hosts[Int($0.host)].machine != nil
         }
         guard let other = others.first.map({ machines.hosts[Int($0.host)].name }) else {
             return nil
         }
-        guard others.allSatisfy({ !$0.isKept }) || mayBeAway(job) else {
+        guard others.allSatisfy({ !$0.isAssigned }) || mayDisrupt(job) else {
             alarms.add(job, at: now + Limits.again)
             return "waiting for enough other instances to be up before stopping on '\(other)'"
         }
-        for seat in others where seat.isKept { release(job, Int(seat.host), &decisions) }
+        for assignment in others where assignment.isAssigned {
+            release(job, Int(assignment.host), &decisions)
+        }
         return "waiting for the exclusive unit to stop on '\(other)'"
     }
 
     private mutating func wait(_ job: Int, _ decisions: inout [Decision]) {
         let kind = jobs[job].kind!
-        explain(job, kinds[kind].verdict ?? words(census(job)), &decisions)
+        explain(job, kinds[kind].verdict ?? pendingReason(exclusions(job)), &decisions)
         guard kinds[kind].verdict != nil else { return wait(alone: job) }
         guard !jobs[job].isWaiting else { return }
         jobs[job].isWaiting = true
@@ -350,21 +359,21 @@ extension Placement {
 
     mutating func assign(_ job: Int, _ host: Int, _ decisions: inout [Decision]) {
         let assigned = Assigned(target: jobs[job].target, revision: jobs[job].revision)
-        var seat = jobs[job].seats[on: host] ?? Seat(host: host)
-        guard seat.assigned != assigned else { return }
-        let isNew = !seat.isKept
-        seat.assigned = assigned
-        put(seat, of: job)
+        var assignment = jobs[job].assignments[on: host] ?? HostAssignment(host: host)
+        guard assignment.assigned != assigned else { return }
+        let isNew = !assignment.isAssigned
+        assignment.assigned = assigned
+        put(assignment, of: job)
         if isNew { touchFollowers(of: job) }
         decisions.append(.assign(jobs[job].name.description, to: machines.hosts[host].name))
     }
 
     mutating func release(_ job: Int, _ host: Int, _ decisions: inout [Decision]) {
-        var seat = jobs[job].seats[on: host]!
-        let wasUp = seat.condition == .up
-        seat.assigned = Assigned(target: nil, revision: 0)
-        put(seat, of: job)
-        if wasUp { turnTag(of: job) }
+        var assignment = jobs[job].assignments[on: host]!
+        let wasUp = assignment.condition == .up
+        assignment.assigned = Assigned(target: nil, revision: 0)
+        put(assignment, of: job)
+        if wasUp { recordDisruption(of: job) }
         decisions.append(.release(jobs[job].name.description, from: machines.hosts[host].name))
     }
 

@@ -51,7 +51,9 @@ package struct Machine: Equatable, Sendable {
         labels.filter { $0.name == label }.map(\.value)
     }
 
-    func meets(_ wish: Requirement) -> Bool { wish.isMet(by: values(of: wish.label)) }
+    func meets(_ requirement: Requirement) -> Bool {
+        requirement.isMet(by: values(of: requirement.label))
+    }
 
     /// What it answers to: its name, its id, and the first 8 letters of that.
     var calls: [String] {
@@ -95,7 +97,7 @@ struct Host: Equatable, Sendable {
 }
 
 /// A machine's CPU and memory capacity and how much of it is used: everything that scoring needs.
-struct Room: Equatable, Sendable {
+struct Capacity: Equatable, Sendable {
     private var cpu = 0
     private var memory = 0
     private var cpuSize = 0
@@ -111,11 +113,11 @@ struct Room: Equatable, Sendable {
     private var measuredMemory = 0.0
     private var pressure = 0.0
     /// A penalty for recent unit failures on the machine.
-    var trouble = 0.0
+    var failurePenalty = 0.0
 
     var freeCPU: Int { max(0, cpuSize - cpu) }
     var freeMemory: Int { max(0, memorySize - memory) }
-    var isOverfull: Bool { cpu > cpuSize || memory > memorySize }
+    var isOvercommitted: Bool { cpu > cpuSize || memory > memorySize }
 
     mutating func measure(_ machine: Machine) {
         cpuSize = machine.cpu
@@ -174,5 +176,5 @@ struct Room: Equatable, Sendable {
     }
 
     /// The penalty for pressure and recent failures.
-    var burden: Double { pressure + trouble }
+    var penalty: Double { pressure + failurePenalty }
 }

@@ -31,7 +31,7 @@ struct HostSet: Equatable, Sendable {
 }
 
 /// A count for each machine, optimized for items that occur once on a few machines.
-struct Tally: Equatable, Sendable {
+struct HostCounts: Equatable, Sendable {
     /// While the total is small: each machine, repeated by its count, and a bit filter that rules
     /// out most other machines without a search.
     private var few: [Int32] = []

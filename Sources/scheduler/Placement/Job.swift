@@ -2,37 +2,37 @@ internal import Base
 internal import UnitFiles
 
 /// A unit on one machine: its assignment in the store, and the state that the machine reports.
-struct Seat: Equatable, Sendable {
+struct HostAssignment: Equatable, Sendable {
     var host: Int32
     /// The `Kind` whose capacity it uses there. That follows the unit file on that machine, which
     /// may be older than the desired one. Nil: it uses no capacity.
     var kind: Int32?
     var condition: Placement.Condition?
-    /// The version that runs there; see `Wish`.
+    /// The version that runs there; see `DesiredState`.
     var version: UInt64 = 0
     var assigned: Placement.Assigned?
 
     init(host: Int) { self.host = Int32(host) }
 
     /// It is assigned there, or it runs there without any assignment.
-    var isKept: Bool { assigned.map { $0.target != nil } ?? isRunning }
+    var isAssigned: Bool { assigned.map { $0.target != nil } ?? isRunning }
     var isRunning: Bool { condition == .up || condition == .unwell }
     /// It uses capacity. A unit that is being removed does so until the machine confirms the
     /// removal.
-    var isTaken: Bool { assigned != nil || isRunning }
+    var usesCapacity: Bool { assigned != nil || isRunning }
 }
 
 /// One unit's assignments, sorted by host. Most units have one, which is stored inline.
-struct Seats: Equatable, Sendable, RandomAccessCollection {
-    private var first = Seat(host: -1)
-    private var others: [Seat] = []
+struct HostAssignments: Equatable, Sendable, RandomAccessCollection {
+    private var first = HostAssignment(host: -1)
+    private var others: [HostAssignment] = []
 
     var startIndex: Int { 0 }
     var endIndex: Int { first.host < 0 ? 0 : others.count + 1 }
 
-    subscript(place: Int) -> Seat { place == 0 ? first : others[place - 1] }
+    subscript(place: Int) -> HostAssignment { place == 0 ? first : others[place - 1] }
 
-    subscript(on host: Int) -> Seat? {
+    subscript(on host: Int) -> HostAssignment? {
         if first.host == host { return first }
         guard !others.isEmpty else { return nil }
         let place = place(of: host)
@@ -50,18 +50,18 @@ struct Seats: Equatable, Sendable, RandomAccessCollection {
         return range.lowerBound
     }
 
-    mutating func put(_ seat: Seat) {
-        if first.host < 0 || first.host == seat.host {
-            first = seat
-        } else if seat.host < first.host {
+    mutating func put(_ assignment: HostAssignment) {
+        if first.host < 0 || first.host == assignment.host {
+            first = assignment
+        } else if assignment.host < first.host {
             others.insert(first, at: 0)
-            first = seat
+            first = assignment
         } else {
-            let place = place(of: Int(seat.host))
-            if place < others.count, others[place].host == seat.host {
-                others[place] = seat
+            let place = place(of: Int(assignment.host))
+            if place < others.count, others[place].host == assignment.host {
+                others[place] = assignment
             } else {
-                others.insert(seat, at: place)
+                others.insert(assignment, at: place)
             }
         }
     }
@@ -70,7 +70,7 @@ struct Seats: Equatable, Sendable, RandomAccessCollection {
         if first.host != host {
             others.removeAll { $0.host == host }
         } else if others.isEmpty {
-            first = Seat(host: -1)
+            first = HostAssignment(host: -1)
         } else {
             first = others.removeFirst()
         }
@@ -84,7 +84,7 @@ struct Job: Equatable, Sendable {
     var verdict: String?
     var revision: UInt64 = 0
     var version: UInt64 = 0
-    var seats = Seats()
+    var assignments = HostAssignments()
     /// Nil: nobody has ever said what it needs.
     var kind: Int32?
     var family: Int32?
@@ -96,14 +96,14 @@ struct Job: Equatable, Sendable {
     var isOwn = false
     var isDirty = false
     var isWaiting = false
-    /// There is a `Note` about it.
-    var isSpecial = false
+    /// There is a `UnitExtras` about it.
+    var hasExtras = false
     /// Its place is free.
     var isForgotten = false
 }
 
 /// State that few units have, kept outside `Job` to save memory.
-struct Note: Equatable, Sendable {
+struct UnitExtras: Equatable, Sendable {
     struct Failure: Equatable, Sendable {
         var host: Int
         var revision: UInt64
@@ -123,16 +123,16 @@ struct Note: Equatable, Sendable {
     var failures: [Failure] = []
     var claim: Claim?
     /// The machine that it must leave, for preemption or for rebalancing.
-    var yields: Int?
+    var mustLeave: Int?
     var isMovedForBalance = false
     /// The units that name it in `MachineOf=`.
     var followers: [Int] = []
 
-    var isEmpty: Bool { self == Note() }
+    var isEmpty: Bool { self == UnitExtras() }
 }
 
 /// An instance that is down by a decision of the scheduler.
-struct Absence: Equatable, Sendable {
+struct Disruption: Equatable, Sendable {
     var job: Int32
     var since: Instant
 }
@@ -141,16 +141,16 @@ struct Absence: Equatable, Sendable {
 struct Family: Equatable, Sendable {
     let template: UnitName
     /// What is wanted of the template.
-    var wish: Placement.Wish?
+    var desired: Placement.DesiredState?
     var members: [Int32] = []
     /// Where they are, by machine and by the value of the label that they spread over.
-    var hosts = Tally()
+    var hosts = HostCounts()
     var zoning: Int?
     var zones: [Int32] = []
-    /// The instances that are down by a decision of the scheduler; see `Absence`.
-    var away: [Absence] = []
+    /// The instances that are down by a decision of the scheduler; see `Disruption`.
+    var disruptions: [Disruption] = []
 
-    var count: Int { wish?.demand.count ?? 0 }
+    var count: Int { desired?.unitSpec.count ?? 0 }
 
     init(template: UnitName) { self.template = template }
 }

@@ -22,24 +22,24 @@ struct Need: Hashable, Sendable {
     var drain: Int
     var marks: [Int32]
 
-    init(_ demand: Demand, marks: [Int32]) {
-        machine = demand.machine
-        beside = demand.beside
-        metadata = demand.metadata
-        conflicts = demand.conflicts
-        replaces = demand.replaces
-        isGlobal = demand.isGlobal
-        cpu = demand.cpu
-        memory = demand.memory
-        ports = demand.ports
-        spread = demand.spread
-        packs = demand.packs
-        prefer = demand.prefer
-        avoid = demand.avoid
-        priority = demand.priority
-        isExclusive = demand.isExclusive
-        sticky = demand.sticky
-        drain = demand.drain
+    init(_ unitSpec: UnitSpec, marks: [Int32]) {
+        machine = unitSpec.machine
+        beside = unitSpec.machineOf
+        metadata = unitSpec.metadata
+        conflicts = unitSpec.conflicts
+        replaces = unitSpec.replaces
+        isGlobal = unitSpec.isGlobal
+        cpu = unitSpec.cpu
+        memory = unitSpec.memory
+        ports = unitSpec.ports
+        spread = unitSpec.spread
+        packs = unitSpec.packs
+        prefer = unitSpec.prefer
+        avoid = unitSpec.avoid
+        priority = unitSpec.priority
+        isExclusive = unitSpec.isExclusive
+        sticky = unitSpec.sticky
+        drain = unitSpec.drain
         self.marks = marks
     }
 }
@@ -90,7 +90,7 @@ struct Kind: Equatable, Sendable {
 /// Each kind once, while a unit is of it.
 struct Kinds: Equatable, Sendable {
     private struct Recent: Equatable {
-        let demand: Demand
+        let unitSpec: UnitSpec
         let marks: [Int32]
         let kind: Int32
     }
@@ -111,13 +111,13 @@ struct Kinds: Equatable, Sendable {
     }
 
     /// Nil: there is none like it yet.
-    mutating func number(_ demand: Demand, _ marks: [Int32]) -> Int32? {
+    mutating func number(_ unitSpec: UnitSpec, _ marks: [Int32]) -> Int32? {
         for place in recent.indices
-        where recent[place].marks == marks && recent[place].demand == demand {
+        where recent[place].marks == marks && recent[place].unitSpec == unitSpec {
             return recent[place].kind
         }
-        guard let known = numbers[Need(demand, marks: marks)] else { return nil }
-        remember(Recent(demand: demand, marks: marks, kind: known))
+        guard let known = numbers[Need(unitSpec, marks: marks)] else { return nil }
+        remember(Recent(unitSpec: unitSpec, marks: marks, kind: known))
         return known
     }
 

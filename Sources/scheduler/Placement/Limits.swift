@@ -46,7 +46,7 @@ package enum Limits {
     /// When those that wait for each other are looked at again, though nothing was heard.
     static let again = Instant.Span.seconds(1)
     /// How long one that was taken down is waited for where its template does not say.
-    static let absence = Instant.Span.seconds(300)
+    static let disruption = Instant.Span.seconds(300)
     /// How long others make room for a unit before it looks elsewhere.
     static let claim = Instant.Span.seconds(120)
     /// For the balance, one in so many units moves in each period, and only when the fullest machine would

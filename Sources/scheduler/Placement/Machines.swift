@@ -16,7 +16,7 @@ struct Machines: Equatable, Sendable {
     }
 
     var hosts: [Host] = []
-    var rooms: [Room] = []
+    var capacities: [Capacity] = []
     private(set) var hereCount = 0
     /// Those that take new units.
     private(set) var open = HostSet()
@@ -34,7 +34,7 @@ struct Machines: Equatable, Sendable {
     mutating func place(of name: String) -> Int {
         if let known = places[name] { return known }
         hosts.append(Host(name: name))
-        rooms.append(Room())
+        capacities.append(Capacity())
         places[name] = hosts.count - 1
         for place in zonings.indices { zonings[place].set(hosts.count - 1, []) }
         return hosts.count - 1
@@ -47,7 +47,7 @@ struct Machines: Equatable, Sendable {
         hereCount += (machine == nil ? 0 : 1) - (old == nil ? 0 : 1)
         changes += 1
         open.set(host, machine.map { $0.closed == nil } ?? false)
-        if let machine { rooms[host].measure(machine) }
+        if let machine { capacities[host].measure(machine) }
         if machine?.labels != old?.labels { label(host) }
         if machine?.calls != old?.calls {
             for word in old?.calls ?? [] { calls[word]?.removeAll { $0 == host } }

@@ -2,7 +2,7 @@
 /// do to run its units.
 ///
 /// - `Placement` assigns units to machines. It receives desired states, machines, assignments and
-///   reports in any order, and `plan` returns the changes. `Machines` holds a `Host` and a `Room`
+///   reports in any order, and `plan` returns the changes. `Machines` holds a `Host` and a `Capacity`
 ///   for each machine. A `Job` is one unit, units with equal constraints share a `Kind`, and an
 ///   `Obstacle` is the reason why a machine is not eligible.
 /// - `Controller` wraps `Placement` for the leader, and adds rolling updates, jobs and reboot
@@ -32,8 +32,8 @@ package import UnitFiles
 
 package struct Placement: Equatable, Sendable {
     /// The desired state of a unit.
-    package struct Wish: Equatable, Sendable {
-        package var demand: Demand
+    package struct DesiredState: Equatable, Sendable {
+        package var unitSpec: UnitSpec
         /// Nil: the unit is stored but not assigned to any machine.
         package var target: Target?
         /// A hash of the assignment's contents. A different value means a different assignment.
@@ -41,8 +41,8 @@ package struct Placement: Equatable, Sendable {
         /// A hash of what runs: the unit file and the restart count.
         package var version: UInt64
 
-        package init(demand: Demand, target: Target?, revision: UInt64, version: UInt64 = 0) {
-            self.demand = demand
+        package init(unitSpec: UnitSpec, target: Target?, revision: UInt64, version: UInt64 = 0) {
+            self.unitSpec = unitSpec
             self.target = target
             self.revision = revision
             self.version = version
@@ -92,13 +92,13 @@ package struct Placement: Equatable, Sendable {
     package static let fence = Limits.fence
 
     /// The state of a unit on one machine, as rolling updates and jobs see it.
-    package struct Standing: Equatable, Sendable {
+    package struct AssignmentStatus: Equatable, Sendable {
         package var machine: String
         /// False while the machine is lost.
-        package var isHere: Bool
+        package var isMachinePresent: Bool
         package var assigned: Assigned?
         package var condition: Condition?
-        /// The version that runs there; see `Wish`.
+        /// The version that runs there; see `DesiredState`.
         package var version: UInt64
     }
 
@@ -107,20 +107,20 @@ package struct Placement: Equatable, Sendable {
     var places: [String: Int32] = [:]
     /// Places in `jobs` that nobody has any more.
     var vacant: [Int32] = []
-    var notes: [Int: Note] = [:]
+    var extras: [Int: UnitExtras] = [:]
     var families: [Family] = []
     var familyPlaces: [String: Int32] = [:]
     var kinds = Kinds()
     var rules = Rules()
-    var ports: [UInt16: Tally] = [:]
+    var ports: [UInt16: HostCounts] = [:]
     /// Somebody wants them, and nobody here can read how.
     private var unclear: Set<String> = []
     /// Those that are to be everywhere, and machines that they were not looked at for.
     var globals: [Int] = []
     var arrivals: [Int] = []
-    var dirty = Ladder()
+    var dirty = PriorityQueue()
     /// Those that run somewhere by a text with other needs.
-    var turned = Ladder()
+    var turned = PriorityQueue()
     /// Those that others depend on, or that were looked at before their turn, and have had it in this plan.
     var settled: Set<Int> = []
     var alarms = Alarms()
@@ -137,7 +137,7 @@ package struct Placement: Equatable, Sendable {
     var calmed = Instant.zero
     var vanished: [Instant] = []
     var mayMove = Instant.zero
-    var chance: Chance
+    var generator: SeededGenerator
     /// Whether units move when others are much emptier, slowly, and though nothing is wrong with their machine.
     package var isBalancing = false
     var nextBalance = Instant.never
@@ -148,7 +148,7 @@ package struct Placement: Equatable, Sendable {
     /// When `plan` has more to do though nothing new is heard.
     package internal(set) var due = Instant.never
 
-    package init(seed: UInt64) { chance = Chance(seed: seed, name: "placement") }
+    package init(seed: UInt64) { generator = SeededGenerator(seed: seed, name: "placement") }
 
     // MARK: News
 
@@ -169,7 +169,7 @@ package struct Placement: Equatable, Sendable {
         }
         review = min(review, now + Limits.review)
         let counted = machines.hosts[host].jobs.filter {
-            jobs[Int($0)].seats[on: host]?.kind != nil
+            jobs[Int($0)].assignments[on: host]?.kind != nil
         }
         for job in counted { countZone(Int(job), host, -1) }
         machines.set(host, machine, at: now)
@@ -182,28 +182,28 @@ package struct Placement: Equatable, Sendable {
 
     /// Nil: it is to be stopped and forgotten. A template's wish is for its instances 1 to `count`, but for
     /// those that somebody wants by their own name.
-    package mutating func set(unit name: UnitName, _ wish: Wish?) {
+    package mutating func set(unit name: UnitName, _ desired: DesiredState?) {
         if unclear.remove(name.description) != nil { touchAll(of: name) }
         guard name.description.utf8.contains(UInt8(ascii: "@")), name.isTemplate else {
-            if let wish {
+            if let desired {
                 let job = place(of: name)
                 jobs[job].isOwn = true
-                return want(job, wish)
+                return want(job, desired)
             }
             guard let job = places[name.description].map({ Int($0) }) else { return }
             jobs[job].isOwn = false
-            if let wish = inherited(name) { want(job, wish) } else { drop(job) }
+            if let desired = inherited(name) { want(job, desired) } else { drop(job) }
             return
         }
         let family = place(ofFamily: name)
         let old = families[family].count
-        families[family].wish = wish
+        families[family].desired = desired
         for number in 1..<(max(old, families[family].count) + 1) {
             let instance = name.instance(number)
             let job = places[instance.description].map { Int($0) }
             if let job, jobs[job].isOwn { continue }
-            if let wish, number <= families[family].count {
-                want(job ?? place(of: instance, in: family), wish)
+            if let desired, number <= families[family].count {
+                want(job ?? place(of: instance, in: family), desired)
             } else if let job {
                 drop(job)
             }
@@ -227,38 +227,38 @@ package struct Placement: Equatable, Sendable {
     }
 
     /// What an instance gets from its template.
-    private mutating func inherited(_ name: UnitName) -> Wish? {
+    private mutating func inherited(_ name: UnitName) -> DesiredState? {
         guard !families.isEmpty, let template = name.template,
             let place = familyPlaces[template.description],
             let number = name.instance.flatMap({ Int($0) }), number > 0,
             number <= families[Int(place)].count, template.instance(number) == name
         else { return nil }
-        return families[Int(place)].wish
+        return families[Int(place)].desired
     }
 
     private mutating func drop(_ job: Int) {
         guard jobs[job].isWanted else { return }
         jobs[job].isWanted = false
         jobs[job].target = nil
-        if jobs[job].isSpecial { waive(job) }
+        if jobs[job].hasExtras { waive(job) }
         globals.removeAll { $0 == job }
         touch(job)
     }
 
-    private mutating func want(_ job: Int, _ wish: Wish) {
-        let kind = kind(wish.demand, jobs[job].name)
+    private mutating func want(_ job: Int, _ desired: DesiredState) {
+        let kind = kind(desired.unitSpec, jobs[job].name)
         let isSame =
-            jobs[job].kind == kind && jobs[job].isWanted && jobs[job].target == wish.target
-            && jobs[job].revision == wish.revision && jobs[job].version == wish.version
+            jobs[job].kind == kind && jobs[job].isWanted && jobs[job].target == desired.target
+            && jobs[job].revision == desired.revision && jobs[job].version == desired.version
         guard !isSame else { return }
         globals.removeAll { $0 == job }
-        if wish.demand.isGlobal { globals.append(job) }
+        if desired.unitSpec.isGlobal { globals.append(job) }
         jobs[job].isWanted = true
-        jobs[job].target = wish.target
-        jobs[job].revision = wish.revision
-        let isOther = jobs[job].version != wish.version
-        jobs[job].version = wish.version
-        if isOther, !jobs[job].seats.isEmpty { turnTag(of: job) }
+        jobs[job].target = desired.target
+        jobs[job].revision = desired.revision
+        let isOther = jobs[job].version != desired.version
+        jobs[job].version = desired.version
+        if isOther, !jobs[job].assignments.isEmpty { recordDisruption(of: job) }
         if jobs[job].kind != kind { turn(job, into: kind) }
         touch(job)
     }
@@ -269,11 +269,12 @@ package struct Placement: Equatable, Sendable {
     }
 
     /// What one needs that runs there already, by a text that is not the one that is wanted.
-    package mutating func set(_ unit: UnitName, on machine: String, runsBy demand: Demand) {
+    package mutating func set(_ unit: UnitName, on machine: String, runsBy unitSpec: UnitSpec) {
         guard let job = places[unit.description].map({ Int($0) }),
-            let host = machines.known(machine), let seat = jobs[job].seats[on: host], seat.isTaken
+            let host = machines.known(machine), let assignment = jobs[job].assignments[on: host],
+            assignment.usesCapacity
         else { return }
-        weigh(job, seat, as: kind(demand, unit))
+        weigh(job, assignment, as: kind(unitSpec, unit))
         turn(job)
     }
 
@@ -297,20 +298,20 @@ package struct Placement: Equatable, Sendable {
     }
 
     private mutating func change(
-        _ unit: UnitName, _ machine: String, _ body: (inout Seat) -> Void
+        _ unit: UnitName, _ machine: String, _ body: (inout HostAssignment) -> Void
     ) {
-        var news = Seat(host: 0)
+        var news = HostAssignment(host: 0)
         body(&news)
         let isNothing = news.assigned == nil && news.condition == nil
         guard !isNothing || places[unit.description] != nil else { return }
         let job = place(of: unit)
         let host = machines.place(of: machine)
-        let old = jobs[job].seats[on: host] ?? Seat(host: host)
-        var seat = old
-        body(&seat)
-        guard seat != old else { return }
-        put(seat, of: job)
-        if seat.condition == .hopeless, let revision = seat.assigned?.revision {
+        let old = jobs[job].assignments[on: host] ?? HostAssignment(host: host)
+        var assignment = old
+        body(&assignment)
+        guard assignment != old else { return }
+        put(assignment, of: job)
+        if assignment.condition == .hopeless, let revision = assignment.assigned?.revision {
             fail(job, host, revision)
         }
         touch(job)
@@ -318,13 +319,14 @@ package struct Placement: Equatable, Sendable {
     }
 
     /// Where a unit is or was, in no order that matters.
-    package func standings(of unit: UnitName) -> [Standing] {
+    package func statuses(of unit: UnitName) -> [AssignmentStatus] {
         guard let job = places[unit.description] else { return [] }
-        return jobs[Int(job)].seats.map { seat in
-            let host = machines.hosts[Int(seat.host)]
-            return Standing(
-                machine: host.name, isHere: host.machine != nil, assigned: seat.assigned,
-                condition: seat.condition, version: seat.version)
+        return jobs[Int(job)].assignments.map { assignment in
+            let host = machines.hosts[Int(assignment.host)]
+            return AssignmentStatus(
+                machine: host.name, isMachinePresent: host.machine != nil,
+                assigned: assignment.assigned,
+                condition: assignment.condition, version: assignment.version)
         }
     }
 
@@ -332,7 +334,7 @@ package struct Placement: Equatable, Sendable {
     package func units(toMoveFrom machine: String) -> [UnitName] {
         guard let host = machines.known(machine) else { return [] }
         return machines.hosts[host].jobs.map { jobs[Int($0)] }.filter { job in
-            job.seats[on: host]?.isKept == true
+            job.assignments[on: host]?.isAssigned == true
                 && job.kind.map { kinds[$0].need.isGlobal } != true
         }.map(\.name).sorted()
     }

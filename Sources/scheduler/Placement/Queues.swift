@@ -23,21 +23,21 @@ struct Queue: Equatable, Sendable {
 }
 
 /// Units to reconsider: the highest priority first, and in arrival order within a priority.
-struct Ladder: Equatable, Sendable {
-    private var rungs: [Queue] = []
+struct PriorityQueue: Equatable, Sendable {
+    private var queues: [Queue] = []
     private var top = -1
 
-    var isEmpty: Bool { rungs.allSatisfy(\.isEmpty) }
+    var isEmpty: Bool { queues.allSatisfy(\.isEmpty) }
 
     mutating func push(_ job: Int, priority: Int) {
-        while rungs.count <= priority { rungs.append(Queue()) }
-        rungs[priority].push(job)
+        while queues.count <= priority { queues.append(Queue()) }
+        queues[priority].push(job)
         top = max(top, priority)
     }
 
     mutating func pop() -> Int? {
         while top >= 0 {
-            if let job = rungs[top].pop() { return job }
+            if let job = queues[top].pop() { return job }
             top -= 1
         }
         return nil

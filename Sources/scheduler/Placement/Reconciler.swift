@@ -18,7 +18,7 @@ internal import UnitFiles
 package struct Reconciler: Equatable, Sendable {
     package typealias Target = Placement.Target
 
-    package struct Order: Equatable, Sendable {
+    package struct DesiredUnit: Equatable, Sendable {
         package var text: String
         /// Nil: the unit is to be removed.
         package var target: Target?
@@ -37,17 +37,17 @@ package struct Reconciler: Equatable, Sendable {
 
         /// Whether this state, with the target `held`, requires a stop. A new unit file alone does
         /// not.
-        fileprivate func stops(after old: Order) -> Bool {
+        fileprivate func stops(after old: DesiredUnit) -> Bool {
             old.target != .held || old.isStarted || old.restarts != restarts
         }
 
-        fileprivate func isSame(as other: Order) -> Bool {
+        fileprivate func isSame(as other: DesiredUnit) -> Bool {
             text == other.text && target == other.target && restarts == other.restarts
         }
     }
 
     /// A unit's `ActiveState` and `SubState` in systemd.
-    package struct Fact: Equatable, Sendable {
+    package struct SystemdState: Equatable, Sendable {
         package var active: String
         package var sub: String
 
@@ -56,7 +56,7 @@ package struct Reconciler: Equatable, Sendable {
             self.sub = sub
         }
 
-        package static let none = Fact(active: "inactive", sub: "dead")
+        package static let none = SystemdState(active: "inactive", sub: "dead")
         var isRunning: Bool { active != "inactive" && active != "failed" }
         package var isUp: Bool { active == "active" || active == "reloading" }
     }
@@ -74,7 +74,7 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     package struct Report: Equatable, Sendable {
-        package var fact: Fact
+        package var state: SystemdState
         package var health: Health
         package var hash: UInt64
         package var trouble: String
@@ -85,7 +85,7 @@ package struct Reconciler: Equatable, Sendable {
         package var restarts: UInt64
     }
 
-    package enum Deed: Equatable, Sendable {
+    package enum Action: Equatable, Sendable {
         case install(String, text: String)
         case remove(String)
         /// Run daemon-reload; completed by `reloaded`.
@@ -98,13 +98,13 @@ package struct Reconciler: Equatable, Sendable {
         case claim(String)
         case unclaim(String)
         /// Save the assignment on disk (nil deletes it), and clear the unit's `taken` marker.
-        case note(String, Order?)
+        case save(String, DesiredUnit?)
         /// Record that systemd has accepted the start job. The marker is passed to `remember` until
         /// the next reboot.
         case taken(String)
         case report(String, Report?)
         /// Confirm to the store that the unit has been removed.
-        case finish(String)
+        case confirmRemoval(String)
     }
 
     private enum Claim: Equatable {
@@ -115,7 +115,7 @@ package struct Reconciler: Equatable, Sendable {
         case held
     }
 
-    private enum Taking: Equatable {
+    private enum StartRequest: Equatable {
         case known
         /// The start was requested. `isNoted`: that was saved before the request, not only after
         /// the reply.
@@ -129,11 +129,11 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     private struct Entry: Equatable {
-        var order: Order?
-        var terms = Terms()
+        var desired: DesiredUnit?
+        var runtimeOptions = RuntimeOptions()
         /// The hash of the unit file on this machine.
         var installed: UInt64?
-        var fact = Fact.none
+        var state = SystemdState.none
         var health = Health.unchecked
         /// When one that was not found well yet counts as unwell.
         var proof = Instant.never
@@ -154,7 +154,7 @@ package struct Reconciler: Equatable, Sendable {
         /// It was told to end and to begin anew: between the two it is not over.
         var isReturning = false
         /// Whether systemd has taken the order to start it.
-        var taking = Taking.known
+        var startRequest = StartRequest.known
         /// An earlier release started it as a transient unit. When systemd unloads such a unit, it finds
         /// the unit file only after a reload.
         var wasTransient = false
@@ -172,7 +172,7 @@ package struct Reconciler: Equatable, Sendable {
             if steady != .never, now.since(steady) >= Limits.steady { attempts = 0 }
             steady = .never
             attempts += 1
-            let pause = terms.retry.pause.nanoseconds << UInt64(min(attempts - 1, 10))
+            let pause = runtimeOptions.retry.pause.nanoseconds << UInt64(min(attempts - 1, 10))
             due = now + Instant.Span(nanoseconds: pause)
         }
 
@@ -186,34 +186,36 @@ package struct Reconciler: Equatable, Sendable {
 
         /// Who asks and is gone is not always heard: what did not begin is to begin.
         mutating func resume() {
-            switch taking {
+            switch startRequest {
             case .known, .answered, .doubtful: return
             case .asked(isNoted: false):
-                order?.isStarted = false
-                taking = .known
+                desired?.isStarted = false
+                startRequest = .known
             case .asked, .forgotten:
-                order?.isStarted = fact.active != "inactive"
-                taking = order?.isStarted == true ? .answered(isNoted: true) : .doubtful
+                desired?.isStarted = state.active != "inactive"
+                startRequest = desired?.isStarted == true ? .answered(isNoted: true) : .doubtful
             }
         }
 
         /// Not by a text from before.
         var runsAsOrdered: Bool {
-            fact.isUp && order?.isStarted == true && taking == .known && !isTurning && !isReturning
+            state.isUp && desired?.isStarted == true && startRequest == .known && !isTurning
+                && !isReturning
         }
 
         var isHopeless: Bool {
-            attempts > terms.retry.attempts && (!fact.isUp || health.isUnwell)
+            attempts > runtimeOptions.retry.attempts && (!state.isUp || health.isUnwell)
         }
 
         var isToBeStarted: Bool {
-            order?.target == .running && !isBusy && !isTurning && attempts <= terms.retry.attempts
-                && (order?.isStarted == false || fact.active == "failed" || health.isUnwell)
+            desired?.target == .running && !isBusy && !isTurning
+                && attempts <= runtimeOptions.retry.attempts
+                && (desired?.isStarted == false || state.active == "failed" || health.isUnwell)
         }
     }
 
     /// Before a machine that cannot ask the store starts what it had before it was started itself.
-    package static let lonely = Instant.Span.seconds(15)
+    package static let storeTimeout = Instant.Span.seconds(15)
 
     private var names: [String] = []
     private var entries: [String: Entry] = [:]
@@ -231,54 +233,61 @@ package struct Reconciler: Equatable, Sendable {
 
     /// What this machine had noted, and what lies in systemd's folder of it.
     package mutating func remember(
-        _ name: String, _ order: Order, installed: String?, wasTransient: Bool = false,
+        _ name: String, _ desired: DesiredUnit, installed: String?, wasTransient: Bool = false,
         wasTaken: Bool
     ) {
         change(name) {
-            $0.order = order
-            $0.taking = order.isStarted && order.target != .held && !wasTaken ? .forgotten : .known
-            $0.terms = Terms(order.text, of: name)
-            $0.claim = $0.terms.isExclusive ? .stale : .none
-            $0.installed = installed.map { $0.utf8.elementsEqual(order.text.utf8) ? order.hash : 0 }
+            $0.desired = desired
+            $0.startRequest =
+                desired.isStarted && desired.target != .held && !wasTaken ? .forgotten : .known
+            $0.runtimeOptions = RuntimeOptions(desired.text, of: name)
+            $0.claim = $0.runtimeOptions.isExclusive ? .stale : .none
+            $0.installed = installed.map {
+                $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
+            }
             $0.wasTransient = wasTransient
-            $0.mayHaveStartJob = order.isStarted
+            $0.mayHaveStartJob = desired.isStarted
         }
         // Whether systemd has read it, nobody knows any more.
-        if installed != nil, !order.isStarted || order.target == .held { mustReload = true }
+        if installed != nil, !desired.isStarted || desired.target == .held { mustReload = true }
     }
 
     /// Unit files were changed outside of `plan`; systemd reloads before anything else happens.
     package mutating func requireReload() { mustReload = true }
 
     /// The units last seen neither inactive nor failed.
-    package var running: [String] { names.filter { entries[$0]!.fact.isRunning } }
+    package var running: [String] { names.filter { entries[$0]!.state.isRunning } }
 
     /// What a unit asks of this machine.
-    package func terms(of name: String) -> Terms? { entries[name]?.terms }
+    package func runtimeOptions(of name: String) -> RuntimeOptions? {
+        entries[name]?.runtimeOptions
+    }
 
-    package mutating func order(_ name: String, _ order: Order) {
+    package mutating func setDesired(_ name: String, _ desired: DesiredUnit) {
         change(name) { entry in
             entry.isStray = false
-            if let old = entry.order, old.isSame(as: order) { return }
-            var order = order
+            if let old = entry.desired, old.isSame(as: desired) { return }
+            var desired = desired
             // It begins anew with another text, when that is asked for, and after it was stopped.
-            order.isStarted =
-                entry.order.map {
-                    $0.isStarted && $0.text == order.text && $0.restarts == order.restarts
+            desired.isStarted =
+                entry.desired.map {
+                    $0.isStarted && $0.text == desired.text && $0.restarts == desired.restarts
                         && $0.target == .running
                 } ?? false
-            if order.target == .held {
-                order.isStarted = entry.order.map { order.stops(after: $0) } ?? false
-                entry.isStopUnsaved = order.isStarted
-                entry.taking = .known
+            if desired.target == .held {
+                desired.isStarted = entry.desired.map { desired.stops(after: $0) } ?? false
+                entry.isStopUnsaved = desired.isStarted
+                entry.startRequest = .known
             }
-            if entry.order?.restarts != order.restarts { entry.isStartedBySystemd = false }
+            if entry.desired?.restarts != desired.restarts { entry.isStartedBySystemd = false }
             entry.attempts = 0
             entry.due = .zero
             entry.trouble = ""
-            if entry.order?.text != order.text { entry.terms = Terms(order.text, of: name) }
-            entry.order = order
-            if entry.taking == .doubtful { entry.taking = .known }
+            if entry.desired?.text != desired.text {
+                entry.runtimeOptions = RuntimeOptions(desired.text, of: name)
+            }
+            entry.desired = desired
+            if entry.startRequest == .doubtful { entry.startRequest = .known }
         }
     }
 
@@ -293,46 +302,50 @@ package struct Reconciler: Equatable, Sendable {
         if entries[name] != nil { change(name) { $0.isStray = true } }
     }
 
-    package mutating func heard(_ name: String, _ fact: Fact, at now: Instant) {
-        guard let old = entries[name], old.fact != fact else { return }
-        update(name, to: fact, at: now)
-        guard fact.isRunning, !old.fact.isRunning, let order = old.order else { return }
+    package mutating func heard(_ name: String, _ state: SystemdState, at now: Instant) {
+        guard let old = entries[name], old.state != state else { return }
+        update(name, to: state, at: now)
+        guard state.isRunning, !old.state.isRunning, let desired = old.desired else { return }
         entries[name]!.isStartedBySystemd =
-            order.target == .held && !order.isStarted && old.installed == order.hash
+            desired.target == .held && !desired.isStarted && old.installed == desired.hash
             && !mustReload && !isReloading
     }
 
-    private mutating func update(_ name: String, to fact: Fact, at now: Instant) {
-        guard let old = entries[name], old.fact != fact else { return }
-        if old.wasTransient, old.fact.isRunning, !fact.isRunning { mustReload = true }
+    private mutating func update(_ name: String, to state: SystemdState, at now: Instant) {
+        guard let old = entries[name], old.state != state else { return }
+        if old.wasTransient, old.state.isRunning, !state.isRunning { mustReload = true }
         change(name) { entry in
-            if !fact.isRunning || fact.active == "deactivating" { entry.isStartedBySystemd = false }
-            if fact.isRunning { entry.mayHaveStartJob = false }
-            let wasUp = entry.fact.isUp
-            entry.fact = fact
-            if entry.taking == .doubtful, fact.isRunning {
-                entry.order?.isStarted = true
-                entry.taking = .answered(isNoted: true)
+            if !state.isRunning || state.active == "deactivating" {
+                entry.isStartedBySystemd = false
             }
-            let beginsAgain = entry.isReturning && fact.active == "inactive"
-            if !beginsAgain, fact.active != "deactivating" { entry.isReturning = false }
+            if state.isRunning { entry.mayHaveStartJob = false }
+            let wasUp = entry.state.isUp
+            entry.state = state
+            if entry.startRequest == .doubtful, state.isRunning {
+                entry.desired?.isStarted = true
+                entry.startRequest = .answered(isNoted: true)
+            }
+            let beginsAgain = entry.isReturning && state.active == "inactive"
+            if !beginsAgain, state.active != "deactivating" { entry.isReturning = false }
             entry.isTurning = beginsAgain
             entry.moving =
-                beginsAgain || (fact.isRunning && !fact.isUp) ? now + Limits.moving : .zero
-            if fact.isUp != wasUp {
-                let isChecked = fact.isUp && entry.terms.health != nil
+                beginsAgain || (state.isRunning && !state.isUp) ? now + Limits.moving : .zero
+            if state.isUp != wasUp {
+                let isChecked = state.isUp && entry.runtimeOptions.health != nil
                 entry.health = .unchecked
-                entry.steady = fact.isUp ? now : entry.steady
+                entry.steady = state.isUp ? now : entry.steady
                 if isChecked { entry.found(.unproven, at: now) }
                 entry.proof = isChecked ? entry.proof : .never
             }
-            if fact.active == "failed", entry.order?.target == .running { entry.failed(at: now) }
+            if state.active == "failed", entry.desired?.target == .running { entry.failed(at: now) }
         }
     }
 
     /// Somebody has looked at a unit that is up.
     package mutating func looked(_ name: String, _ health: Health, at now: Instant) {
-        guard let old = entries[name], old.fact.isUp, old.terms.health != nil else { return }
+        guard let old = entries[name], old.state.isUp, old.runtimeOptions.health != nil else {
+            return
+        }
         change(name) { $0.found(health, at: now) }
     }
 
@@ -356,11 +369,11 @@ package struct Reconciler: Equatable, Sendable {
 
     /// Its fence has ended it: that was neither its own end nor a failure.
     package mutating func fenced(_ name: String) {
-        guard entries[name]?.terms.isExclusive == true else { return }
+        guard entries[name]?.runtimeOptions.isExclusive == true else { return }
         change(name) {
             $0.claim = .stale
-            $0.order?.isStarted = false
-            $0.isFenced = $0.order != nil
+            $0.desired?.isStarted = false
+            $0.isFenced = $0.desired != nil
             $0.attempts = 0
             $0.due = .zero
         }
@@ -368,7 +381,7 @@ package struct Reconciler: Equatable, Sendable {
 
     /// systemd has told of all units; those that it did not name are not running. What it was asked before,
     /// over a line that was lost, it will not answer.
-    package mutating func listed(_ facts: [String: Fact], at now: Instant) {
+    package mutating func listed(_ states: [String: SystemdState], at now: Instant) {
         isListed = true
         mustReload = mustReload || isReloading
         isReloading = false
@@ -377,7 +390,7 @@ package struct Reconciler: Equatable, Sendable {
             entries[name]!.isTurning = false
         }
         for name in names {
-            update(name, to: facts[name] ?? .none, at: now)
+            update(name, to: states[name] ?? .none, at: now)
             entries[name]!.resume()
         }
         dirty.formUnion(names)
@@ -395,16 +408,16 @@ package struct Reconciler: Equatable, Sendable {
             entry.isBusy = false
             entry.trouble = trouble ?? ""
             guard trouble != nil else {
-                if case .asked(let isNoted) = entry.taking {
-                    entry.taking = .answered(isNoted: isNoted)
+                if case .asked(let isNoted) = entry.startRequest {
+                    entry.startRequest = .answered(isNoted: isNoted)
                 }
                 return
             }
-            entry.taking = .known
+            entry.startRequest = .known
             entry.isTurning = false
-            guard entry.order?.target == .running else { return }
+            guard entry.desired?.target == .running else { return }
             entry.installed = nil
-            entry.order?.isStarted = false
+            entry.desired?.isStarted = false
             if entry.wasTransient {
                 // systemd may have unloaded it just now: install, reload and try again.
                 entry.wasTransient = false
@@ -444,12 +457,12 @@ package struct Reconciler: Equatable, Sendable {
         }
     }
 
-    package mutating func plan(at now: Instant) -> [Deed] {
+    package mutating func plan(at now: Instant) -> [Action] {
         planned = now
         guard isListed, !isReloading else { return [] }
         // One that was not answered comes first: nothing is started that systemd has not read.
         if mustReload { return reload() }
-        var deeds: [Deed] = []
+        var actions: [Action] = []
         for name in names where entries[name]!.isTurning && entries[name]!.moving <= now {
             change(name) { $0.isTurning = false }
         }
@@ -463,93 +476,95 @@ package struct Reconciler: Equatable, Sendable {
             } else if !batch.contains(name), !entries[name]!.isToBeStarted {
                 continue
             }
-            settle(name, at: now, &deeds)
+            settle(name, at: now, &actions)
         }
-        return mustReload ? deeds + reload() : deeds
+        return mustReload ? actions + reload() : actions
     }
 
-    private mutating func reload() -> [Deed] {
+    private mutating func reload() -> [Action] {
         mustReload = false
         isReloading = true
         return [.reload]
     }
 
-    private mutating func settle(_ name: String, at now: Instant, _ deeds: inout [Deed]) {
+    private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
         // What is about to begin cannot be ended yet, and must not be forgotten.
         guard var entry = entries[name], !entry.isBusy else { return }
-        if case .answered(let isNoted) = entry.taking {
-            take(name, &entry, isNoted, &deeds)
+        if case .answered(let isNoted) = entry.startRequest {
+            take(name, &entry, isNoted, &actions)
             entries[name] = entry
         }
         if entry.isFenced {
             entry.isFenced = false
-            deeds.append(.note(name, entry.order))
+            actions.append(.save(name, entry.desired))
             entries[name] = entry
         }
-        guard entry.fact.isRunning || !entry.isTurning else { return }
-        if entry.isStray, !entry.fact.isRunning { entry.order?.target = nil }
-        guard let order = entry.order else { return forget(name) }
-        switch order.target {
+        guard entry.state.isRunning || !entry.isTurning else { return }
+        if entry.isStray, !entry.state.isRunning { entry.desired?.target = nil }
+        guard let desired = entry.desired else { return forget(name) }
+        switch desired.target {
         case nil:
-            if entry.fact.isRunning {
-                stop(name, &entry, &deeds)
+            if entry.state.isRunning {
+                stop(name, &entry, &actions)
             } else {
-                return end(name, entry, &deeds)
+                return end(name, entry, &actions)
             }
         case .held:
-            hold(name, &entry, &deeds)
+            hold(name, &entry, &actions)
         case .running:
-            run(name, &entry, at: now, &deeds)
+            run(name, &entry, at: now, &actions)
         }
-        report(name, &entry, &deeds)
+        report(name, &entry, &actions)
         entries[name] = entry
     }
 
     /// Stops a unit once for each order to do so. Afterwards systemd may start it, unless it is exclusive.
-    private mutating func hold(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
-        install(name, &entry, &deeds)
-        let mustStop = entry.order?.isStarted == true
+    private mutating func hold(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        install(name, &entry, &actions)
+        let mustStop = entry.desired?.isStarted == true
         // Saved first: the next scheduler must neither forget the stop nor take it for the unit's own end.
-        if entry.isStopUnsaved { deeds.append(.note(name, entry.order)) }
+        if entry.isStopUnsaved { actions.append(.save(name, entry.desired)) }
         entry.isStopUnsaved = false
-        if entry.fact.isRunning {
-            if mustStop || entry.terms.isExclusive { stop(name, &entry, &deeds) }
+        if entry.state.isRunning {
+            if mustStop || entry.runtimeOptions.isExclusive { stop(name, &entry, &actions) }
         } else if mustStop, entry.mayHaveStartJob {
             // This cancels the job; the unit's state does not change.
             entry.mayHaveStartJob = false
             entry.isBusy = true
-            deeds.append(.stop(name))
+            actions.append(.stop(name))
         } else {
-            entry.order?.isStarted = false
-            if mustStop { deeds.append(.note(name, entry.order)) }
-            unclaim(name, &entry, &deeds)
+            entry.desired?.isStarted = false
+            if mustStop { actions.append(.save(name, entry.desired)) }
+            unclaim(name, &entry, &actions)
         }
     }
 
     private func take(
-        _ name: String, _ entry: inout Entry, _ isNoted: Bool, _ deeds: inout [Deed]
+        _ name: String, _ entry: inout Entry, _ isNoted: Bool, _ actions: inout [Action]
     ) {
-        entry.taking = .known
-        guard entry.order?.isStarted == true else { return }
-        if !isNoted { deeds.append(.note(name, entry.order)) }
-        deeds.append(.taken(name))
+        entry.startRequest = .known
+        guard entry.desired?.isStarted == true else { return }
+        if !isNoted { actions.append(.save(name, entry.desired)) }
+        actions.append(.taken(name))
     }
 
     private mutating func run(
-        _ name: String, _ entry: inout Entry, at now: Instant, _ deeds: inout [Deed]
+        _ name: String, _ entry: inout Entry, at now: Instant, _ actions: inout [Action]
     ) {
-        guard entry.due <= now, !install(name, &entry, &deeds) else { return }
-        guard mayRun(name, &entry, &deeds), entry.isToBeStarted, hasRoom(for: name) else { return }
-        if entry.isStartedBySystemd, entry.order?.isStarted == false {
-            entry.isStartedBySystemd = false
-            entry.order?.isStarted = true
-            return take(name, &entry, false, &deeds)
+        guard entry.due <= now, !install(name, &entry, &actions) else { return }
+        guard mayRun(name, &entry, &actions), entry.isToBeStarted, hasJobSlot(for: name) else {
+            return
         }
-        if entry.order?.isStarted == false {
-            entry.order?.isStarted = true
+        if entry.isStartedBySystemd, entry.desired?.isStarted == false {
+            entry.isStartedBySystemd = false
+            entry.desired?.isStarted = true
+            return take(name, &entry, false, &actions)
+        }
+        if entry.desired?.isStarted == false {
+            entry.desired?.isStarted = true
             // One that runs already would else be taken for begun anew, should we end now.
-            entry.taking = .asked(isNoted: !entry.fact.isRunning)
-            if !entry.fact.isRunning { deeds.append(.note(name, entry.order)) }
+            entry.startRequest = .asked(isNoted: !entry.state.isRunning)
+            if !entry.state.isRunning { actions.append(.save(name, entry.desired)) }
         }
         // It is looked at anew.
         if entry.health != .unchecked {
@@ -557,99 +572,100 @@ package struct Reconciler: Equatable, Sendable {
             entry.proof = now + Limits.proof
         }
         entry.mayHaveStartJob = true
-        entry.isReturning = entry.fact.isRunning
-        act(entry.isReturning ? .restart(name) : .start(name), &entry, &deeds)
+        entry.isReturning = entry.state.isRunning
+        act(entry.isReturning ? .restart(name) : .start(name), &entry, &actions)
     }
 
     /// systemd is not given more at once than it can do; who is turned away is looked at again.
-    private mutating func hasRoom(for name: String) -> Bool {
+    private mutating func hasJobSlot(for name: String) -> Bool {
         if jobs >= Limits.jobs { dirty.insert(name) }
         return jobs < Limits.jobs
     }
 
     /// Whether no other machine runs it. That is asked for what runs already, too, as after a new start of ours.
-    private func mayRun(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) -> Bool {
-        guard entry.terms.isExclusive else {
+    private func mayRun(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) -> Bool {
+        guard entry.runtimeOptions.isExclusive else {
             // What runs may still be what never runs twice.
-            if !entry.fact.isRunning || entry.runsAsOrdered { unclaim(name, &entry, &deeds) }
+            if !entry.state.isRunning || entry.runsAsOrdered { unclaim(name, &entry, &actions) }
             return true
         }
-        if !entry.fact.isRunning, !entry.isTurning, !entry.isToBeStarted {
-            unclaim(name, &entry, &deeds)
+        if !entry.state.isRunning, !entry.isTurning, !entry.isToBeStarted {
+            unclaim(name, &entry, &actions)
         } else if entry.claim == .none || entry.claim == .stale {
             entry.claim = .asked
-            deeds.append(.claim(name))
+            actions.append(.claim(name))
         }
         return entry.claim == .held
     }
 
-    private func unclaim(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
+    private func unclaim(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
         guard entry.claim != .none else { return }
         entry.claim = .none
-        deeds.append(.unclaim(name))
+        actions.append(.unclaim(name))
     }
 
     /// Whether there was something to write; then it is started when systemd has read it.
     @discardableResult
     private mutating func install(
-        _ name: String, _ entry: inout Entry, _ deeds: inout [Deed]
+        _ name: String, _ entry: inout Entry, _ actions: inout [Action]
     ) -> Bool {
-        guard let order = entry.order, entry.installed != order.hash else { return false }
-        entry.installed = order.hash
-        if order.target != .held { entry.order?.isStarted = false }
+        guard let desired = entry.desired, entry.installed != desired.hash else { return false }
+        entry.installed = desired.hash
+        if desired.target != .held { entry.desired?.isStarted = false }
         entry.isStartedBySystemd = false
-        entry.taking = .known
-        deeds.append(.note(name, entry.order))
-        deeds.append(.install(name, text: order.text))
+        entry.startRequest = .known
+        actions.append(.save(name, entry.desired))
+        actions.append(.install(name, text: desired.text))
         mustReload = true
         return true
     }
 
-    private mutating func stop(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
-        guard entry.fact.active != "deactivating", !entry.isTurning, hasRoom(for: name) else {
+    private mutating func stop(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        guard entry.state.active != "deactivating", !entry.isTurning, hasJobSlot(for: name) else {
             return
         }
-        act(.stop(name), &entry, &deeds)
+        act(.stop(name), &entry, &actions)
     }
 
-    private mutating func act(_ deed: Deed, _ entry: inout Entry, _ deeds: inout [Deed]) {
+    private mutating func act(_ action: Action, _ entry: inout Entry, _ actions: inout [Action]) {
         entry.isBusy = true
         entry.isTurning = true
         entry.moving = planned + Limits.moving
         jobs += 1
-        deeds.append(deed)
+        actions.append(action)
     }
 
-    private mutating func end(_ name: String, _ entry: Entry, _ deeds: inout [Deed]) {
-        if entry.claim != .none { deeds.append(.unclaim(name)) }
+    private mutating func end(_ name: String, _ entry: Entry, _ actions: inout [Action]) {
+        if entry.claim != .none { actions.append(.unclaim(name)) }
         if entry.installed != nil {
-            deeds.append(.remove(name))
+            actions.append(.remove(name))
             mustReload = true
         }
-        deeds.append(.note(name, nil))
-        deeds.append(.report(name, nil))
-        if !entry.isStray { deeds.append(.finish(name)) }
+        actions.append(.save(name, nil))
+        actions.append(.report(name, nil))
+        if !entry.isStray { actions.append(.confirmRemoval(name)) }
         forget(name)
     }
 
-    private func report(_ name: String, _ entry: inout Entry, _ deeds: inout [Deed]) {
+    private func report(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
         // There is nothing to tell of what is about to begin for the first time.
-        if entry.told == nil, entry.order?.target == .running, !entry.fact.isRunning,
-            entry.trouble.isEmpty, entry.isTurning || entry.order?.isStarted == false
+        if entry.told == nil, entry.desired?.target == .running, !entry.state.isRunning,
+            entry.trouble.isEmpty, entry.isTurning || entry.desired?.isStarted == false
         {
             return
         }
         let isNew =
-            entry.order?.target != .running || (entry.order?.isStarted == true && !entry.isTurning)
+            entry.desired?.target != .running
+            || (entry.desired?.isStarted == true && !entry.isTurning)
         let hasEnded =
-            isNew && entry.order?.target == .running && entry.fact.active == "inactive"
+            isNew && entry.desired?.target == .running && entry.state.active == "inactive"
         let report = Report(
-            fact: entry.fact, health: entry.health,
+            state: entry.state, health: entry.health,
             hash: isNew ? entry.installed ?? 0 : entry.told?.hash ?? 0,
             trouble: entry.trouble, isHopeless: entry.isHopeless, hasEnded: hasEnded,
-            restarts: isNew ? entry.order?.restarts ?? 0 : entry.told?.restarts ?? 0)
+            restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
         guard entry.told != report else { return }
         entry.told = report
-        deeds.append(.report(name, report))
+        actions.append(.report(name, report))
     }
 }

@@ -19,7 +19,7 @@ package struct Rollout: Equatable, Sendable {
     }
 
     /// The state of an instance that has the new unit file.
-    package enum Sight: Equatable, Sendable {
+    package enum InstanceState: Equatable, Sendable {
         /// Starting, or unhealthy.
         case coming
         case good
@@ -64,7 +64,7 @@ package struct Rollout: Equatable, Sendable {
         open = begun.map { Open(name: $0, begun: now) }
     }
 
-    /// Those whose `Sight` matters.
+    /// Those whose `InstanceState` matters.
     package var watched: [String] { open.map(\.name) }
 
     package func isLeft(_ name: String) -> Bool { staying.contains(name) }
@@ -80,9 +80,9 @@ package struct Rollout: Equatable, Sendable {
     /// Who runs as before no more, because it is not there any more.
     package mutating func drop(_ name: String) { staying.remove(name) }
 
-    package mutating func see(_ name: String, _ sight: Sight, at now: Instant) {
+    package mutating func see(_ name: String, _ state: InstanceState, at now: Instant) {
         guard let place = open.firstIndex(where: { $0.name == name }) else { return }
-        switch sight {
+        switch state {
         case .coming: open[place].good = nil
         case .good: open[place].good = open[place].good ?? now
         case .gone: open.remove(at: place)

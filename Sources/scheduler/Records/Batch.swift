@@ -52,7 +52,7 @@ package struct Batch: Equatable, Sendable {
     package func request(_ conditions: [Compare], marks: [String: Int64]) -> TxnRequest {
         let known = machines.map { machine in
             Compare(
-                target: .mod, key: SystemKeys.marks + Array(machine.utf8),
+                target: .mod, key: SystemKeys.machineMarks + Array(machine.utf8),
                 number: marks[machine] ?? 0)
         }
         let wanted = reboots.map { Compare(result: .greater, target: .version, key: $0, number: 0) }

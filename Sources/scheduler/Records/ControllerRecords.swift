@@ -14,22 +14,22 @@ extension Assignment {
 }
 
 extension UnitWish {
-    package var controlled: Controller.Wish {
+    package var controllerState: Controller.DesiredState {
         let target: Placement.Target? =
             switch self.target {
             case .inactive: nil
             case .loaded: .held
             case .launched, .unrecognized: .running
             }
-        return Controller.Wish(
+        return Controller.DesiredState(
             Controller.Edition(text, restarts: restarts), target: target, count: Int(count),
             approved: approved, paused: paused)
     }
 }
 
 extension RolloutRecord {
-    package var note: RolloutNote {
-        let phase: RolloutNote.Phase =
+    package var note: RolloutStatus {
+        let phase: RolloutStatus.Phase =
             switch self.phase {
             case .spreading, .unrecognized: .spreading
             case .asking: .asking
@@ -38,11 +38,11 @@ extension RolloutRecord {
             case .reverted: .reverted
             case .done: .done
             }
-        return RolloutNote(before: before, hash: hash, phase: phase, reason: reason)
+        return RolloutStatus(before: before, hash: hash, phase: phase, reason: reason)
     }
 
     /// `time` is in nanoseconds since 1970.
-    package init(_ note: RolloutNote, at time: UInt64) {
+    package init(_ note: RolloutStatus, at time: UInt64) {
         let phase: RolloutPhase =
             switch note.phase {
             case .spreading: .spreading
@@ -58,8 +58,8 @@ extension RolloutRecord {
     }
 }
 
-extension RolloutNote {
-    package var words: String {
+extension RolloutStatus {
+    package var summary: String {
         switch phase {
         case .spreading: "in progress"
         case .asking: "canaries are healthy, waiting for approval"
@@ -87,9 +87,11 @@ extension JobRecord {
 }
 
 extension RebootRecord {
-    package var note: Reboots.Note { Reboots.Note(asked: asked, granted: granted, reason: reason) }
+    package var note: RebootLocks.Request {
+        RebootLocks.Request(asked: asked, granted: granted, reason: reason)
+    }
 
-    package init(_ note: Reboots.Note) {
+    package init(_ note: RebootLocks.Request) {
         self.init(asked: note.asked, granted: note.granted, reason: note.reason)
     }
 }
@@ -111,14 +113,16 @@ extension Controller.Decision {
         case .assign(let unit, let machine, let edition, let target):
             let assignment = Assignment(
                 text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts)
-            return .put(SystemKeys.work + Array("\(machine)/\(unit)".utf8), assignment.encoded)
+            return .put(
+                SystemKeys.assignments + Array("\(machine)/\(unit)".utf8), assignment.encoded)
         case .release(let unit, let machine):
             return .put(
-                SystemKeys.work + Array("\(machine)/\(unit)".utf8),
+                SystemKeys.assignments + Array("\(machine)/\(unit)".utf8),
                 Assignment(target: .gone).encoded)
         case .explain(let unit, let reason?):
-            return .put(SystemKeys.verdicts + Array(unit.utf8), Verdict(reason: reason).encoded)
-        case .explain(let unit, nil): return .delete(SystemKeys.verdicts + Array(unit.utf8))
+            return .put(
+                SystemKeys.pendingReasons + Array(unit.utf8), Verdict(reason: reason).encoded)
+        case .explain(let unit, nil): return .delete(SystemKeys.pendingReasons + Array(unit.utf8))
         case .noteRollout(let unit, let note?):
             return .put(
                 SystemKeys.rollouts + Array(unit.utf8), RolloutRecord(note, at: time).encoded)
@@ -141,7 +145,7 @@ extension UnitWish {
     ///   - pair: the wish as the store has it; nothing is done once it has changed.
     ///   - time: in nanoseconds since 1970.
     package static func revert(
-        _ pair: KeyValue, to text: String, from hash: UInt64, _ note: RolloutNote,
+        _ pair: KeyValue, to text: String, from hash: UInt64, _ note: RolloutStatus,
         while condition: Compare, at time: UInt64
     ) -> TxnRequest? {
         guard var wish = try? UnitWish(decoding: pair.value.span),

@@ -27,17 +27,18 @@ extension Assignment {
         Placement.Assigned(target: Placement.Target(target), revision: revision)
     }
 
-    package var order: Reconciler.Order {
-        var order = Reconciler.Order(
+    package var desiredUnit: Reconciler.DesiredUnit {
+        var desired = Reconciler.DesiredUnit(
             text: text, target: Placement.Target(target), restarts: restarts)
-        order.isStarted = started
-        return order
+        desired.isStarted = started
+        return desired
     }
 
-    package init(_ order: Reconciler.Order) {
+    package init(_ desired: Reconciler.DesiredUnit) {
         self.init(
-            text: order.text, target: AssignmentTarget(order.target), restarts: order.restarts,
-            started: order.isStarted)
+            text: desired.text, target: AssignmentTarget(desired.target),
+            restarts: desired.restarts,
+            started: desired.isStarted)
     }
 }
 
@@ -72,14 +73,14 @@ extension UnitWish {
         }
     }
 
-    package func wish(_ demand: Demand) -> Placement.Wish {
-        var demand = demand
-        if count > 0 { demand.count = Int(count) }
+    package func placementState(_ unitSpec: UnitSpec) -> Placement.DesiredState {
+        var unitSpec = unitSpec
+        if count > 0 { unitSpec.count = Int(count) }
         guard let target = assignmentTarget else {
-            return Placement.Wish(demand: demand, target: nil, revision: 0)
+            return Placement.DesiredState(unitSpec: unitSpec, target: nil, revision: 0)
         }
-        return Placement.Wish(
-            demand: demand, target: Placement.Target(target),
+        return Placement.DesiredState(
+            unitSpec: unitSpec, target: Placement.Target(target),
             revision: Assignment.revision(text, target, restarts),
             version: UnitReport.version(Hash64.of(Array(text.utf8)), restarts))
     }
@@ -96,13 +97,13 @@ extension UnitReport {
     package var condition: Placement.Condition {
         if hopeless { return .hopeless }
         if ended { return .ended }
-        guard Reconciler.Fact(active: active, sub: sub).isUp else { return .down }
+        guard Reconciler.SystemdState(active: active, sub: sub).isUp else { return .down }
         return health == .unwell || health == .unproven ? .unwell : .up
     }
 
     package init(_ report: Reconciler.Report, since: UInt64) {
         self.init(
-            active: report.fact.active, sub: report.fact.sub, hash: report.hash, since: since,
+            active: report.state.active, sub: report.state.sub, hash: report.hash, since: since,
             trouble: report.trouble.isEmpty ? report.health.complaint : report.trouble,
             hopeless: report.isHopeless, restarts: report.restarts,
             health: UnitHealth(report.health), ended: report.hasEnded)

@@ -6,7 +6,7 @@
 /// deletes it, and does only what its key names. proto/machine.proto describes the protocol.
 ///
 /// - `Ticket` is a ticket's key: its purpose, its machine and a random ID.
-/// - `Detachment` detects the key sequence that leaves an unresponsive terminal.
+/// - `DetachSequence` detects the key sequence that leaves an unresponsive terminal.
 ///
 /// Invariants:
 /// - What a ticket permits is in its key, which the store authorizes. Its value holds only the
@@ -21,13 +21,13 @@ package import Wire
 
 /// Where a ticket lies, and so what it is for.
 package struct Ticket: Equatable, Sendable {
-    package enum Errand: Equatable, Sendable {
+    package enum Purpose: Equatable, Sendable {
         case journal(UnitName)
         case exec(UnitName)
         case shell
 
         /// The parts of the key before the machine's name.
-        fileprivate var words: [String] {
+        fileprivate var keyParts: [String] {
             switch self {
             case .journal(let unit): ["journal", unit.description]
             case .exec(let unit): ["exec", unit.description]
@@ -36,20 +36,20 @@ package struct Ticket: Equatable, Sendable {
         }
     }
 
-    package var errand: Errand
+    package var purpose: Purpose
     package var machine: String
     package var id: String
 
     /// With an id from two numbers that nobody can guess.
-    package init(_ errand: Errand, on machine: String, _ one: UInt64, _ other: UInt64) {
-        self.errand = errand
+    package init(_ purpose: Purpose, on machine: String, _ one: UInt64, _ other: UInt64) {
+        self.purpose = purpose
         self.machine = machine
         id = Hex.id(one) + Hex.id(other)
     }
 
     package init?(key: [UInt8]) {
-        guard key.starts(with: SystemKeys.calls), key.count <= Limits.key,
-            let path = String(validating: key.dropFirst(SystemKeys.calls.count), as: UTF8.self)
+        guard key.starts(with: SystemKeys.tickets), key.count <= Limits.key,
+            let path = String(validating: key.dropFirst(SystemKeys.tickets.count), as: UTF8.self)
         else { return nil }
         let words = path.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard words.count >= 3, !words.contains("") else { return nil }
@@ -58,8 +58,8 @@ package struct Ticket: Equatable, Sendable {
             guard let unit = try? UnitName(words[1]), unit.description == words[1] else {
                 return nil
             }
-            errand = words[0] == "exec" ? .exec(unit) : .journal(unit)
-        case ("shell", 3): errand = .shell
+            purpose = words[0] == "exec" ? .exec(unit) : .journal(unit)
+        case ("shell", 3): purpose = .shell
         default: return nil
         }
         machine = words[words.count - 2]
@@ -67,7 +67,7 @@ package struct Ticket: Equatable, Sendable {
     }
 
     package var key: [UInt8] {
-        SystemKeys.calls + Array((errand.words + [machine, id]).joined(separator: "/").utf8)
+        SystemKeys.tickets + Array((purpose.keyParts + [machine, id]).joined(separator: "/").utf8)
     }
 }
 
@@ -118,7 +118,7 @@ extension CallTicket {
 
 /// Detects Ctrl-] typed three times within one second, which detaches from a terminal even if the
 /// remote side does not respond.
-package struct Detachment: Equatable, Sendable {
+package struct DetachSequence: Equatable, Sendable {
     private var first = Instant.zero
     private var count = 0
 
@@ -127,9 +127,9 @@ package struct Detachment: Equatable, Sendable {
     package static let key: UInt8 = 0x1D
 
     /// Feeds typed bytes, and returns true if they complete the sequence.
-    package mutating func hears(_ typed: [UInt8], at now: Instant) -> Bool {
+    package mutating func feed(_ typed: [UInt8], at now: Instant) -> Bool {
         for key in typed {
-            guard key == Detachment.key else {
+            guard key == DetachSequence.key else {
                 count = 0
                 continue
             }

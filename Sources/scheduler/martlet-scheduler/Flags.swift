@@ -148,8 +148,8 @@ struct Options {
             labels.append(MachineLabel(name: halves[0], value: halves[1]))
         }
         do throws(UnitFault) {
-            let cpu = try flags.cpu.map(Demand.cores) ?? ThisMachine.cores * 1_000
-            let memory = try flags.memory.map(Demand.bytes) ?? ThisMachine.memory / 10 * 9
+            let cpu = try flags.cpu.map(UnitSpec.parseCPU) ?? ThisMachine.cores * 1_000
+            let memory = try flags.memory.map(UnitSpec.parseMemory) ?? ThisMachine.memory / 10 * 9
             return MachineRecord(
                 id: ThisMachine.id, boot: ThisMachine.boot,
                 address: ThisMachine.addresses.first ?? "127.0.0.1", labels: labels,

@@ -6,13 +6,13 @@ import Roff
 /// martlet-scheduler places the cluster's units on machines and runs them through systemd.
 ///
 /// `SchedulerService` starts these parts:
-/// - Agent/: `MachineDesk` runs the units that are assigned to this machine.
+/// - Agent/: `Agent` runs the units that are assigned to this machine.
 /// - Leader/: `Dispatcher` campaigns for leadership and, while it leads, writes the assignments.
-/// - Exec/: `CallDesk` serves logs, exec sessions and the machine's status.
-/// - FleetAPI/: `FleetDesk` serves fleet's HTTP API.
+/// - Exec/: `MachineServer` serves logs, exec sessions and the machine's status.
+/// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
 /// The decisions themselves are made in the `Placement` target. The same binary also runs as the
-/// supervisor and the helper of an exec session; see `Attendant`.
+/// supervisor and the helper of an exec session; see `ExecSupervisor`.
 ///
 /// Invariants:
 /// - Units are children of systemd. They keep running when this process exits or the store is
@@ -51,10 +51,10 @@ struct MartletScheduler: DaemonCommand {
 
     var configName: String { "scheduler" }
     var metricsPort: UInt16? { 4405 }
-    static var manPage: Page { Handbook.page }
+    static var manPage: RoffPage { SchedulerManPage.page }
 
     static func main() {
-        if let code = Attendant.leave(CommandLine.arguments) { Glibc.exit(code) }
+        if let code = ExecSupervisor.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         runMain()
     }
 

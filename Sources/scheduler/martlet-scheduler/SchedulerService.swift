@@ -8,9 +8,9 @@ import Wire
 
 /// Starts and stops the parts of martlet-scheduler.
 final class SchedulerService: Service {
-    private let calls: CallDesk
-    private let machine: MachineDesk?
-    private let fleet: FleetDesk?
+    private let server: MachineServer
+    private let agent: Agent?
+    private let fleet: FleetAPIServer?
     private let dispatcher: Dispatcher?
 
     init(_ options: Options, _ context: DaemonContext) throws {
@@ -19,18 +19,20 @@ final class SchedulerService: Service {
         let keyring = try context.keyring(options.store, for: .clients(wantsCertificate: true))
         let client = context.connect(options.store, keyring: keyring)
         let calls = try SchedulerService.listen(client, keyring, options, log)
-        self.calls = calls
-        context.onCertificateChange = { if let keyring { calls.dismiss(without: keyring) } }
+        self.server = calls
+        context.onCertificateChange = {
+            if let keyring { calls.closeConnections(revokedBy: keyring) }
+        }
         options.record.listen = calls.address
         let runsUnits = options.runsUnits && (options.owner == .user || SystemdBus.isHere)
         if options.runsUnits, !runsUnits {
             log.warning(
                 "systemd is not running; this machine takes part in scheduling but runs no units")
         }
-        machine = runsUnits ? try MachineDesk(client, options, log) : nil
+        agent = runsUnits ? try Agent(client, options, log) : nil
         do throws(LoopFailure) {
             fleet = try options.fleetSocket.map { path throws(LoopFailure) in
-                try FleetDesk(client, path, group: options.fleetGroup)
+                try FleetAPIServer(client, path, group: options.fleetGroup)
             }
         } catch {
             throw StartFailure("cannot serve the fleet API: \(error.description)")
@@ -41,12 +43,12 @@ final class SchedulerService: Service {
             ? nil
             : Dispatcher(client, machine: options.machine, isBalancing: options.isBalancing, log)
         context.ready(
-            machine == nil ? "scheduling only" : "running units as machine '\(options.machine)'")
+            agent == nil ? "scheduling only" : "running units as machine '\(options.machine)'")
     }
 
     private static func listen(
         _ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log
-    ) throws -> CallDesk {
+    ) throws -> MachineServer {
         if keyring == nil, !options.listen.isLoopback {
             log.warning(
                 "listening on \(options.listen) without TLS: anyone on the network can read "
@@ -54,7 +56,7 @@ final class SchedulerService: Service {
                     + "--cert-file")
         }
         do throws(LoopFailure) {
-            let calls = try CallDesk(client, keyring, options, log)
+            let calls = try MachineServer(client, keyring, options, log)
             log.info("serving logs and exec sessions on \(calls.address)")
             return calls
         } catch {
@@ -63,14 +65,14 @@ final class SchedulerService: Service {
     }
 
     var healthFailure: String? {
-        machine?.isRegistered == false ? "this machine is not registered in the store yet" : nil
+        agent?.isRegistered == false ? "this machine is not registered in the store yet" : nil
     }
 
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {
-        calls.close()
+        server.close()
         fleet?.close()
-        machine?.close()
+        agent?.close()
         guard let dispatcher else { return done() }
         dispatcher.close(then: done)
     }

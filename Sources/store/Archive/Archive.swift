@@ -46,7 +46,7 @@ extension Archive {
     }
 
     /// The header of a backup file.
-    package struct Label: Equatable, Sendable {
+    package struct Header: Equatable, Sendable {
         package enum Kind: UInt32, Sendable {
             /// The complete state.
             case full = 1
@@ -89,7 +89,7 @@ extension Archive {
 
     /// The number of blocks and of content bytes.
     package struct Totals: Equatable, Sendable {
-        package var boxes: UInt64 = 0
+        package var blocks: UInt64 = 0
         package var bytes: UInt64 = 0
 
         package init() {}

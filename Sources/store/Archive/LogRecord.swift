@@ -29,11 +29,11 @@ extension Archive {
         }
 
         /// All entries of a block, or the offset in it of the first that is not well formed.
-        package static func decode(_ box: Bytes) -> Result<[LogRecord], BadEntry> {
+        package static func decode(_ block: Bytes) -> Result<[LogRecord], BadEntry> {
             var records: [LogRecord] = []
             var offset = 0
-            while offset < box.count {
-                guard let record = decode(box, at: offset) else {
+            while offset < block.count {
+                guard let record = decode(block, at: offset) else {
                     return .failure(BadEntry(offset: offset))
                 }
                 records.append(record)
@@ -46,18 +46,18 @@ extension Archive {
             package var offset: Int
         }
 
-        private static func decode(_ box: Bytes, at offset: Int) -> LogRecord? {
+        private static func decode(_ block: Bytes, at offset: Int) -> LogRecord? {
             let start = offset + headBytes
-            guard start <= box.count else { return nil }
-            let head = box.little(UInt64.self, at: offset)
+            guard start <= block.count else { return nil }
+            let head = block.little(UInt64.self, at: offset)
             let length = Int(head & 0xFFFF_FFFF)
-            guard head >> 40 == 0, length <= Limits.payload, length <= box.count - start else {
+            guard head >> 40 == 0, length <= Limits.payload, length <= block.count - start else {
                 return nil
             }
             return LogRecord(
-                kind: UInt8(head >> 32), term: box.little(at: offset + 8),
-                index: box.little(at: offset + 16),
-                payload: box.extracting(start..<start + length).array)
+                kind: UInt8(head >> 32), term: block.little(at: offset + 8),
+                index: block.little(at: offset + 16),
+                payload: block.extracting(start..<start + length).array)
         }
     }
 }

@@ -6,7 +6,7 @@ extension Archive {
     package struct Reading: Equatable, Sendable {
         /// What a piece turned out to be.
         package enum Part: Equatable, Sendable {
-            case label(Label)
+            case header(Header)
             /// Its content comes next.
             case head
             /// The bytes passed in are the complete, verified content of a block.
@@ -16,11 +16,11 @@ extension Archive {
         }
 
         private enum Place: Equatable {
-            case label
+            case header
             /// A block's head or the trailer.
             case head
             case content(start: Int, count: Int, seed: UInt32, checksum: UInt32)
-            case slip(start: Int, [UInt8])
+            case trailer(start: Int, [UInt8])
             /// There must be nothing more.
             case end
             case over
@@ -29,7 +29,7 @@ extension Archive {
         /// Where the next piece begins.
         package private(set) var offset = 0
         package private(set) var totals = Totals()
-        private var place = Place.label
+        private var place = Place.header
         private var chain: UInt32 = 0
         private var hash: UInt64 = 0
 
@@ -40,10 +40,10 @@ extension Archive {
         /// How many bytes the next piece has.
         package var wanted: Int {
             switch place {
-            case .label: Archive.labelBytes
+            case .header: Archive.headerBytes
             case .head: Archive.headBytes
             case .content(_, let count, _, _): count
-            case .slip: Archive.slipBytes - Archive.headBytes
+            case .trailer: Archive.trailerBytes - Archive.headBytes
             case .end: 1
             case .over: 0
             }
@@ -57,11 +57,11 @@ extension Archive {
             }
             defer { offset += piece.count }
             switch place {
-            case .label: return try label(piece)
+            case .header: return try header(piece)
             case .head: return try head(piece)
             case .content(let start, _, let seed, let checksum):
                 return try content(piece, start, seed, checksum)
-            case .slip(let start, let before): return try slip(before + piece.array, start)
+            case .trailer(let start, let before): return try trailer(before + piece.array, start)
             case .end:
                 guard piece.isEmpty else { throw .excess(at: offset) }
                 place = .over
@@ -70,18 +70,18 @@ extension Archive {
             }
         }
 
-        private mutating func label(_ piece: Bytes) throws(Fault) -> Part {
-            guard piece.little(UInt64.self, at: 0) == Archive.labelMagic else { throw .noArchive }
-            let checksum = CRC32C.of(piece.extracting(0..<Archive.labelBytes - 4))
-            guard checksum == piece.little(at: Archive.labelBytes - 4) else { throw .badLabel }
+        private mutating func header(_ piece: Bytes) throws(Fault) -> Part {
+            guard piece.little(UInt64.self, at: 0) == Archive.headerMagic else { throw .noArchive }
+            let checksum = CRC32C.of(piece.extracting(0..<Archive.headerBytes - 4))
+            guard checksum == piece.little(at: Archive.headerBytes - 4) else { throw .badHeader }
             let format = piece.little(UInt32.self, at: 8)
             guard format <= Limits.format else { throw .newerFormat(format) }
-            guard let kind = Label.Kind(rawValue: piece.little(at: 12)) else { throw .badLabel }
+            guard let kind = Header.Kind(rawValue: piece.little(at: 12)) else { throw .badHeader }
             chain = checksum
             hash = Hash64.of(piece)
             place = .head
-            return .label(
-                Label(
+            return .header(
+                Header(
                     kind: kind, cluster: piece.little(at: 16), member: piece.little(at: 24),
                     from: Mark(index: piece.little(at: 32), term: piece.little(at: 40)),
                     mark: Mark(index: piece.little(at: 48), term: piece.little(at: 56)),
@@ -90,15 +90,15 @@ extension Archive {
         }
 
         private mutating func head(_ piece: Bytes) throws(Fault) -> Part {
-            if piece.little(UInt64.self, at: 0) == Archive.slipMagic {
-                place = .slip(start: offset, piece.array)
+            if piece.little(UInt64.self, at: 0) == Archive.trailerMagic {
+                place = .trailer(start: offset, piece.array)
                 return .head
             }
             let count = Int(piece.little(UInt32.self, at: 8))
-            guard piece.little(UInt32.self, at: 0) == Archive.boxMagic,
-                piece.little(UInt32.self, at: 4) == UInt32(truncatingIfNeeded: totals.boxes),
-                (1...Limits.box).contains(count)
-            else { throw .badBox(totals.boxes, at: offset) }
+            guard piece.little(UInt32.self, at: 0) == Archive.blockMagic,
+                piece.little(UInt32.self, at: 4) == UInt32(truncatingIfNeeded: totals.blocks),
+                (1...Limits.block).contains(count)
+            else { throw .badBlock(totals.blocks, at: offset) }
             let seed = CRC32C.of(piece.extracting(0..<12), seed: chain)
             hash = Hash64.of(piece, seed: hash)
             place = .content(
@@ -110,23 +110,23 @@ extension Archive {
             _ piece: Bytes, _ start: Int, _ seed: UInt32, _ checksum: UInt32
         ) throws(Fault) -> Part {
             chain = CRC32C.of(piece, seed: seed)
-            guard chain == checksum else { throw .badBox(totals.boxes, at: start) }
+            guard chain == checksum else { throw .badBlock(totals.blocks, at: start) }
             hash = Hash64.of(piece, seed: hash)
-            totals.boxes += 1
+            totals.blocks += 1
             totals.bytes += UInt64(piece.count)
             place = .head
             return .content
         }
 
-        private mutating func slip(_ bytes: [UInt8], _ start: Int) throws(Fault) -> Part {
-            let slip = bytes.span
-            let checksum = CRC32C.of(slip.extracting(0..<Archive.slipBytes - 4))
-            guard checksum == slip.little(at: Archive.slipBytes - 4) else {
-                throw .badSlip(at: start)
+        private mutating func trailer(_ bytes: [UInt8], _ start: Int) throws(Fault) -> Part {
+            let trailer = bytes.span
+            let checksum = CRC32C.of(trailer.extracting(0..<Archive.trailerBytes - 4))
+            guard checksum == trailer.little(at: Archive.trailerBytes - 4) else {
+                throw .badTrailer(at: start)
             }
-            guard slip.little(UInt64.self, at: 8) == totals.boxes,
-                slip.little(UInt64.self, at: 16) == totals.bytes,
-                slip.little(UInt64.self, at: 24) == hash
+            guard trailer.little(UInt64.self, at: 8) == totals.blocks,
+                trailer.little(UInt64.self, at: 16) == totals.bytes,
+                trailer.little(UInt64.self, at: 24) == hash
             else { throw .otherTotals(at: start) }
             place = .end
             return .head
@@ -137,9 +137,9 @@ extension Archive {
     package enum Fault: Error, Equatable, Sendable {
         case noArchive
         case newerFormat(UInt32)
-        case badLabel
-        case badBox(UInt64, at: Int)
-        case badSlip(at: Int)
+        case badHeader
+        case badBlock(UInt64, at: Int)
+        case badTrailer(at: Int)
         /// Every block is valid, but the totals or the hash in the trailer do not match.
         case otherTotals(at: Int)
         /// The file ends here, too early.
@@ -159,9 +159,9 @@ extension Archive.Fault: CustomStringConvertible {
         case .newerFormat(let format):
             "it was written by a newer version (format \(format); this version supports "
                 + "\(Archive.Limits.format)); install the newer version"
-        case .badLabel: "its header is corrupt (byte 0)"
-        case .badBox(let number, let offset): "block \(number) is corrupt (byte \(offset))"
-        case .badSlip(let offset): "its trailer is corrupt (byte \(offset))"
+        case .badHeader: "its header is corrupt (byte 0)"
+        case .badBlock(let number, let offset): "block \(number) is corrupt (byte \(offset))"
+        case .badTrailer(let offset): "its trailer is corrupt (byte \(offset))"
         case .otherTotals(let offset): "its blocks do not match its trailer (byte \(offset))"
         case .cut(let offset): "it is truncated (byte \(offset))"
         case .excess(let offset): "it has trailing data (byte \(offset))"

@@ -10,15 +10,16 @@ extension Archive {
         package init() {}
 
         /// The first bytes of the file.
-        package mutating func begin(_ label: Label) -> [UInt8] {
+        package mutating func begin(_ header: Header) -> [UInt8] {
             var bytes: [UInt8] = []
-            bytes.append(little: Archive.labelMagic)
+            bytes.append(little: Archive.headerMagic)
             bytes.append(little: Limits.format)
-            bytes.append(little: label.kind.rawValue)
+            bytes.append(little: header.kind.rawValue)
             for word in [
-                label.cluster, label.member, label.from.index, label.from.term, label.mark.index,
-                label.mark.term, UInt64(bitPattern: label.revision), label.digest,
-                label.clusterTime, label.wallTime,
+                header.cluster, header.member, header.from.index, header.from.term,
+                header.mark.index,
+                header.mark.term, UInt64(bitPattern: header.revision), header.digest,
+                header.clusterTime, header.wallTime,
             ] { bytes.append(little: word) }
             chain = CRC32C.of(bytes)
             bytes.append(little: chain)
@@ -27,16 +28,16 @@ extension Archive {
         }
 
         /// The head of a block; its content comes right behind it.
-        package mutating func box(_ content: Bytes) -> [UInt8] {
-            precondition(!content.isEmpty && content.count <= Limits.box, "a block out of size")
+        package mutating func block(_ content: Bytes) -> [UInt8] {
+            precondition(!content.isEmpty && content.count <= Limits.block, "a block out of size")
             var head: [UInt8] = []
-            head.append(little: Archive.boxMagic)
-            head.append(little: UInt32(truncatingIfNeeded: totals.boxes))
+            head.append(little: Archive.blockMagic)
+            head.append(little: UInt32(truncatingIfNeeded: totals.blocks))
             head.append(little: UInt32(content.count))
             chain = CRC32C.of(content, seed: CRC32C.of(head, seed: chain))
             head.append(little: chain)
             hash = Hash64.of(content, seed: Hash64.of(head, seed: hash))
-            totals.boxes += 1
+            totals.blocks += 1
             totals.bytes += UInt64(content.count)
             return head
         }
@@ -44,7 +45,7 @@ extension Archive {
         /// The last bytes of the file.
         package func end() -> [UInt8] {
             var bytes: [UInt8] = []
-            for word in [Archive.slipMagic, totals.boxes, totals.bytes, hash] {
+            for word in [Archive.trailerMagic, totals.blocks, totals.bytes, hash] {
                 bytes.append(little: word)
             }
             bytes.append(little: CRC32C.of(bytes))

@@ -59,7 +59,7 @@ package final class ArchiveWriter {
     package var totals: Archive.Totals { writing.totals }
 
     /// Writes the header; what was written before, of a try that came to nothing, is forgotten.
-    package func begin(_ label: Archive.Label) throws(DiskFailure) {
+    package func begin(_ label: Archive.Header) throws(DiskFailure) {
         writing = Archive.Writing()
         guard ftruncate(file.number, 0) == 0 else { throw .of("cut", file.path, errno) }
         offset = 0
@@ -74,7 +74,7 @@ package final class ArchiveWriter {
 
     package func add(_ content: Bytes) throws(DiskFailure) {
         guard !content.isEmpty else { return }
-        try append(writing.box(content).span)
+        try append(writing.block(content).span)
         try append(content)
     }
 
@@ -107,7 +107,7 @@ package final class ArchiveReader {
     }
 
     package let path: String
-    package let label: Archive.Label
+    package let header: Archive.Header
     /// Bytes of the file.
     package let size: Int
     private let file: Descriptor
@@ -128,10 +128,10 @@ package final class ArchiveReader {
         var sealed = try SealedReading(file, size: size, path, key)
         var reading = Archive.Reading()
         let piece = try ArchiveReader.piece(file, &sealed, reading, path)
-        guard case .label(let found) = try ArchiveReader.take(piece.span, &reading, path) else {
+        guard case .header(let found) = try ArchiveReader.take(piece.span, &reading, path) else {
             preconditionFailure("a backup begins with its label")
         }
-        label = found
+        header = found
         self.sealed = sealed
         self.reading = reading
     }
@@ -146,7 +146,7 @@ package final class ArchiveReader {
             switch try ArchiveReader.take(piece.span, &reading, path) {
             case .content: return piece
             case .end: return nil
-            case .head, .label: break
+            case .head, .header: break
             }
         }
     }

@@ -5,7 +5,7 @@ package import WAL
 /// The directory of one member, locked against every other process while this value lives.
 ///
 /// `lock`, `identity` (whose it is and in which format), `hardstate` (`DualSlots`), `log/`
-/// (`SegmentFiles`), `state` (`Engine`), `state.new` while a snapshot comes in; `founded-as` when the
+/// (`WALSegmentFiles`), `state` (`Engine`), `state.new` while a snapshot comes in; `founded-as` when the
 /// directory was restored or forced, and so has another cluster than its member's flags would found.
 package final class DataDirectory: Sendable {
     package let path: String
@@ -18,7 +18,7 @@ package final class DataDirectory: Sendable {
     /// Opens the directory, making it if its parent is there, and checks that it can be worked in.
     package init(
         _ path: String, reserve: UInt64 = Disk.Limits.freeReserve
-    ) throws(DirectoryRefusal) {
+    ) throws(DataDirectoryError) {
         self.path = path
         folder = try DataDirectory.enter(path)
         lock = try DataDirectory.lock(folder)
@@ -26,7 +26,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// Whose the directory is; nil when it is new.
-    package func identity() throws(DirectoryRefusal) -> WAL.Identity? {
+    package func identity() throws(DataDirectoryError) -> WAL.Identity? {
         guard folder.holds("identity") else { return nil }
         let bytes = try reading { () throws(DiskFailure) in
             try Descriptor(opening: folder.path(of: "identity"), O_RDONLY)
@@ -36,7 +36,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// Makes sure that the directory is this member's: a new one becomes so, another is refused.
-    package func claim(_ identity: WAL.Identity) throws(DirectoryRefusal) {
+    package func claim(_ identity: WAL.Identity) throws(DataDirectoryError) {
         guard let found = try self.identity() else {
             return try reading { () throws(DiskFailure) in try furnish(for: identity) }
         }
@@ -122,7 +122,7 @@ package final class DataDirectory: Sendable {
 
     /// A number that tells this directory from every other of the same member; drawn when it is made.
     /// Directories of programs that knew none get theirs at their first start.
-    package func birth(orElse drawn: UInt64) throws(DirectoryRefusal) -> UInt64 {
+    package func birth(orElse drawn: UInt64) throws(DataDirectoryError) -> UInt64 {
         try reading { () throws(DiskFailure) in
             if !folder.holds("birth") {
                 try folder.replace("birth", with: Array("\(hex(drawn | 1))\n".utf8))
@@ -140,7 +140,7 @@ package final class DataDirectory: Sendable {
     }
 
     /// The bytes that may still be written.
-    package func freeSpace() throws(DirectoryRefusal) -> UInt64 {
+    package func freeSpace() throws(DataDirectoryError) -> UInt64 {
         try DataDirectory.freeSpace(path)
     }
 
@@ -184,7 +184,7 @@ package final class DataDirectory: Sendable {
 // MARK: - Checks
 
 extension DataDirectory {
-    private static func enter(_ path: String) throws(DirectoryRefusal) -> Folder {
+    private static func enter(_ path: String) throws(DataDirectoryError) -> Folder {
         if unsafe mkdir(path, 0o700) != 0 && errno != EEXIST {
             throw errno == EACCES || errno == EROFS
                 ? .unwritable(path: path, code: errno) : .unreachable(path: path, code: errno)
@@ -195,7 +195,7 @@ extension DataDirectory {
         return folder
     }
 
-    private static func reachable(_ path: String) throws(DirectoryRefusal) -> Folder {
+    private static func reachable(_ path: String) throws(DataDirectoryError) -> Folder {
         do throws(DiskFailure) {
             return try Folder(path)
         } catch .io(let fault) where fault.code == ENOTDIR {
@@ -208,14 +208,15 @@ extension DataDirectory {
     /// Only its owner may look inside; a group that may only look is well.
     static func checkAccess(
         _ path: String, owner: UInt32, mode: UInt32, user: UInt32 = geteuid()
-    ) throws(DirectoryRefusal) {
+    ) throws(DataDirectoryError) {
         guard owner == user else {
             throw .wrongOwner(path: path, owner: owner, expected: user)
         }
         guard mode & 0o027 == 0 else { throw .openToOthers(path: path, mode: mode) }
     }
 
-    private static func lock(_ folder: borrowing Folder) throws(DirectoryRefusal) -> DirectoryLock {
+    private static func lock(_ folder: borrowing Folder) throws(DataDirectoryError) -> DirectoryLock
+    {
         let name = folder.path(of: "lock")
         do throws(DiskFailure) {
             if let lock = DirectoryLock(taking: try Descriptor(opening: name, O_RDWR | O_CREAT)) {
@@ -230,12 +231,12 @@ extension DataDirectory {
 
     private static func checkSpace(
         _ path: String, reserve: UInt64
-    ) throws(DirectoryRefusal) {
+    ) throws(DataDirectoryError) {
         let free = try freeSpace(path)
         guard free >= reserve else { throw .full(path: path, free: free, needed: reserve) }
     }
 
-    private static func freeSpace(_ path: String) throws(DirectoryRefusal) -> UInt64 {
+    private static func freeSpace(_ path: String) throws(DataDirectoryError) -> UInt64 {
         guard let free = freeBytes(path) else { throw .unreachable(path: path, code: errno) }
         return free
     }
@@ -258,7 +259,7 @@ extension DataDirectory {
 /// Tells failures as refusals.
 func reading<Result: ~Copyable>(
     _ body: () throws(DiskFailure) -> Result
-) throws(DirectoryRefusal) -> Result {
+) throws(DataDirectoryError) -> Result {
     do throws(DiskFailure) { return try body() } catch { throw .failed(error) }
 }
 
@@ -275,11 +276,12 @@ enum IdentityFile {
 
     static func parse(
         _ bytes: [UInt8], path: String
-    ) throws(DirectoryRefusal) -> WAL.Identity {
+    ) throws(DataDirectoryError) -> WAL.Identity {
         let lines = bytes.split(separator: UInt8(ascii: "\n"))
             .map { String(decoding: $0, as: UTF8.self) }
         let values = lines.map { String($0.split(separator: " ").last ?? "") }
-        let damaged = DirectoryRefusal.damaged(path: path, what: "it is not a valid identity file")
+        let damaged = DataDirectoryError.damaged(
+            path: path, what: "it is not a valid identity file")
         guard let first = lines.first, first.hasPrefix("martlet-store format "),
             let format = UInt64(values[0])
         else { throw damaged }

@@ -1,7 +1,7 @@
 /// A member's on-disk storage, implemented with blocking system calls.
 ///
 /// - `DataDirectory` locks the data directory and checks its identity.
-/// - `SegmentFiles` writes and fsyncs the WAL segments.
+/// - `WALSegmentFiles` writes and fsyncs the WAL segments.
 /// - `DualSlots` stores the Raft term and vote in two alternating slots, so that one is always
 ///   readable.
 /// - `Engine` is the LMDB database. Checkpoints update it while reads continue.

@@ -141,8 +141,8 @@ struct Databases: Sendable {
     /// The values of `Table.history`, in the order in which they came; nil in an earlier program's file that
     /// is only read. See `Trie`.
     let values: MDB_dbi?
-    /// The records of `Table.events` but for an earlier program's; nil as above. See `Sheet`.
-    let sheets: MDB_dbi?
+    /// The records of `Table.events` but for an earlier program's; nil as above. See `EventBlock`.
+    let blocks: MDB_dbi?
 
     /// Tells that every value in the file bears a checksum.
     private static let mark = "checksums"
@@ -164,7 +164,7 @@ struct Databases: Sendable {
         self.tables = tables
         long = try transaction.open("long", creates: creates)
         values = creates ? try transaction.open("values") : transaction.find("values")
-        sheets = creates ? try transaction.open("sheets") : transaction.find("sheets")
+        blocks = creates ? try transaction.open("sheets") : transaction.find("sheets")
     }
 
     /// Whether a table of this name is one that a state has.
@@ -180,7 +180,7 @@ struct Databases: Sendable {
     subscript(_ table: Table) -> MDB_dbi { tables[Int(table.rawValue)] }
 
     /// All that hold records, in the order in which they are scrubbed.
-    var all: [MDB_dbi] { tables + [long, values, sheets].compactMap(\.self) }
+    var all: [MDB_dbi] { tables + [long, values, blocks].compactMap(\.self) }
 
     /// The name of that one of them.
     static func name(_ number: Int) -> String {

@@ -9,7 +9,7 @@ package final class Inspection {
     private let folder: Folder
     private let lock: DirectoryLock?
 
-    package init(_ path: String) throws(DirectoryRefusal) {
+    package init(_ path: String) throws(DataDirectoryError) {
         self.path = path
         do throws(DiskFailure) {
             folder = try Folder(path)
@@ -26,7 +26,7 @@ package final class Inspection {
     }
 
     /// Whose it is; nil when there is no such file.
-    package func identity() throws(DirectoryRefusal) -> WAL.Identity? {
+    package func identity() throws(DataDirectoryError) -> WAL.Identity? {
         guard folder.holds("identity") else { return nil }
         let name = folder.path(of: "identity")
         let bytes = try reading { () throws(DiskFailure) in
@@ -38,19 +38,19 @@ package final class Inspection {
     /// The newest term and vote, if any copy can be read, and how many of the four can.
     package func slots(
         _ identity: WAL.Identity
-    ) throws(DirectoryRefusal) -> (content: DualSlots.Content?, copies: Int) {
+    ) throws(DataDirectoryError) -> (content: DualSlots.Content?, copies: Int) {
         try DualSlots.inspect(folder.path(of: "hardstate"), identity)
     }
 
     /// The numbers of the log's segments, oldest first.
     package func segments() throws(DiskFailure) -> [UInt64] {
-        try Folder(folder.path(of: "log")).names().compactMap(SegmentFiles.number).sorted()
+        try Folder(folder.path(of: "log")).names().compactMap(WALSegmentFiles.number).sorted()
     }
 
     /// All bytes of a segment.
     package func load(_ segment: UInt64) throws(DiskFailure) -> MappedFile {
         let file = try Descriptor(
-            opening: folder.path(of: "log/" + SegmentFiles.name(segment)), O_RDONLY)
+            opening: folder.path(of: "log/" + WALSegmentFiles.name(segment)), O_RDONLY)
         return try MappedFile(file, count: Int(try file.status.st_size))
     }
 

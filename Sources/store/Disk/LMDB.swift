@@ -93,7 +93,9 @@ internal import Synchronization
     }
 
     /// Notes durably what the state is before transaction `number`, and returns it with where there is room.
-    func intend(_ number: UInt64) throws(DiskFailure) -> (page: PageMeta.Page, blanks: Blanks) {
+    func intend(_ number: UInt64) throws(DiskFailure) -> (
+        page: PageMeta.Page, blanks: WritablePages
+    ) {
         let file = try descriptor()
         var facts = MDB_stat()
         unsafe _ = mdb_env_stat(pointer, &facts)
@@ -102,20 +104,20 @@ internal import Synchronization
         guard let page = PageMeta.Page(bytes), page.meta.transaction == number - 1 else {
             throw .of("read", path, EILSEQ)
         }
-        let blanks = try Blanks(after: page.meta, in: PageFile(self.file()))
+        let writablePages = try WritablePages(after: page.meta, in: PageFile(self.file()))
         try file.note(page)
-        return (page, blanks)
+        return (page, writablePages)
     }
 
     /// Hands the disk what was written so far; it counts no sooner for that.
-    fileprivate func sync(_ blanks: Blanks) throws(DiskFailure) {
-        try descriptor().syncInPieces(blanks)
+    fileprivate func sync(_ writablePages: WritablePages) throws(DiskFailure) {
+        try descriptor().syncInPieces(writablePages)
     }
 
     /// Makes everything durable that was written since `intend`.
-    func settle(_ blanks: Blanks) throws(DiskFailure) {
+    func settle(_ writablePages: WritablePages) throws(DiskFailure) {
         let file = try descriptor()
-        try file.syncInPieces(blanks)
+        try file.syncInPieces(writablePages)
         try file.note(nil)
         isInParts = false
     }
@@ -157,16 +159,16 @@ internal import Synchronization
     fileprivate func beginParts(_ number: UInt64) throws(DiskFailure) -> Parts {
         // LMDB uses no page again that somebody sees.
         let before = try begin(writing: false)
-        let (page, blanks) = try intend(number)
+        let (page, writablePages) = try intend(number)
         isInParts = true
-        return Parts(page: page, blanks: blanks, before: before)
+        return Parts(page: page, writablePages: writablePages, before: before)
     }
 }
 
 /// What the state was before a checkpoint that is there in part.
 struct Parts {
     let page: PageMeta.Page
-    let blanks: Blanks
+    let writablePages: WritablePages
     let before: Transaction
     /// How many were committed.
     var count = 0
@@ -259,10 +261,10 @@ struct Parts {
         guard isWriting else { return try end() }
         do throws(DiskFailure) {
             if let failure { throw failure }
-            let blanks =
-                if let parts { parts.blanks } else { try environment.intend(number).blanks }
+            let writablePages =
+                if let parts { parts.writablePages } else { try environment.intend(number).blanks }
             try end()
-            try environment.settle(blanks)
+            try environment.settle(writablePages)
             parts = nil
         } catch {
             try takeBack()
@@ -289,7 +291,7 @@ struct Parts {
             try end()
             parts?.count += 1
             if let parts, parts.count % Disk.Limits.unsyncedParts == 0 {
-                try environment.sync(parts.blanks)
+                try environment.sync(parts.writablePages)
             }
             unsafe pointer = unsafe try environment.start(writing: true)
             walk(walked)
@@ -435,9 +437,9 @@ struct Parts {
     /// The file that it reads, whatever its name is now.
     func file() throws(DiskFailure) -> SharedFile { try environment.file() }
 
-    /// The location of a table's pages in the map, or nil if the table is too small for a `Scout`
+    /// The location of a table's pages in the map, or nil if the table is too small for a `BatchLookup`
     /// to pay off. For read transactions only.
-    func terrain(of table: String) -> Terrain? {
+    func mappedTable(of table: String) -> MappedTable? {
         var (main, found) = unsafe (MDB_dbi(), MDB_val())
         guard unsafe mdb_dbi_open(pointer, nil, 0, &main) == 0 else { return nil }
         let name = Array(table.utf8)
@@ -457,7 +459,7 @@ struct Parts {
         }
         let start = page - Int(meta.main.root) * meta.pageBytes
         let pages = min(meta.lastPage + 1, file.pages(meta.pageBytes))
-        return unsafe Terrain(
+        return unsafe MappedTable(
             tree: tree, pageBytes: meta.pageBytes,
             map: MDB_val(mv_size: Int(pages) * meta.pageBytes, mv_data: .init(bitPattern: start)))
     }
@@ -500,13 +502,13 @@ struct Parts {
 }
 
 /// A committed table and the memory map that holds it. Valid while the file is open.
-@safe struct Terrain {
+@safe struct MappedTable {
     fileprivate let tree: PageTree
     fileprivate let pageBytes: Int
     fileprivate let map: MDB_val
 
-    var scout: Scout {
-        @_lifetime(immortal) get { Scout(tree, in: unsafe bytes(map), pageBytes: pageBytes) }
+    var lookup: BatchLookup {
+        @_lifetime(immortal) get { BatchLookup(tree, in: unsafe bytes(map), pageBytes: pageBytes) }
     }
 }
 
@@ -588,12 +590,12 @@ struct Parts {
     private mutating func move(_ how: MDB_cursor_op) {
         isValid = unsafe transaction.isFound(
             mdb_cursor_get(pointer, &foundKey, &foundValue, how))
-        if isValid { foresee() }
+        if isValid { prefetchPage() }
     }
 
     /// Prefetches the whole page: its records are in no particular order, and a scan will read them
     /// all.
-    private mutating func foresee() {
+    private mutating func prefetchPage() {
         let page = unsafe Int(bitPattern: foundKey.mv_data) & ~(Cursor.pageBytes - 1)
         guard page != self.page else { return }
         self.page = page

@@ -8,10 +8,10 @@ package final class LMDBTables: Tables {
     private let engine: Engine
     private let transaction: Transaction
     private let trie: Trie
-    private(set) var terrain: Terrain?
-    private var signposts = Signposts()
+    private(set) var mappedTable: MappedTable?
+    private var branchIndex = BranchPageIndex()
     /// The node offsets from the last batch lookup, and which of them have not been read yet.
-    private var nodes = Scout.Handful(repeating: 0)
+    private var nodes = BatchLookup.Results(repeating: 0)
     private var awaited = 0..<0
 
     init(_ engine: Engine) throws(DiskFailure) {
@@ -22,8 +22,8 @@ package final class LMDBTables: Tables {
     }
 
     private func survey() {
-        terrain = transaction.terrain(of: Databases.current)
-        signposts = Signposts()
+        mappedTable = transaction.mappedTable(of: Databases.current)
+        branchIndex = BranchPageIndex()
         awaited = 0..<0
         // Keys often come in order, and where they do not it costs two comparisons.
         transaction.walk(engine.databases[.current])
@@ -50,12 +50,12 @@ package final class LMDBTables: Tables {
     }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
-        guard table == .current, !awaited.isEmpty, key.count <= Trie.reach, let terrain else {
+        guard table == .current, !awaited.isEmpty, key.count <= Trie.reach, let mappedTable else {
             return trie.get(table, key, body)
         }
         // They are asked for in their order; but one may be left out, or not be there.
         for index in awaited.prefix(2) {
-            guard let stored = terrain.scout.stored(key, at: nodes[index]) else { continue }
+            guard let stored = mappedTable.lookup.stored(key, at: nodes[index]) else { continue }
             awaited = index + 1..<awaited.upperBound
             return body(transaction.value(of: stored, under: key))
         }
@@ -72,11 +72,11 @@ package final class LMDBTables: Tables {
 
     package func overlook() { transaction.isOverlooked = true }
 
-    package var isVast: Bool { terrain != nil }
+    package var isVast: Bool { mappedTable != nil }
 
-    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
-        guard let terrain else { return }
-        nodes = terrain.scout.find(keys, pages: toWrite, by: &signposts)
+    package func prefetch(_ keys: KeyBatch, toWrite: Bool) {
+        guard let mappedTable else { return }
+        nodes = mappedTable.lookup.find(keys, pages: toWrite, by: &branchIndex)
         awaited = 0..<keys.count
     }
 }
@@ -89,7 +89,7 @@ package final class LMDBWriter: WritableTables {
     /// What the checkpoint before left: so are all pages that this one has not come to. LMDB uses none of them
     /// again while this is open.
     private let before: LMDBTables
-    private var desk: SheetDesk
+    private var eventBlocks: EventBlockWriter
     /// Tables at whose ends this transaction writes: all that a snapshot brings.
     private var growing = [Bool](repeating: true, count: Table.allCases.count)
     /// The numbers of the next folder and of the next value; 0 while they were not looked up.
@@ -104,11 +104,11 @@ package final class LMDBWriter: WritableTables {
         self.transaction = transaction
         self.partPages = partPages
         trie = Trie(transaction: transaction, databases: engine.databases)
-        desk = SheetDesk(transaction, engine.databases)
+        eventBlocks = EventBlockWriter(transaction, engine.databases)
     }
 
     func commit() throws(DiskFailure) {
-        desk.file()
+        eventBlocks.flush()
         try transaction.commit()
     }
 
@@ -118,7 +118,7 @@ package final class LMDBWriter: WritableTables {
 
     package var isVast: Bool { before.isVast }
 
-    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {
+    package func prefetch(_ keys: KeyBatch, toWrite: Bool) {
         before.prefetch(keys, toWrite: toWrite)
     }
 
@@ -144,7 +144,7 @@ package final class LMDBWriter: WritableTables {
     }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
-        if table == Sheet.table { desk.file() }
+        if table == EventBlock.table { eventBlocks.flush() }
         return trie.get(table, key, body)
     }
 
@@ -152,12 +152,12 @@ package final class LMDBWriter: WritableTables {
         _ table: Table, from: Bytes, to: Bytes?, descending: Bool,
         _ visit: (_ key: Bytes, _ value: Bytes) -> Bool
     ) {
-        if table == Sheet.table { desk.file() }
+        if table == EventBlock.table { eventBlocks.flush() }
         trie.scan(table, from: from, to: to, descending: descending, visit)
     }
 
     package func put(_ table: Table, _ key: Bytes, _ value: Bytes) {
-        if table == Sheet.table { return desk.put(key, value) }
+        if table == EventBlock.table { return eventBlocks.put(key, value) }
         // History index entries have no value that could stand elsewhere.
         if table == .history, key.count <= Trie.reach, !value.isEmpty { return keep(key, value) }
         var level = trie.table(table)
@@ -197,7 +197,7 @@ package final class LMDBWriter: WritableTables {
     }
 
     package func delete(_ table: Table, _ key: Bytes) {
-        if table == Sheet.table { return desk.delete(key) }
+        if table == EventBlock.table { return eventBlocks.delete(key) }
         var level = trie.table(table)
         guard key.count > Trie.reach else {
             if table == .history { dropValue(key) }
@@ -220,7 +220,7 @@ package final class LMDBWriter: WritableTables {
     }
 
     package func delete(_ table: Table, from: Bytes, to: Bytes?) {
-        if table == Sheet.table, let to { desk.drop(from: from, to: to) }
+        if table == EventBlock.table, let to { eventBlocks.drop(from: from, to: to) }
         deleteEach(table, from: from, to: to)
     }
 

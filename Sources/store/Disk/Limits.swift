@@ -36,8 +36,8 @@ extension Disk {
         /// After so many parts (512 MiB) they go to the disk, before the kernel sends it all of them at once.
         static let unsyncedParts = 512
         /// An `EventBlock` takes no more pages than these, unless one event is more.
-        static let sheetPages = 16
-        /// From so many leaves on (16 MiB), keys are looked for by a `Scout` first.
+        static let blockPages = 16
+        /// From so many leaves on (16 MiB), keys are looked for by a `BatchLookup` first.
         static let vastLeaves: UInt64 = 4_096
         /// The log is written in multiples of this.
         static let blockBytes = 4096

@@ -23,7 +23,7 @@ struct PageWalk {
     }
 
     /// Which pages are checked.
-    enum Reach: Equatable {
+    enum Scope: Equatable {
         case all
         /// Only the tables' branch pages, up to this many.
         case branches(limit: Int)
@@ -51,18 +51,18 @@ struct PageWalk {
         mark(1)
     }
 
-    mutating func complain(_ page: UInt64, _ what: String) {
+    mutating func report(_ page: UInt64, _ what: String) {
         if !isFull { faults.append("page \(page): \(what)") }
     }
 
     /// Everything that the snapshot is made of.
-    mutating func walk(_ reach: Reach) throws(DiskFailure) {
+    mutating func walk(_ scope: Scope) throws(DiskFailure) {
         try walkMain()
         for table in tables {
-            if case .branches(let limit) = reach {
+            if case .branches(let limit) = scope {
                 guard table.tree.depth > 1, table.tree.branches <= limit - count else { continue }
             }
-            try walk(table.tree, reach)
+            try walk(table.tree, scope)
         }
         try walkFree()
     }
@@ -70,50 +70,50 @@ struct PageWalk {
     /// The tree that names the tables.
     mutating func walkMain() throws(DiskFailure) {
         guard meta.main.flags == 0 else {
-            return complain(meta.main.root, "the main tree has unexpected flags")
+            return report(meta.main.root, "the main tree has unexpected flags")
         }
         try walk(meta.main, .all)
         // LMDB would make a table anew, and empty, whose name is damaged.
         for table in tables where !Databases.isKnown(table.name) {
-            complain(meta.main.root, "unknown table name")
+            report(meta.main.root, "unknown table name")
         }
     }
 
     /// The list of free pages; none of them may be in use.
     mutating func walkFree() throws(DiskFailure) {
         guard meta.free.hasNumbers else {
-            return complain(meta.free.root, "the free list has unexpected flags")
+            return report(meta.free.root, "the free list has unexpected flags")
         }
         try walk(meta.free, .all)
     }
 
     // MARK: Trees
 
-    private mutating func walk(_ tree: PageTree, _ reach: Reach) throws(DiskFailure) {
+    private mutating func walk(_ tree: PageTree, _ scope: Scope) throws(DiskFailure) {
         guard !tree.isEmpty else {
-            if tree.entries != 0 { complain(0, "a non-empty tree has no pages") }
+            if tree.entries != 0 { report(0, "a non-empty tree has no pages") }
             return
         }
         guard (1...PageWalk.maximumDepth).contains(tree.depth) else {
-            return complain(tree.root, "invalid tree depth \(tree.depth)")
+            return report(tree.root, "invalid tree depth \(tree.depth)")
         }
-        var visit = Visit(tree: tree, reach: reach)
+        var visit = Visit(tree: tree, scope: scope)
         try walk(tree.root, depth: 1, Bounds(), &visit)
-        guard faults.isEmpty, reach == .all else { return }
+        guard faults.isEmpty, scope == .all else { return }
         if visit.entries != tree.entries {
-            complain(
+            report(
                 tree.root, "record count is \(visit.entries), expected \(tree.entries)")
         }
         if [visit.branches, visit.leaves, visit.overflows]
             != [tree.branches, tree.leaves, tree.overflows]
         {
-            complain(tree.root, "wrong page count for the tree")
+            report(tree.root, "wrong page count for the tree")
         }
     }
 
     private struct Visit {
         let tree: PageTree
-        let reach: Reach
+        let scope: Scope
         var entries: UInt64 = 0
         var branches: UInt64 = 0
         var leaves: UInt64 = 0
@@ -137,16 +137,16 @@ struct PageWalk {
         _ number: UInt64, depth: Int, _ bounds: Bounds, _ visit: inout Visit
     ) throws(DiskFailure) {
         guard take(number) else {
-            return complain(number, PageWalk.misplaced)
+            return report(number, PageWalk.misplaced)
         }
         let isLeaf = depth == visit.tree.depth
         guard let page = TreePage(try read(number, meta.pageBytes), number), page.isLeaf == isLeaf
-        else { return complain(number, "unexpected page header") }
+        else { return report(number, "unexpected page header") }
         guard let nodes = page.nodes() else {
-            return complain(number, "records exceed the page bounds")
+            return report(number, "records exceed the page bounds")
         }
         guard isOrdered(nodes, in: page, bounds, visit.tree) else {
-            return complain(number, "keys are out of order")
+            return report(number, "keys are out of order")
         }
         if isLeaf {
             visit.leaves += 1
@@ -162,8 +162,8 @@ struct PageWalk {
     ) throws(DiskFailure) {
         for index in 0..<nodes.count where !isFull {
             guard case .child(let child) = nodes[index].content else { continue }
-            if visit.reach != .all, depth + 1 == visit.tree.depth {
-                if !take(child) { complain(child, PageWalk.misplaced) }
+            if visit.scope != .all, depth + 1 == visit.tree.depth {
+                if !take(child) { report(child, PageWalk.misplaced) }
                 continue
             }
             var within = bounds
@@ -222,7 +222,7 @@ struct PageWalk {
             case .child: break
             case .tree(let tree):
                 guard visit.tree == meta.main, tree.flags == 0 else {
-                    return complain(number, "unexpected subtree")
+                    return report(number, "unexpected subtree")
                 }
                 tables.append(NamedTree(name: Array(page.bytes[node.key]), tree: tree))
             case .value(let place):
@@ -246,25 +246,25 @@ struct PageWalk {
         let length = isWanted ? TreePage.head + size : TreePage.head
         let needed = LongValue.pages(size, of: meta.pageBytes)
         guard first <= meta.lastPage, UInt64(needed) <= meta.lastPage - first + 1 else {
-            complain(page, "overflow page out of range")
+            report(page, "overflow page out of range")
             return nil
         }
         let bytes = try read(first, length)
         let head = LongValue.pages(at: bytes.span, first)
         guard bytes.count == length, let pages = head, pages >= needed else {
-            complain(first, "unexpected overflow page header")
+            report(first, "unexpected overflow page header")
             return nil
         }
         guard UInt64(pages) <= meta.lastPage - first + 1,
             (first..<first + UInt64(pages)).allSatisfy({ take($0) })
         else {
-            complain(page, "overflow pages overlap other pages")
+            report(page, "overflow pages overlap other pages")
             return nil
         }
         visit.overflows += UInt64(pages)
         // All of it must be in the file, too.
         guard try !read(first + UInt64(needed - 1), 1).isEmpty else {
-            complain(first, "the file ends inside an overflow value")
+            report(first, "the file ends inside an overflow value")
             return nil
         }
         return isWanted ? Array(bytes.dropFirst(TreePage.head)) : nil
@@ -274,13 +274,13 @@ struct PageWalk {
     private mutating func look(atFree value: Bytes, _ page: UInt64) {
         let room = value.count / 8 - 1
         guard value.count % 8 == 0, room >= 0, value.little(at: 0) <= UInt64(room) else {
-            return complain(page, "malformed free list record")
+            return report(page, "malformed free list record")
         }
         var last = UInt64.max
         for index in 0..<Int(value.little(UInt64.self, at: 0)) {
             let number: UInt64 = value.little(at: 8 + 8 * index)
             guard number < last, take(number, inUse: false) else {
-                return complain(page, "page \(number) is wrongly listed as free")
+                return report(page, "page \(number) is wrongly listed as free")
             }
             last = number
         }
@@ -320,10 +320,10 @@ extension PageWalk {
         _ tree: PageTree, from key: [UInt8], limit: Int
     ) throws(DiskFailure) -> Int {
         guard !tree.isEmpty, (1...PageWalk.maximumDepth).contains(tree.depth) else {
-            if !tree.isEmpty { complain(tree.root, "invalid tree depth \(tree.depth)") }
+            if !tree.isEmpty { report(tree.root, "invalid tree depth \(tree.depth)") }
             return 0
         }
-        var visit = Visit(tree: tree, reach: .all, from: key, limit: limit)
+        var visit = Visit(tree: tree, scope: .all, from: key, limit: limit)
         try walk(tree.root, depth: 1, Bounds(), &visit)
         return visit.bytes
     }
@@ -333,7 +333,7 @@ extension PageWalk {
         of tree: PageTree, _ take: @escaping (_ key: Bytes, _ value: Bytes) -> Void
     ) throws(DiskFailure) {
         guard !tree.isEmpty, (1...PageWalk.maximumDepth).contains(tree.depth) else { return }
-        var visit = Visit(tree: tree, reach: .all)
+        var visit = Visit(tree: tree, scope: .all)
         visit.take = take
         try walk(tree.root, depth: 1, Bounds(), &visit)
     }

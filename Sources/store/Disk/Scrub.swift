@@ -113,7 +113,7 @@ package final class SegmentScrub: @unchecked Sendable {
     package func scrub(
         _ segment: UInt64, from place: SegmentPlace?, through last: UInt64, limit: Int
     ) throws(DiskFailure) -> (found: Scrubbed, next: SegmentPlace?) {
-        let name = "\(path)/\(SegmentFiles.name(segment))"
+        let name = "\(path)/\(WALSegmentFiles.name(segment))"
         var found = Scrubbed()
         let file: Descriptor
         do throws(DiskFailure) { file = try Descriptor(opening: name, O_RDONLY) } catch {

@@ -9,7 +9,7 @@ package struct StatePages {
     package private(set) var count = 0
 
     /// Which pages are checked.
-    package enum Reach: Sendable {
+    package enum Scope: Sendable {
         case all
         /// Only the branch pages, up to a limit.
         case branches
@@ -18,20 +18,20 @@ package struct StatePages {
     }
 
     /// Nobody may write to the file meanwhile.
-    init(_ path: String, _ reach: Reach = .all) throws(DiskFailure) {
+    init(_ path: String, _ scope: Scope = .all) throws(DiskFailure) {
         let file = try PageFile(path)
         guard let newest = file.newest else {
             faults = file.faults
             return
         }
         var walk = PageWalk(newest, in: file)
-        try walk.walk(StatePages.reach(reach, newest))
+        try walk.walk(StatePages.scope(scope, newest))
         faults = file.faults + walk.faults
         count = walk.count
     }
 
-    private static func reach(_ reach: Reach, _ meta: PageMeta) -> PageWalk.Reach {
-        switch reach {
+    private static func scope(_ scope: Scope, _ meta: PageMeta) -> PageWalk.Scope {
+        switch scope {
         case .all: .all
         case .allIfSmall where meta.lastPage < Disk.Limits.smallState: .all
         case .branches, .allIfSmall: .branches(limit: Disk.Limits.branchesAtStart)

@@ -51,7 +51,7 @@ struct Trie {
     }
 
     func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
-        guard table != Sheet.table, table != .history, key.count <= Trie.reach else {
+        guard table != EventBlock.table, table != .history, key.count <= Trie.reach else {
             return search(table, key, body)
         }
         return transaction.get(databases[table], key, body)
@@ -60,7 +60,7 @@ struct Trie {
     /// Apart from `get`: the type `R?` is looked up whenever this is entered.
     @inline(never)
     private func search<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {
-        if table == Sheet.table, let found = getFromSheet(key, body) { return found }
+        if table == EventBlock.table, let found = getFromBlock(key, body) { return found }
         if table == .history, key.count <= Trie.reach {
             return transaction.get(databases[table], key) { stored in
                 guard let stored else { return body(nil) }
@@ -111,14 +111,14 @@ extension Trie {
             _ = walk(level, [], from, to, descending) { key, stored in
                 key.count > Trie.reach ? visit(key, stored) : value(stored) { visit(key, $0) }
             }
-        case Sheet.table where descending:
+        case EventBlock.table where descending:
             _ =
-                scanSheets(from: from, to: to, descending: true, visit)
+                scanBlocks(from: from, to: to, descending: true, visit)
                 && walk(level, [], from, to, true, visit)
-        case Sheet.table:
+        case EventBlock.table:
             _ =
                 walk(level, [], from, to, false, visit)
-                && scanSheets(from: from, to: to, descending: false, visit)
+                && scanBlocks(from: from, to: to, descending: false, visit)
         default: _ = walk(level, [], from, to, descending, visit)
         }
     }

@@ -56,10 +56,10 @@ extension Descriptor {
     }
 
     /// As `sync`, but others who sync meanwhile never wait long.
-    func syncInPieces(_ blanks: Blanks) throws(DiskFailure) {
+    func syncInPieces(_ writablePages: WritablePages) throws(DiskFailure) {
         let size = Int(try status.st_size)
         for offset in stride(from: 0, to: size, by: Disk.Limits.pieceBytes) {
-            guard blanks.overlaps(offset..<offset + Disk.Limits.pieceBytes) else { continue }
+            guard writablePages.overlaps(offset..<offset + Disk.Limits.pieceBytes) else { continue }
             let code = calls.writeOut(number, offset, Disk.Limits.pieceBytes)
             // Where this cannot be done, the sync does it all.
             if code == ENOSYS || code == EPERM || code == EOPNOTSUPP { break }

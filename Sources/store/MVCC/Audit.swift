@@ -95,7 +95,7 @@ package struct Audit {
     }
 
     private func history(_ place: Bytes, _ value: Bytes, _ meta: Meta) -> String? {
-        guard !Layout.isLandmark(place) else { return nil }
+        guard !Layout.isIndexKey(place) else { return nil }
         let version = Layout.Superseded(value)
         guard place.head(at: 0) == Hash64.of(version.key),
             Layout.Order(endOf: place) == version.header.order
@@ -127,10 +127,10 @@ package struct Audit {
         guard earlier < order, hasEvent(earlier, event.key, meta) else {
             return "the version replaced at revision \(revision) has no event"
         }
-        guard Layout.isLandmark(place: place) else { return nil }
+        guard Layout.isIndexed(place: place) else { return nil }
         let hash = Hash64.of(event.key)
         let isFiled = [order.era, nil].contains {
-            holds(.history, Layout.landmark(hash, order, in: $0))
+            holds(.history, Layout.indexKey(hash, order, in: $0))
         }
         return isFiled ? nil : "the event of revision \(revision) has no index entry"
     }

@@ -7,8 +7,8 @@ package struct Checkpoint: Sendable {
     let overlay: Overlay
     let leases: Leases.Changes
     let membership: [UInt8]
-    let records: Records.Sheet
-    let census: [Census.Change]
+    let records: Records.RecordOverlay
+    let keyCounts: [KeyCountIndex.Change]
 
     /// The log entry up to which the tables will hold the state.
     package var mark: Mark { meta.mark }
@@ -25,7 +25,7 @@ package struct Checkpoint: Sendable {
         for lease in leases.ended { tables.delete(.leases, Layout.lease(lease).span) }
         for lease in leases.written { write(lease, into: tables) }
         records.write(into: tables)
-        for change in census { change.write(into: tables) }
+        for change in keyCounts { change.write(into: tables) }
         var meta = meta
         meta.purged = before.purged
         purge(&meta, in: tables)
@@ -63,7 +63,7 @@ package struct Checkpoint: Sendable {
     /// Tells the tables of keys that are about to be written.
     private func foresee(_ numbers: Swift.Span<UInt32>, in tables: some WritableTables) {
         guard tables.isVast else { return }
-        var keys = KeyHandful()
+        var keys = KeyBatch()
         for index in numbers.indices { keys.append(overlay.versions.key(of: numbers[index])) }
         tables.prefetch(keys, toWrite: true)
     }
@@ -71,7 +71,7 @@ package struct Checkpoint: Sendable {
     private func writeEvents(_ replaced: [Bookmark], into tables: some WritableTables) {
         let next = successors()
         var event: [UInt8] = []
-        var landmarks = Landmarks()
+        var historyIndex = HistoryIndexWriter()
         for number in 0..<UInt32(overlay.versions.count) {
             overlay.versions.prefetch(behind: number)
             prefetch(replaced, behind: number, in: tables)
@@ -83,11 +83,11 @@ package struct Checkpoint: Sendable {
             } else {
                 tables.visit(replaced[Int(version.key)]) { event.append($0) }
             }
-            landmarks.put(event: event.span, at: Layout.Header(version).order, into: tables)
+            historyIndex.put(event: event.span, at: Layout.Header(version).order, into: tables)
             tables.pause()
         }
         tables.walk(.history)
-        landmarks.file(in: tables)
+        historyIndex.flush(to: tables)
     }
 
     /// Asks for what the tables had of the keys of the next batch of versions. Each lies on another page of
@@ -95,7 +95,7 @@ package struct Checkpoint: Sendable {
     private func prefetch(
         _ replaced: [Bookmark], behind number: UInt32, in tables: some WritableTables
     ) {
-        let handful = UInt32(Versions.Handful.count)
+        let handful = UInt32(Versions.NumberBatch.count)
         guard number % handful == 0, Int(number + 2 * handful) <= overlay.versions.count else {
             return
         }
@@ -164,7 +164,7 @@ extension Checkpoint {
         var count = 0
         var last = Layout.beginning
         /// Hashes of their keys, and where they are.
-        var landmarks: [(UInt64, Layout.Order)] = []
+        var historyIndex: [(UInt64, Layout.Order)] = []
         /// Deletions, and what an earlier program wrote.
         var others: [Removal] = []
     }
@@ -185,10 +185,10 @@ extension Checkpoint {
             guard removals.count > 0 else { return }
             let (from, to) = (Layout.event(meta.purged), Layout.event(removals.last.next))
             tables.delete(.events, from: from.span, to: to.span)
-            for (hash, order) in removals.landmarks { tables.deleteLandmark(hash, order) }
+            for (hash, order) in removals.historyIndex { tables.deleteIndexEntry(hash, order) }
             for removal in removals.others { remove(removal, in: tables) }
             tables.pause()
-            Rare.compactedRemoved.mark()
+            CoverageMark.compactedRemoved.mark()
             meta.purged = removals.last
             left -= removals.count
         }
@@ -205,8 +205,8 @@ extension Checkpoint {
             let event = Layout.Event(record)
             removals.count += 1
             removals.last = Layout.Order(endOf: place)
-            if Layout.isLandmark(place: place) {
-                removals.landmarks.append((Hash64.of(event.key), removals.last))
+            if Layout.isIndexed(place: place) {
+                removals.historyIndex.append((Hash64.of(event.key), removals.last))
             }
             if event.kind == .delete || !event.isWhole {
                 removals.others.append(
@@ -227,9 +227,9 @@ extension Checkpoint {
             guard let record else { return false }
             return Layout.Header(record).order == removal.order
         }
-        guard isNewest else { return Rare.deletedKeyReborn.mark() }
+        guard isNewest else { return CoverageMark.deletedKeyReborn.mark() }
         tables.delete(.current, key)
-        Rare.tombstoneRemoved.mark()
+        CoverageMark.tombstoneRemoved.mark()
     }
 
     /// Removes what an earlier program filed of the key before the event; and the event's own version, if it
@@ -241,7 +241,7 @@ extension Checkpoint {
         let to = Layout.history(hash, isDeletion ? removal.order.next : removal.order)
         var filed: [[UInt8]] = []
         tables.scan(.history, from: from.span, to: to.span, descending: false) { place, record in
-            guard !Layout.isLandmark(place) else { return true }
+            guard !Layout.isIndexKey(place) else { return true }
             if Layout.Superseded(record).key.compared(to: removal.key.span) == 0 {
                 filed.append(place.array)
             }

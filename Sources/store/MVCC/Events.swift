@@ -44,14 +44,14 @@ extension MVCC {
     ) throws(Failure) {
         let oldest = max(compacted, .first)
         guard from >= oldest else {
-            Rare.eventsCompacted.mark()
+            CoverageMark.eventsCompacted.mark()
             throw .compacted(below: oldest)
         }
         let last = min(through, revision)
         guard from <= last else { return }
         let threshold = previous ? compacted : .newest
-        if compacted > .zero && from == compacted { Rare.eventsFromCompaction.mark() }
-        if !layers.frozen.isEmpty { Rare.eventsDuringCheckpoint.mark() }
+        if compacted > .zero && from == compacted { CoverageMark.eventsFromCompaction.mark() }
+        if !layers.frozen.isEmpty { CoverageMark.eventsDuringCheckpoint.mark() }
         let replay = Replay(
             layers: layers, interval: from...last, range: range, previousAfter: threshold)
         guard replay.tables(visit), replay.overlay(layers.frozen, isActive: false, visit) else {

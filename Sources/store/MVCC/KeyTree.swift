@@ -22,10 +22,10 @@ struct KeyTree: Sendable {
             var next: UInt32 = Version.none
         }
 
-        var infos = Pages<Info>()
-        var heads = Pages<UInt64>()
+        var infos = PagedArray<Info>()
+        var heads = PagedArray<UInt64>()
         /// Numbers of keys: in a leaf its keys, in an inner node its separators.
-        var slots = Pages<UInt32>()
+        var slots = PagedArray<UInt32>()
     }
 
     /// From the root to a leaf: inner nodes, and which child was taken.
@@ -51,7 +51,7 @@ struct KeyTree: Sendable {
     private var leaves = Nodes()
     private var inners = Nodes()
     /// Child `i` of inner node `n` is at `n * width + i`.
-    private var children = Pages<UInt32>()
+    private var children = PagedArray<UInt32>()
     private var root: UInt32 = 0
     /// Levels of inner nodes.
     private var height = 0
@@ -120,7 +120,7 @@ extension KeyTree {
             return leaves.insert(number, in: leaf, at: position.index, keys)
         }
         let right = leaves.add()
-        Rare.manyKeysWritten.mark()
+        CoverageMark.manyKeysWritten.mark()
         leaves.infos[Int(right)].next = leaves.infos[Int(leaf)].next
         leaves.infos[Int(leaf)].next = right
         let atEnd = position.index == Self.width && leaves.infos[Int(right)].next == Version.none

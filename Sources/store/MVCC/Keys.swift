@@ -22,7 +22,7 @@ struct Keys: Sendable {
     }
 
     private var arena = Arena()
-    private var entries = Pages<Entry>()
+    private var entries = PagedArray<Entry>()
     private var slots: [UInt64] = []
 
     private static let fewestSlots = 16

@@ -75,7 +75,7 @@ struct Layers {
         if number != Version.none { return Found(layer: .active, number: number) }
         number = frozen.visible(stack.frozen, at: revision)
         if number != Version.none {
-            Rare.readDuringCheckpoint.mark()
+            CoverageMark.readDuringCheckpoint.mark()
             return Found(layer: .frozen, number: number)
         }
         return nil
@@ -107,7 +107,7 @@ struct Layers {
             return body(header.facts, record.extracting(Layout.Header.size...))
         }
         let bound = Layout.Order(revision: revision, sub: 0).nextRevision
-        Rare.readFromHistory.mark()
+        CoverageMark.readFromHistory.mark()
         return visitHistory(key, below: bound, body)
     }
 

@@ -25,14 +25,14 @@ struct Leases: Sendable {
 
     private struct Slot: Sendable {
         var lease: Lease
-        var tray: Int32
+        var bucket: Int32
         /// In the bucket; -1 when the slot is free.
         var place: Int32
         /// In `changed`.
         var isChanged: Bool
     }
 
-    private struct Tray: Sendable {
+    private struct ExpiryBucket: Sendable {
         var tick: UInt64
         /// In the heap.
         var place: Int32
@@ -42,9 +42,9 @@ struct Leases: Sendable {
     private var slots: [Slot] = []
     private var free: [Int32] = []
     private var index: [QuickKey: Int32] = [:]
-    private var trays: [Tray] = []
-    private var freeTrays: [Int32] = []
-    private var trayIndex: [QuickKey: Int32] = [:]
+    private var buckets: [ExpiryBucket] = []
+    private var freeBuckets: [Int32] = []
+    private var bucketIndex: [QuickKey: Int32] = [:]
     /// Buckets, the first to end on top.
     private var heap: [Int32] = []
     /// Slots that were written since the last checkpoint began.
@@ -81,7 +81,7 @@ struct Leases: Sendable {
     mutating func add(_ lease: Lease) {
         let slot = free.popLast() ?? Int32(slots.count)
         if Int(slot) == slots.count {
-            slots.append(Slot(lease: lease, tray: 0, place: -1, isChanged: false))
+            slots.append(Slot(lease: lease, bucket: 0, place: -1, isChanged: false))
         } else {
             slots[Int(slot)].lease = lease
         }
@@ -112,7 +112,7 @@ struct Leases: Sendable {
         slots[Int(slot)].lease.expiry = expiry
         noteChange(slot)
         let tick = Leases.tick(of: expiry)
-        if trays[Int(slots[Int(slot)].tray)].tick != tick {
+        if buckets[Int(slots[Int(slot)].bucket)].tick != tick {
             take(slot)
             lay(slot, at: tick)
         }
@@ -176,9 +176,9 @@ extension Leases {
     func expired(at instant: Instant, limit: Int, skipping skipped: Int = 0) -> [LeaseID] {
         var found: [LeaseID] = []
         var skip = skipped
-        visitInOrder { tray in
-            guard end(of: tray) <= instant else { return false }
-            let ids = trays[Int(tray)].slots
+        visitInOrder { bucket in
+            guard end(of: bucket) <= instant else { return false }
+            let ids = buckets[Int(bucket)].slots
             let first = ids.count - min(skip, ids.count)
             skip -= ids.count - first
             for place in stride(from: first - 1, through: 0, by: -1) {
@@ -194,50 +194,50 @@ extension Leases {
         expiry.nanoseconds / Limits.leaseTick.nanoseconds
     }
 
-    private func end(of tray: Int32) -> Instant {
-        Instant(nanoseconds: (trays[Int(tray)].tick + 1) * Limits.leaseTick.nanoseconds)
+    private func end(of bucket: Int32) -> Instant {
+        Instant(nanoseconds: (buckets[Int(bucket)].tick + 1) * Limits.leaseTick.nanoseconds)
     }
 
     private mutating func lay(_ slot: Int32, at tick: UInt64) {
-        let tray = tray(for: tick)
-        slots[Int(slot)].tray = tray
-        slots[Int(slot)].place = Int32(trays[Int(tray)].slots.count)
-        trays[Int(tray)].slots.append(slot)
+        let bucket = bucket(for: tick)
+        slots[Int(slot)].bucket = bucket
+        slots[Int(slot)].place = Int32(buckets[Int(bucket)].slots.count)
+        buckets[Int(bucket)].slots.append(slot)
     }
 
-    private mutating func tray(for tick: UInt64) -> Int32 {
-        if let tray = trayIndex[QuickKey(Int64(tick))] { return tray }
-        let new = Tray(tick: tick, place: Int32(heap.count))
-        let tray = freeTrays.popLast() ?? Int32(trays.count)
-        if Int(tray) == trays.count { trays.append(new) } else { trays[Int(tray)] = new }
-        trayIndex[QuickKey(Int64(tick))] = tray
-        heap.append(tray)
+    private mutating func bucket(for tick: UInt64) -> Int32 {
+        if let bucket = bucketIndex[QuickKey(Int64(tick))] { return bucket }
+        let new = ExpiryBucket(tick: tick, place: Int32(heap.count))
+        let bucket = freeBuckets.popLast() ?? Int32(buckets.count)
+        if Int(bucket) == buckets.count { buckets.append(new) } else { buckets[Int(bucket)] = new }
+        bucketIndex[QuickKey(Int64(tick))] = bucket
+        heap.append(bucket)
         rise(heap.count - 1)
-        return tray
+        return bucket
     }
 
     /// Removes a lease from its bucket; the last one takes its position.
     private mutating func take(_ slot: Int32) {
-        let tray = Int(slots[Int(slot)].tray)
+        let bucket = Int(slots[Int(slot)].bucket)
         let place = Int(slots[Int(slot)].place)
-        let top = trays[tray].slots.removeLast()
+        let top = buckets[bucket].slots.removeLast()
         if top != slot {
-            trays[tray].slots[place] = top
+            buckets[bucket].slots[place] = top
             slots[Int(top)].place = Int32(place)
         }
-        if trays[tray].slots.isEmpty { clear(Int32(tray)) }
+        if buckets[bucket].slots.isEmpty { clear(Int32(bucket)) }
     }
 
-    private mutating func clear(_ tray: Int32) {
-        let place = Int(trays[Int(tray)].place)
-        trayIndex[QuickKey(Int64(trays[Int(tray)].tick))] = nil
-        trays[Int(tray)].slots = []
-        freeTrays.append(tray)
+    private mutating func clear(_ bucket: Int32) {
+        let place = Int(buckets[Int(bucket)].place)
+        bucketIndex[QuickKey(Int64(buckets[Int(bucket)].tick))] = nil
+        buckets[Int(bucket)].slots = []
+        freeBuckets.append(bucket)
         let last = heap.removeLast()
-        guard last != tray else { return }
+        guard last != bucket else { return }
         put(last, at: place)
         sink(place)
-        rise(Int(trays[Int(last)].place))
+        rise(Int(buckets[Int(last)].place))
     }
 }
 
@@ -280,18 +280,18 @@ extension Leases {
     }
 
     private func precedes(_ left: Int, _ right: Int) -> Bool {
-        trays[Int(heap[left])].tick < trays[Int(heap[right])].tick
+        buckets[Int(heap[left])].tick < buckets[Int(heap[right])].tick
     }
 
-    private mutating func put(_ tray: Int32, at place: Int) {
-        heap[place] = tray
-        trays[Int(tray)].place = Int32(place)
+    private mutating func put(_ bucket: Int32, at place: Int) {
+        heap[place] = bucket
+        buckets[Int(bucket)].place = Int32(place)
     }
 
     private mutating func exchange(_ left: Int, _ right: Int) {
-        let tray = heap[left]
+        let bucket = heap[left]
         put(heap[right], at: left)
-        put(tray, at: right)
+        put(bucket, at: right)
     }
 
     private mutating func rise(_ place: Int) {

@@ -39,7 +39,7 @@ package enum Limits {
     /// Bytes of memory for each write from which on it fills most of a page by itself.
     package static let smallWrite = 2_048
     /// Key count buckets that are looked at to see how sparse writes are: at least so many, and fewer than twice.
-    package static let sampledDistricts = 256
+    package static let sampledBuckets = 256
     /// Bytes of the opaque `membership`; the caller keeps below it.
     package static let membership = 1 << 20
     /// The least size of a snapshot chunk: one record of any kind fits.
@@ -59,10 +59,10 @@ package enum Limits {
     package static let record = 1 << 20
     /// What a record in memory counts beyond its key and value.
     package static let recordOverhead = 64
-    /// Bytes of a path in the tree; a longer one is refused (`Tree.Path.Unfit`). Creating in order
+    /// Bytes of a path in the tree; a longer one is refused (`Tree.Path.PathError`). Creating in order
     /// adds 21 to it, which still fits into a record's key.
     package static let treePath = 4_096
-    /// Names in a path; one with more is refused (`Tree.Path.Unfit`).
+    /// Names in a path; one with more is refused (`Tree.Path.PathError`).
     package static let treeDepth = 128
     /// Bytes of a value in the tree; the caller keeps below it. An event with two of them fits into
     /// a frame.

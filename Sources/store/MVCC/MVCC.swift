@@ -25,14 +25,14 @@ package import Base
 
 package struct MVCC {
     var layers: Layers
-    var leaseBook: Leases
+    var leaseTable: Leases
     /// Where the state stands.
     package internal(set) var meta: Meta
     var records = Records()
     /// The directory tree's metadata, and the next expiry time of a node.
-    package internal(set) var treeBook: Tree.Book
+    package internal(set) var treeMetadata: Tree.Metadata
     var nextTreeEnd = Instant.never
-    var census = Census()
+    var keyCounts = KeyCountIndex()
     private let maximumLeases: Int
 
     /// Opaque bytes that are kept with the state.
@@ -51,7 +51,7 @@ package struct MVCC {
     /// The state that a checkpoint or a snapshot left in `tables`; empty tables for a new store.
     package init(tables: any Tables, maximumLeases: Int = Limits.leases) {
         layers = Layers(tables: tables)
-        leaseBook = Leases(tables: tables)
+        leaseTable = Leases(tables: tables)
         meta = Meta.read(from: tables)
         let key = Meta.membershipKey
         membership = tables.get(.meta, key.span) { bytes in
@@ -60,9 +60,9 @@ package struct MVCC {
         }
         tabled = meta.revision
         self.maximumLeases = maximumLeases
-        treeBook = Tree.Book.read(from: tables)
+        treeMetadata = Tree.Metadata.read(from: tables)
         findNextTreeEnd(from: .zero)
-        readCensus()
+        loadKeyCounts()
     }
 }
 
@@ -79,7 +79,7 @@ extension MVCC {
     /// The time that leases live by: that of the last batch.
     package var clusterTime: Instant { meta.clusterTime }
     package var keyCount: Int { meta.keyCount }
-    package var leaseCount: Int { leaseBook.count }
+    package var leaseCount: Int { leaseTable.count }
     /// Bytes in memory that the next checkpoint would write, roughly.
     package var overlayBytes: Int { layers.active.byteCount + records.active.byteCount }
     /// Bytes in memory that the checkpoint under way writes, roughly.
@@ -103,14 +103,14 @@ extension MVCC {
     /// Forgets what was before `revision`, at once for readers; its bytes go with later checkpoints.
     package mutating func compact(to revision: Revision) throws(Failure) {
         guard revision > meta.compacted else {
-            Rare.compactedTwice.mark()
+            CoverageMark.compactedTwice.mark()
             throw .compacted(below: meta.compacted)
         }
         guard revision <= meta.revision else { throw .futureRevision(newest: meta.revision) }
         guard revision >= .first else { throw .compacted(below: .first) }
         meta.compacted = revision
-        if revision == meta.revision { Rare.compactedToNewest.mark() }
-        if isFrozen { Rare.compactedDuringCheckpoint.mark() }
+        if revision == meta.revision { CoverageMark.compactedToNewest.mark() }
+        if isFrozen { CoverageMark.compactedDuringCheckpoint.mark() }
         meta.digest.absorb(compacted: revision)
     }
 }
@@ -125,30 +125,30 @@ extension MVCC {
         layers.frozen = layers.active
         layers.active = Overlay()
         records.frozen = records.active
-        records.active = Records.Sheet()
+        records.active = Records.RecordOverlay()
         return Checkpoint(
-            meta: meta, overlay: layers.frozen, leases: leaseBook.takeChanges(),
-            membership: membership, records: records.frozen, census: census.takeChanges())
+            meta: meta, overlay: layers.frozen, leases: leaseTable.takeChanges(),
+            membership: membership, records: records.frozen, keyCounts: keyCounts.takeChanges())
     }
 
     /// The checkpoint is durable, and `tables` show it: reads go there from now on.
     package mutating func thaw(tables: any Tables) {
         precondition(isFrozen, "no checkpoint is under way")
-        if !layers.active.isEmpty { Rare.writesDuringCheckpoint.mark() }
+        if !layers.active.isEmpty { CoverageMark.writesDuringCheckpoint.mark() }
         isFrozen = false
         tabled = frozenAt
         layers.frozen = Overlay()
-        records.frozen = Records.Sheet()
+        records.frozen = Records.RecordOverlay()
         layers.tables = tables
     }
 }
 
 // What did not change.
 extension MVCC {
-    /// The range of the `Census` bucket that holds a key, and the number of keys in it.
-    package func district(of key: Bytes) -> (range: KeyRange, count: Int) {
-        let district = census.district(of: key)
-        return (census.range(district), census.count(district))
+    /// The range of the `KeyCountIndex` bucket that holds a key, and the number of keys in it.
+    package func bucket(of key: Bytes) -> (range: KeyRange, count: Int) {
+        let bucket = keyCounts.bucket(of: key)
+        return (keyCounts.range(bucket), keyCounts.count(bucket))
     }
 
     /// Whether nothing in a range was written after `revision`. False, too, when more was written since,
@@ -171,14 +171,14 @@ extension MVCC {
     ) throws(Failure) -> LeaseID {
         guard Limits.timeToLive.contains(seconds) else { throw .invalidTTL(Limits.timeToLive) }
         guard wanted >= .none else { throw .invalidLease(wanted) }
-        guard !leaseBook.contains(wanted) else {
-            Rare.leaseGrantedTwice.mark()
+        guard !leaseTable.contains(wanted) else {
+            CoverageMark.leaseGrantedTwice.mark()
             throw .leaseExists(wanted)
         }
-        guard leaseBook.count < maximumLeases else { throw .tooManyLeases(limit: maximumLeases) }
+        guard leaseTable.count < maximumLeases else { throw .tooManyLeases(limit: maximumLeases) }
         let id = wanted == .none ? unusedLease() : wanted
         let expiry = clusterTime + .seconds(UInt64(seconds))
-        leaseBook.add(Leases.Lease(id: id, ttl: seconds, expiry: expiry))
+        leaseTable.add(Leases.Lease(id: id, ttl: seconds, expiry: expiry))
         meta.digest.absorb(id, ttl: seconds, expiry: expiry)
         return id
     }
@@ -188,7 +188,7 @@ extension MVCC {
         var name = Hash64.of([], seed: digest ^ clusterTime.nanoseconds)
         while true {
             let id = LeaseID(rawValue: Int64(name & UInt64(Int64.max)))
-            if id != .none && !leaseBook.contains(id) { return id }
+            if id != .none && !leaseTable.contains(id) { return id }
             name = Hash64.of([], seed: name)
         }
     }
@@ -196,19 +196,19 @@ extension MVCC {
     /// Ends a lease and deletes its keys, at one revision; without keys it ends without one.
     @discardableResult
     package mutating func revoke(_ id: LeaseID) throws(Failure) -> Deleted {
-        guard let lease = leaseBook[id] else { throw .leaseNotFound(id) }
+        guard let lease = leaseTable[id] else { throw .leaseNotFound(id) }
         return end(lease)
     }
 
     /// Ends a lease whose time is over; false when it has time left, or ended before.
     @discardableResult
     package mutating func expire(_ id: LeaseID) -> Bool {
-        guard let lease = leaseBook[id] else {
-            Rare.leaseEndedBefore.mark()
+        guard let lease = leaseTable[id] else {
+            CoverageMark.leaseEndedBefore.mark()
             return false
         }
         guard lease.expiry <= clusterTime else {
-            Rare.leaseSaved.mark()
+            CoverageMark.leaseSaved.mark()
             return false
         }
         end(lease)
@@ -218,10 +218,10 @@ extension MVCC {
     @discardableResult
     private mutating func end(_ lease: Leases.Lease) -> Deleted {
         let keys = lease.mayHaveKeys ? keys(of: lease.id) : []
-        if !keys.isEmpty { Rare.leaseEndsWithKeys.mark() }
+        if !keys.isEmpty { CoverageMark.leaseEndsWithKeys.mark() }
         for key in keys { stageTombstone(of: key.span) }
         if !keys.isEmpty { commit() }
-        leaseBook.remove(lease.id)
+        leaseTable.remove(lease.id)
         meta.digest.absorb(endOf: lease.id)
         return Deleted(count: keys.count)
     }
@@ -229,7 +229,7 @@ extension MVCC {
     /// The lease lives its whole time from now; returns the seconds.
     @discardableResult
     package mutating func keepAlive(_ id: LeaseID) throws(Failure) -> Int64 {
-        guard let lease = leaseBook.renew(id, from: clusterTime) else { throw .leaseNotFound(id) }
+        guard let lease = leaseTable.renew(id, from: clusterTime) else { throw .leaseNotFound(id) }
         meta.digest.absorb(id, ttl: lease.ttl, expiry: clusterTime + .seconds(UInt64(lease.ttl)))
         return lease.ttl
     }
@@ -238,7 +238,7 @@ extension MVCC {
     package mutating func keepAlive(each ids: [Int64]) -> [Int64] {
         ids.indices.map { place in
             if place % Limits.prefetchedLeases == 0 {
-                leaseBook.prefetch(ids[place...].prefix(Limits.prefetchedLeases))
+                leaseTable.prefetch(ids[place...].prefix(Limits.prefetchedLeases))
             }
             return (try? keepAlive(LeaseID(rawValue: ids[place]))) ?? 0
         }
@@ -248,7 +248,7 @@ extension MVCC {
     package func timeToLive(
         _ id: LeaseID
     ) throws(Failure) -> (remaining: Int64, granted: Int64) {
-        guard let lease = leaseBook[id] else { throw .leaseNotFound(id) }
+        guard let lease = leaseTable[id] else { throw .leaseNotFound(id) }
         let left = lease.expiry.since(clusterTime).nanoseconds
         let (seconds, rest) = left.quotientAndRemainder(dividingBy: 1_000_000_000)
         return (Int64(seconds) + (rest > 0 ? 1 : 0), lease.ttl)
@@ -259,22 +259,22 @@ extension MVCC {
 
     /// All leases in order of their names.
     package var leases: [LeaseID] {
-        leaseBook.names(after: LeaseID(rawValue: -1), limit: leaseCount)
+        leaseTable.names(after: LeaseID(rawValue: -1), limit: leaseCount)
     }
 
     /// At most so many leases with names above `after`, in order.
     package func leases(after: LeaseID, limit: Int) -> [LeaseID] {
-        leaseBook.names(after: after, limit: limit)
+        leaseTable.names(after: after, limit: limit)
     }
 
     /// Leases whose time is over at `instant`, to within `Limits.leaseTick`; those that ended earlier
     /// come first. The first `skipped` of them are passed by.
     package func expired(at instant: Instant, limit: Int, skipping skipped: Int = 0) -> [LeaseID] {
-        leaseBook.expired(at: instant, limit: limit, skipping: skipped)
+        leaseTable.expired(at: instant, limit: limit, skipping: skipped)
     }
 
     /// When `expired` will next have something to tell.
-    package var nextExpiry: Instant? { leaseBook.nextExpiry }
+    package var nextExpiry: Instant? { leaseTable.nextExpiry }
 }
 
 extension Layers {
@@ -284,13 +284,13 @@ extension Layers {
         var keys: [[UInt8]] = []
         active.versions(bearing: lease) { number in
             let key = active.versions.key(of: number)
-            guard active.newest(key) == number else { return Rare.keyLeftLease.mark() }
+            guard active.newest(key) == number else { return CoverageMark.keyLeftLease.mark() }
             keys.append(key.array)
         }
         frozen.versions(bearing: lease) { number in
             let key = frozen.versions.key(of: number)
             guard active.newest(key) == Version.none, frozen.newest(key) == number else {
-                return Rare.keyLeftLeaseDuringCheckpoint.mark()
+                return CoverageMark.keyLeftLeaseDuringCheckpoint.mark()
             }
             keys.append(key.array)
         }
@@ -299,7 +299,7 @@ extension Layers {
         tables.scan(.attachments, from: from.span, to: to.span, descending: false) { _, key in
             if active.newest(key) == Version.none && frozen.newest(key) == Version.none {
                 keys.append(key.array)
-                Rare.keyOfLeaseOnDisk.mark()
+                CoverageMark.keyOfLeaseOnDisk.mark()
             }
             return true
         }

@@ -27,7 +27,7 @@ struct Overlay: Sendable {
     /// then the memory works on all of it at once.
     struct Cursor {
         fileprivate var place: KeyTree.Cursor
-        fileprivate var ahead = Versions.Handful(repeating: 0)
+        fileprivate var ahead = Versions.NumberBatch(repeating: 0)
         fileprivate var next = 0
         fileprivate var count = 0
     }
@@ -57,7 +57,7 @@ struct Overlay: Sendable {
 
     private func lookAhead(_ cursor: inout Cursor) {
         // Many walks end soon.
-        let wanted = min(2 * cursor.count + 2, Versions.Handful.count)
+        let wanted = min(2 * cursor.count + 2, Versions.NumberBatch.count)
         var count = 0
         while count < wanted, let key = tree.next(&cursor.place) {
             cursor.ahead[count] = key

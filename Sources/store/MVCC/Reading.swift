@@ -16,15 +16,15 @@ extension MVCC {
         var query = query
         let isBounded = query.filter != .none && query.lookLimit == 0
         if isBounded { query.lookLimit = Limits.lookedAtOnce }
-        var sieve = Sieve(query, goesOnCounting: query.counted && !isNewest(query))
+        var filter = RangeFilter(query, keepsCounting: query.counted && !isNewest(query))
         walk(query, at: view(query, at)) { key, facts, value in
-            sieve.take(key, facts, value, visit)
+            filter.take(key, facts, value, visit)
         }
-        if isBounded, sieve.stoppedAt != nil { throw .tooManyToSort(limit: Limits.lookedAtOnce) }
-        let goesOn = sieve.more && query.counted && isNewest(query)
+        if isBounded, filter.stoppedAt != nil { throw .tooManyToSort(limit: Limits.lookedAtOnce) }
+        let goesOn = filter.more && query.counted && isNewest(query)
         return RangeSummary(
-            count: !query.counted ? sieve.taken : goesOn ? count(query.range) : sieve.looked,
-            more: sieve.more, revision: at, stoppedAt: sieve.stoppedAt)
+            count: !query.counted ? filter.taken : goesOn ? count(query.range) : filter.scanned,
+            more: filter.more, revision: at, stoppedAt: filter.stoppedAt)
     }
 
     /// Hands out one pair as of now; whether it exists.
@@ -72,11 +72,11 @@ extension MVCC {
         guard wanted != .zero else { return revision }
         let oldest = max(compacted, .first)
         guard wanted >= oldest else {
-            Rare.readOfCompacted.mark()
+            CoverageMark.readOfCompacted.mark()
             throw .compacted(below: oldest)
         }
         guard wanted <= revision else {
-            Rare.readOfFuture.mark()
+            CoverageMark.readOfFuture.mark()
             throw .futureRevision(newest: revision)
         }
         return wanted
@@ -107,15 +107,15 @@ extension MVCC {
         _ range: KeyRange, at view: Revision, _ visit: (Bytes, Facts, Bytes) -> Bool
     ) {
         guard !range.isSingle else { return layers.walk(range, at: view, visit) }
-        Rare.readDownwards.mark()
-        var district = census.districtCount - 1
-        if let upper = range.upper { district = census.district(of: upper.span) }
+        CoverageMark.readDownwards.mark()
+        var bucket = keyCounts.bucketCount - 1
+        if let upper = range.upper { bucket = keyCounts.bucket(of: upper.span) }
         var goesOn = true
-        while goesOn, district >= 0 {
-            let whole = census.range(district)
+        while goesOn, bucket >= 0 {
+            let whole = keyCounts.range(bucket)
             guard let part = range.intersection(whole) else {
                 guard whole.lower.span.compared(to: range.lower.span) > 0 else { return }
-                district -= 1
+                bucket -= 1
                 continue
             }
             var keys: [[UInt8]] = []
@@ -126,7 +126,7 @@ extension MVCC {
             while goesOn, let key = keys.popLast() {
                 goesOn = layers.visit(key.span, at: view) { visit(key.span, $0, $1) } ?? true
             }
-            district -= 1
+            bucket -= 1
         }
     }
 
@@ -134,53 +134,53 @@ extension MVCC {
         _ query: RangeQuery, at: Revision, _ visit: (Bytes, Bytes, Facts) -> Bool
     ) throws(Failure) -> RangeSummary {
         var sorting = Sorting(query)
-        Rare.readSorted.mark()
+        CoverageMark.readSorted.mark()
         let isDone = sorting.collect(self, at: view(query, at), limit: Limits.lookedAtOnce)
         guard isDone else {
             throw sorting.isTooLarge
                 ? .sortTooLarge(limit: Limits.sorting) : .tooManyToSort(limit: Limits.lookedAtOnce)
         }
         sorting.finish()
-        var sieve = Sieve(query, goesOnCounting: false)
-        while !sieve.more, let key = sorting.next {
+        var filter = RangeFilter(query, keepsCounting: false)
+        while !filter.more, let key = sorting.next {
             layers.visit(key.span, at: view(query, at)) { facts, value in
-                _ = sieve.take(key.span, facts, value, visit)
+                _ = filter.take(key.span, facts, value, visit)
             }
-            if !sieve.more { sorting.removeNext() }
+            if !filter.more { sorting.removeNext() }
         }
         return RangeSummary(
-            count: query.counted ? sorting.looked : sieve.taken,
-            more: sieve.more || sorting.isCut, revision: at)
+            count: query.counted ? sorting.looked : filter.taken,
+            more: filter.more || sorting.isCut, revision: at)
     }
 }
 
 /// Applies a range query's filter and limits to the pairs of a scan.
-private struct Sieve {
+private struct RangeFilter {
     let query: RangeQuery
-    let goesOnCounting: Bool
-    var looked = 0
+    let keepsCounting: Bool
+    var scanned = 0
     var taken = 0
     var bytes = 0
     var more = false
     var stoppedAt: [UInt8]?
 
-    init(_ query: RangeQuery, goesOnCounting: Bool) {
+    init(_ query: RangeQuery, keepsCounting goesOnCounting: Bool) {
         self.query = query
-        self.goesOnCounting = goesOnCounting
+        self.keepsCounting = goesOnCounting
     }
 
     /// Returns whether the scan should continue.
     mutating func take(
         _ key: Bytes, _ facts: Facts, _ value: Bytes, _ visit: (Bytes, Bytes, Facts) -> Bool
     ) -> Bool {
-        if query.lookLimit > 0, looked == query.lookLimit {
+        if query.lookLimit > 0, scanned == query.lookLimit {
             stoppedAt = key.array
             more = true
             return false
         }
-        looked += 1
+        scanned += 1
         guard !more, query.filter == .none || query.filter.admits(facts) else {
-            return !more || goesOnCounting
+            return !more || keepsCounting
         }
         let value = query.keysOnly ? Bytes() : value
         let size = key.count + value.count
@@ -189,7 +189,7 @@ private struct Sieve {
             || (query.limitBytes > 0 && taken > 0 && bytes + size > query.limitBytes)
         guard !isFull, visit(key, value, facts) else {
             more = true
-            return goesOnCounting
+            return keepsCounting
         }
         taken += 1
         bytes += size

@@ -6,23 +6,23 @@ package import Base
 /// Writes are final at once: a command that may fail looks first and writes afterwards.
 struct Records: Sendable {
     /// Uncheckpointed writes by table; nil marks a deletion.
-    struct Sheet: Sendable {
+    struct RecordOverlay: Sendable {
         private var tables: [SortedRuns<[UInt8]?>] = Table.records.map { _ in SortedRuns() }
         private(set) var byteCount = 0
 
         var isEmpty: Bool { tables.allSatisfy(\.isEmpty) }
 
-        subscript(table: Table) -> SortedRuns<[UInt8]?> { tables[table.shelf] }
+        subscript(table: Table) -> SortedRuns<[UInt8]?> { tables[table.overlayIndex] }
 
         mutating func put(_ table: Table, _ key: Bytes, _ value: [UInt8]?) {
-            let old = tables[table.shelf].put(key, value)
+            let old = tables[table.overlayIndex].put(key, value)
             byteCount += (value?.count ?? 0) - ((old ?? nil)?.count ?? 0)
             if old == nil { byteCount += key.count + Limits.recordOverhead }
         }
 
         func write(into target: some WritableTables) {
             for table in Table.records {
-                tables[table.shelf].scanUp(from: Bytes(), to: nil) { key, value in
+                tables[table.overlayIndex].scanUp(from: Bytes(), to: nil) { key, value in
                     if let value {
                         target.put(table, key, value.span)
                     } else {
@@ -35,16 +35,16 @@ struct Records: Sendable {
     }
 
     /// Written since the last checkpoint began.
-    var active = Sheet()
+    var active = RecordOverlay()
     /// What that checkpoint is writing.
-    var frozen = Sheet()
+    var frozen = RecordOverlay()
 }
 
 extension Table {
     /// Those that hold records.
     package static let records: [Table] = [.sessions, .tree, .treeEvents, .access, .facts]
 
-    fileprivate var shelf: Int {
+    fileprivate var overlayIndex: Int {
         guard let place = Table.records.firstIndex(of: self) else {
             preconditionFailure("\(self) holds no records")
         }

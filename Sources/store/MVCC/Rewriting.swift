@@ -73,7 +73,7 @@ extension MVCC {
             guard layers.facts(of: write.key.span).version > 0 else { throw .keyNotFound }
             return stageTombstone(of: write.key.span)
         }
-        if write.lease != .none, !leaseBook.contains(write.lease) {
+        if write.lease != .none, !leaseTable.contains(write.lease) {
             try grant(write.lease, ttl: seconds(write.lease))
         }
         _ = try stage(Transaction.Put(key: write.key, value: value, lease: write.lease))

@@ -57,7 +57,7 @@ package enum SnapshotCodec {
     private static func append(
         stored table: Table, _ key: Bytes, _ value: Bytes, to chunk: inout [UInt8]
     ) {
-        if table == .history, Layout.isLandmark(key) { return }
+        if table == .history, Layout.isIndexKey(key) { return }
         guard table == .events, Layout.Event.isWellFormed(value) else {
             return append(table, key, value, to: &chunk)
         }
@@ -232,7 +232,7 @@ extension Layout {
     static func isStored(_ table: Table, _ key: Bytes, _ value: Bytes) -> Bool {
         switch table {
         case .events: key.count == Order.size && Event.isWellFormed(value)
-        case .history: isLandmark(key) ? value.isEmpty : isWellFormed(table, key, value)
+        case .history: isIndexKey(key) ? value.isEmpty : isWellFormed(table, key, value)
         default: isWellFormed(table, key, value)
         }
     }

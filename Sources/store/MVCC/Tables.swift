@@ -26,7 +26,7 @@ public enum Table: UInt8, CaseIterable, Sendable {
     case access = 9
     /// Of the cluster: its version, alarms.
     case facts = 10
-    /// 1 and a fence → how many keys are in the bucket behind it; see `Census`.
+    /// 1 and a fence → how many keys are in the bucket behind it; see `KeyCountIndex`.
     case census = 11
 }
 
@@ -49,13 +49,13 @@ package protocol Tables: AnyObject {
     /// `current` is too large for the processor's cache: it pays to `prefetch`.
     var isVast: Bool { get }
     /// A hint that these keys of `current` will soon be read, or written.
-    func prefetch(_ keys: KeyHandful, toWrite: Bool)
+    func prefetch(_ keys: KeyBatch, toWrite: Bool)
 }
 
 extension Tables {
     package func overlook() {}
     package var isVast: Bool { false }
-    package func prefetch(_ keys: KeyHandful, toWrite: Bool) {}
+    package func prefetch(_ keys: KeyBatch, toWrite: Bool) {}
 }
 
 /// Tables as seen by the transaction that writes a checkpoint or a snapshot; it reads its own writes.

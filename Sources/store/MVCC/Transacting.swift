@@ -45,7 +45,7 @@ extension MVCC {
         do {
             return try run(path, room: &room)
         } catch {
-            if !layers.pending.isEmpty { Rare.transactionUndone.mark() }
+            if !layers.pending.isEmpty { CoverageMark.transactionUndone.mark() }
             rollBack()
             throw error
         }
@@ -110,7 +110,7 @@ extension MVCC {
             holds = compare.holds(for: facts, value)
             return holds
         }
-        if count == 0 { Rare.absentCompared.mark() }
+        if count == 0 { CoverageMark.absentCompared.mark() }
         return count > 0 ? holds : compare.holdsForAbsent
     }
 
@@ -122,7 +122,7 @@ extension MVCC {
         }
         let facts = layers.facts(of: key)
         guard facts.version == 0 else { return compare.holds(for: facts, Bytes()) }
-        Rare.absentCompared.mark()
+        CoverageMark.absentCompared.mark()
         return compare.holdsForAbsent
     }
 }
@@ -220,7 +220,7 @@ extension Transaction {
         }
         keys.sort(by: precedes)
         for index in keys.indices.dropFirst() where keys[index] == keys[index - 1] {
-            Rare.duplicateKey.mark()
+            CoverageMark.duplicateKey.mark()
             throw .duplicateKey
         }
         return keys

@@ -9,7 +9,7 @@ struct Version: BitwiseCopyable, Sendable {
     var mod: Int64
     var version: Int64
     var lease: Int64
-    var value: Shelf.Place
+    var value: SharingArena.Location
     /// The number of its key.
     var key: UInt32
     var valueCount: UInt32
@@ -33,8 +33,8 @@ struct Version: BitwiseCopyable, Sendable {
 /// All versions of an overlay, in the order they were written. A version's place here is its number.
 struct Versions: Sendable {
     private(set) var keys = Keys()
-    private var values = Shelf()
-    private var list = Pages<Version>()
+    private var values = SharingArena()
+    private var list = PagedArray<Version>()
 
     var count: Int { list.count }
     var byteCount: Int { keys.byteCount + values.count + list.byteCount }
@@ -58,11 +58,11 @@ struct Versions: Sendable {
     }
 
     /// The key or version numbers of one prefetch batch.
-    typealias Handful = KeyHandful.Each<UInt32>
+    typealias NumberBatch = KeyBatch.PerKey<UInt32>
 
     /// Asks for the newest versions of the first `count` of these keys, and puts their numbers in place of the
     /// keys'. The memory works on all of them at once.
-    func prefetchNewest(of numbers: inout Handful, count: Int, values: Bool) {
+    func prefetchNewest(of numbers: inout NumberBatch, count: Int, values: Bool) {
         for index in 0..<count { keys.prefetchEntry(of: numbers[index]) }
         for index in 0..<count {
             keys.prefetchBytes(of: numbers[index])
@@ -84,7 +84,7 @@ struct Versions: Sendable {
         if list[near].previous != Version.none { prefetchValue(of: list[near].previous) }
     }
 
-    mutating func lend(_ entry: [UInt8]) { values.lend(entry) }
+    mutating func lend(_ entry: [UInt8]) { values.share(entry) }
 
     /// Adds a key that was not found, and returns its number.
     mutating func add(_ key: Bytes, hash: UInt32) -> UInt32 { keys.add(key, hash: hash) }

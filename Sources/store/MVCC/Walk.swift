@@ -117,7 +117,7 @@ extension Layers {
             return self.visit(found) { visit(key, $0, $1) } ?? true
         }
         guard let record else { return true }
-        Rare.overlaidKeyReadBack.mark()
+        CoverageMark.overlaidKeyReadBack.mark()
         return self.visit(key, record, at: revision) { visit(key, $0, $1) } ?? true
     }
 }

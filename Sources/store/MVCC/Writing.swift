@@ -11,13 +11,13 @@ extension MVCC {
     ) throws(Failure) -> Revision {
         replaced = nil
         try check(key, value, lease, options)
-        if lease != .none && !leaseBook.attach(lease) {
-            Rare.putForEndedLease.mark()
+        if lease != .none && !leaseTable.attach(lease) {
+            CoverageMark.putForEndedLease.mark()
             throw .leaseNotFound(lease)
         }
         let place = layers.active.find(key)
         let present = layers.factsBelowPending(key, at: place)
-        if present.version == 0 && present.mod != .zero { Rare.keyReborn.mark() }
+        if present.version == 0 && present.mod != .zero { CoverageMark.keyReborn.mark() }
         var write = Write(putting: lease, over: present, at: revision.next, sub: 0)
         if options.isEmpty {
             record(write, key, value, at: place)
@@ -59,7 +59,7 @@ extension MVCC {
     ) throws(Failure) -> [UInt8] {
         guard present.version > 0 else {
             guard options.isDisjoint(with: [.ignoreValue, .ignoreLease]) else {
-                Rare.nothingToKeep.mark()
+                CoverageMark.nothingToKeep.mark()
                 throw .keyNotFound
             }
             return []
@@ -77,7 +77,7 @@ extension MVCC {
     ) {
         layers.active.write(write, key: key, value: value, at: place)
         meta.note(write, key: key, value: value)
-        if census.note(write, key: key) { cutDistrict(of: key) }
+        if keyCounts.record(write, key: key) { splitBucket(of: key) }
     }
 }
 
@@ -98,8 +98,8 @@ extension MVCC {
     /// Stages a put; returns the pair that it will replace, if that is asked for.
     mutating func stage(_ put: Transaction.Put) throws(Failure) -> Record? {
         try check(put.key.span, put.value.span, put.lease, put.options)
-        if put.lease != .none && !leaseBook.attach(put.lease) {
-            Rare.stagedForEndedLease.mark()
+        if put.lease != .none && !leaseTable.attach(put.lease) {
+            CoverageMark.stagedForEndedLease.mark()
             throw .leaseNotFound(put.lease)
         }
         let present = layers.facts(of: put.key.span)
@@ -112,7 +112,7 @@ extension MVCC {
             if put.options.contains(.ignoreValue) { value = kept }
         }
         let place = layers.pending.find(put.key.span)
-        if place.isFound { Rare.keyWrittenTwiceTogether.mark() }
+        if place.isFound { CoverageMark.keyWrittenTwiceTogether.mark() }
         layers.pending.write(write, key: put.key.span, value: value.span, at: place)
         defer { replaced = nil }
         return replaced
@@ -136,7 +136,9 @@ extension MVCC {
             return true
         }
         guard left >= 0 else { throw .resultTooLarge(limit: Limits.resultBytes) }
-        if !layers.pending.isEmpty && !ends.isEmpty { Rare.writtenAndDeletedTogether.mark() }
+        if !layers.pending.isEmpty && !ends.isEmpty {
+            CoverageMark.writtenAndDeletedTogether.mark()
+        }
         room = left
         var start = 0
         for end in ends {
@@ -158,19 +160,19 @@ extension MVCC {
         var crowded: [[UInt8]] = []
         for number in 0..<UInt32(layers.pending.versions.count) {
             Self.settle(number, of: layers.pending, into: &layers.active, &meta)
-            Self.note(number, of: layers.pending, in: &census, &crowded)
+            Self.note(number, of: layers.pending, in: &keyCounts, &crowded)
         }
         meta.revision = revision.next
         rollBack()
-        for key in crowded { cutDistrict(of: key.span) }
+        for key in crowded { splitBucket(of: key.span) }
     }
 
     private static func note(
-        _ number: UInt32, of staged: borrowing Overlay, in census: inout Census,
+        _ number: UInt32, of staged: borrowing Overlay, in keyCounts: inout KeyCountIndex,
         _ crowded: inout [[UInt8]]
     ) {
         let key = staged.versions.key(of: number)
-        guard census.note(Write(repeating: staged.versions[number]), key: key) else { return }
+        guard keyCounts.record(Write(repeating: staged.versions[number]), key: key) else { return }
         crowded.append(key.array)
     }
 

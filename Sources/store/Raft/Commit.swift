@@ -20,12 +20,12 @@ extension Raft {
         }
         let index = leadership.majorityMatch(above: commitIndex)
         guard index > commitIndex else { return }
-        guard log.term(at: index) == term else { return Rare.majorityForOldTerm.mark() }
+        guard log.term(at: index) == term else { return CoverageMark.majorityForOldTerm.mark() }
         leadership.uncommitted -= log.size(after: commitIndex, through: index)
         precondition(leadership.uncommitted >= 0, "bytes are counted both ways")
         leadership.checkInvariants()
         leadership.spare(below: index)
-        if durability.index < index { Rare.committedBeforeDurableHere.mark() }
+        if durability.index < index { CoverageMark.committedBeforeDurableHere.mark() }
         commit(to: index)
         followUp(into: &effects)
     }
@@ -33,7 +33,7 @@ extension Raft {
     private mutating func followUp(into effects: inout [Effect]) {
         precondition(role == .leader, "only leaders follow up")
         precondition(hasCommittedInTerm, "what was committed is of our term")
-        if membership.isJoint { Rare.committedByTwoMajorities.mark() }
+        if membership.isJoint { CoverageMark.committedByTwoMajorities.mark() }
         startRound(into: &effects)
         if membership.isJoint && memberships.index <= commitIndex {
             leaveJoint(into: &effects)
@@ -57,7 +57,7 @@ extension Raft {
     mutating func leave(into effects: inout [Effect]) {
         precondition(role == .leader, "only leaders leave the lead")
         precondition(!mayLead, "we have no vote any more")
-        Rare.leaderRemoved.mark()
+        CoverageMark.leaderRemoved.mark()
         if let heir = bestFollower { tellToStand(heir, into: &effects) }
         follow(nil, into: &effects)
     }

@@ -51,7 +51,7 @@ struct Durability: Equatable {
         precondition(term > .zero || last == .zero, "every entry has a term")
         let found = writes.firstIndex { $0.last == last && $0.term == term }
         if let found {
-            if found > 0 { Rare.severalWritesAtOnce.mark() }
+            if found > 0 { CoverageMark.severalWritesAtOnce.mark() }
             writes.removeFirst(found + 1)
             reached(last)
         } else if inMemory == term, let part = writes.firstIndex(where: { $0.last >= last }) {
@@ -65,7 +65,7 @@ struct Durability: Equatable {
     private mutating func reached(_ last: LogIndex) {
         let before = index
         let replaced = writes.reduce(last) { min($0, $1.first.previous) }
-        if replaced < last { Rare.durableButReplaced.mark() }
+        if replaced < last { CoverageMark.durableButReplaced.mark() }
         index = max(index, replaced, floor)
         precondition(index >= before, "what is durable stays durable")
         precondition(index <= max(last, before, floor), "nothing is durable before it is written")
@@ -124,7 +124,7 @@ struct Durability: Equatable {
 
     /// The term moved on: nobody waits for those any more.
     mutating func drop() {
-        if !held.isEmpty { Rare.voteOutdated.mark() }
+        if !held.isEmpty { CoverageMark.voteOutdated.mark() }
         held.removeAll()
     }
 }

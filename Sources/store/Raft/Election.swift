@@ -35,7 +35,7 @@ struct Ballot: Equatable {
 extension Raft {
     /// Only voters stand; a learner or one that was removed keeps quiet. One whose removal is not
     /// known to be committed still stands, since it may be the only one that can (section 4.2.2).
-    var mayLead: Bool { fitness.isSound && hasSeat }
+    var mayLead: Bool { eligibility.isEligible && hasSeat }
 
     var hasSeat: Bool {
         membership.isVoter(settings.id) || memberships.at(commitIndex).isVoter(settings.id)
@@ -47,7 +47,7 @@ extension Raft {
     mutating func drawElectionSpan() {
         precondition(role != .leader, "a leader does not wait for an election")
         let least = settings.election.nanoseconds
-        let more = chance.below(least)
+        let more = generator.below(least)
         let waits = !isSoleVoter || role == .candidate
         electionSpan = Instant.Span(nanoseconds: waits ? least + more : 0)
         precondition(electionSpan.nanoseconds < 2 * least, "the wait has its bounds")
@@ -60,7 +60,7 @@ extension Raft {
     /// Asks whether an election could be won, before anybody's term is disturbed.
     mutating func campaign(into effects: inout [Effect]) {
         precondition(role != .leader || leader == settings.id, "a leader knows that it leads")
-        guard mayLead, role != .leader else { return Rare.askedToStandInVain.mark() }
+        guard mayLead, role != .leader else { return CoverageMark.askedToStandInVain.mark() }
         become(.preCandidate, into: &effects)
         ballot.note(true, from: settings.id)
         precondition(leader == nil, "who stands follows nobody")
@@ -109,7 +109,7 @@ extension Raft {
         switch outcome {
         case .won: stand(transfer: false, into: &effects)
         case .lost:
-            Rare.preVoteLost.mark()
+            CoverageMark.preVoteLost.mark()
             follow(nil, into: &effects)
         case .open: break
         }
@@ -120,10 +120,10 @@ extension Raft {
         precondition(vote == settings.id, "a candidate votes for itself")
         switch outcome {
         case .won:
-            if ballot.isTransfer { Rare.heirElected.mark() }
+            if ballot.isTransfer { CoverageMark.heirElected.mark() }
             lead(into: &effects)
         case .lost:
-            Rare.electionLost.mark()
+            CoverageMark.electionLost.mark()
             follow(nil, into: &effects)
         case .open: break
         }
@@ -136,7 +136,7 @@ extension Raft {
             "a vote is never changed")
         precondition(state.term <= term, "only what was asked for is saved")
         durability.saved(state)
-        guard state == hardState else { return Rare.hardStateMovedOn.mark() }
+        guard state == hardState else { return CoverageMark.hardStateMovedOn.mark() }
         durability.release(into: &effects)
         acknowledge(into: &effects)
         guard role == .candidate else { return }
@@ -161,8 +161,8 @@ extension Raft {
     /// A later term was seen.
     mutating func follow(in later: Term, into effects: inout [Effect]) {
         precondition(later > term, "this is about later terms")
-        if role == .leader { Rare.leaderOutdated.mark() }
-        if role == .candidate { Rare.candidateOutdated.mark() }
+        if role == .leader { CoverageMark.leaderOutdated.mark() }
+        if role == .candidate { CoverageMark.candidateOutdated.mark() }
         follow(nil, into: &effects)
         adopt(later)
         precondition(term == later && vote == nil, "a later term starts without a vote")
@@ -175,7 +175,7 @@ extension Raft {
             leader == nil || self.leader == nil || role != .follower || self.leader == leader,
             "one leader a term")
         if role == .leader { resign(into: &effects) }
-        if role == .candidate && leader != nil { Rare.candidateFollows.mark() }
+        if role == .candidate && leader != nil { CoverageMark.candidateFollows.mark() }
         if role != .follower {
             role = .follower
             ballot = Ballot()

@@ -28,7 +28,7 @@ package enum Event: Equatable, Sendable {
     /// Stand for election now, by way of a pre-vote.
     case campaign
     /// What the state machine holds is doubted, or no longer: whoever is suspended does not lead, votes
-    /// as a recovering member does (see `Fitness`), and copies the log as before.
+    /// as a recovering member does (see `ElectionEligibility`), and copies the log as before.
     case suspend(Bool)
 }
 

@@ -33,7 +33,7 @@ extension Raft {
         _ heartbeat: Heartbeat, from sender: MemberID, into effects: inout [Effect]
     ) {
         hear(sender, into: &effects)
-        if heartbeat.commit <= log.lastIndex { commit(to: believed(heartbeat.commit)) }
+        if heartbeat.commit <= log.lastIndex { commit(to: trustedCommitIndex(heartbeat.commit)) }
         let answer = HeartbeatResponse(term: term, readRound: heartbeat.readRound)
         effects.append(.send(.heartbeatResponse(answer), to: sender))
         precondition(commitIndex <= log.lastIndex, "what is committed is in the log")
@@ -46,7 +46,7 @@ extension Raft {
         follow(sender, into: &effects)
         leaderHeard = now
         electionStart = now
-        askForFloor(into: &effects)
+        requestRecoveryIndex(into: &effects)
         precondition(role == .follower && leader == sender, "who hears a leader follows it")
     }
 
@@ -54,10 +54,10 @@ extension Raft {
     private func trimmed(_ request: AppendRequest) -> AppendRequest? {
         precondition(commitIndex <= log.lastIndex, "what is committed is in the log")
         guard request.previousIndex < commitIndex else { return request }
-        Rare.appendBelowCommit.mark()
+        CoverageMark.appendBelowCommit.mark()
         let known = commitIndex.after(request.previousIndex)
         guard known <= request.entries.count, let term = log.term(at: commitIndex) else {
-            Rare.appendOfOldNews.mark()
+            CoverageMark.appendOfOldNews.mark()
             return nil
         }
         precondition(request.entries[known - 1].term == term, "what is committed is the same")
@@ -84,8 +84,8 @@ extension Raft {
             atMost: min(request.previousIndex, log.lastIndex), term: request.previousTerm)
         precondition(place >= commitIndex, "what is committed is the same everywhere")
         precondition(place <= request.previousIndex, "the hint leads back")
-        if request.previousIndex > log.lastIndex { Rare.appendBeyondLog.mark() }
-        if log.term(at: request.previousIndex) != nil { Rare.logsDisagree.mark() }
+        if request.previousIndex > log.lastIndex { CoverageMark.appendBeyondLog.mark() }
+        if log.term(at: request.previousIndex) != nil { CoverageMark.logsDisagree.mark() }
         let answer = AppendResponse(
             term: term, matched: false, index: request.previousIndex, hintIndex: place,
             hintTerm: log.term(at: place) ?? .zero, life: life)
@@ -105,9 +105,9 @@ extension Raft {
 
     private mutating func takeBack(after index: LogIndex) {
         precondition(role != .leader, "a leader takes nothing back (section 3.5)")
-        Rare.entriesTakenBack.mark()
-        if durability.index > index { Rare.durableEntriesTakenBack.mark() }
-        if durability.index < log.lastIndex { Rare.unwrittenEntriesTakenBack.mark() }
+        CoverageMark.entriesTakenBack.mark()
+        if durability.index > index { CoverageMark.durableEntriesTakenBack.mark() }
+        if durability.index < log.lastIndex { CoverageMark.unwrittenEntriesTakenBack.mark() }
         precondition(index >= commitIndex, "what is committed is never taken back")
         precondition(index >= acknowledgement.target, "a leader never contradicts itself")
         log.truncate(after: index)
@@ -141,7 +141,7 @@ extension Raft {
         precondition(durability.index <= log.lastIndex, "what is durable is in the log")
         let before = durability.index
         durability.persisted(upTo: index, term: term, inMemory: log.term(at: index))
-        guard durability.index > before else { return Rare.replacedWhileWritten.mark() }
+        guard durability.index > before else { return CoverageMark.replacedWhileWritten.mark() }
         precondition(durability.index <= log.lastIndex, "what is durable is in the log")
         if role == .leader { countOurselves(into: &effects) } else { acknowledge(into: &effects) }
     }
@@ -158,13 +158,13 @@ extension Raft {
     /// the term in a crash could take entries from a leader of the past (section 3.8).
     mutating func acknowledge(into effects: inout [Effect]) {
         guard acknowledgement.isOwed, role == .follower, let leader else { return }
-        guard durability.hardState.term == term else { return Rare.answerAwaitsTerm.mark() }
+        guard durability.hardState.term == term else { return CoverageMark.answerAwaitsTerm.mark() }
         let index = min(acknowledgement.target, durability.index)
         let isAll = index == acknowledgement.target
         guard isAll || index > acknowledgement.told else { return }
         precondition(index <= log.lastIndex, "nothing is acknowledged before it is here")
         precondition(leader != settings.id, "nobody answers themselves")
-        if !isAll { Rare.partAcknowledged.mark() }
+        if !isAll { CoverageMark.partAcknowledged.mark() }
         acknowledgement.told = index
         acknowledgement.isOwed = !isAll
         let answer = AppendResponse(term: term, matched: true, index: index, life: life)

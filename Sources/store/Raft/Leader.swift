@@ -14,8 +14,8 @@ extension Raft {
         leadership = Leadership()
         leadership.seat(membership, next: log.lastIndex.next, now: now)
         leadership.uncommitted = log.size(after: commitIndex, through: log.lastIndex)
-        if leadership.uncommitted > 0 { Rare.entriesInherited.mark() }
-        if membership.isJoint { Rare.leaderInJointMembership.mark() }
+        if leadership.uncommitted > 0 { CoverageMark.entriesInherited.mark() }
+        if membership.isJoint { CoverageMark.leaderInJointMembership.mark() }
         leadership.heartbeatDue = now + settings.heartbeat
         write(log.lastIndex == .zero ? .membership(membership) : .empty, into: &effects)
         replicateToAll(into: &effects)
@@ -26,9 +26,9 @@ extension Raft {
     mutating func resign(into effects: inout [Effect]) {
         precondition(reads.attempt == nil, "a leader asks nobody")
         precondition(role == .leader, "only leaders resign")
-        if !reads.rounds.isEmpty { Rare.readsLoseLeader.mark() }
-        if leadership.transfer != nil { Rare.leadLostInTransfer.mark() }
-        if membership.isJoint { Rare.leadLostInJointMembership.mark() }
+        if !reads.rounds.isEmpty { CoverageMark.readsLoseLeader.mark() }
+        if leadership.transfer != nil { CoverageMark.leadLostInTransfer.mark() }
+        if membership.isJoint { CoverageMark.leadLostInJointMembership.mark() }
         refuseRounds(into: &effects)
         leadership = Leadership()
         precondition(reads.rounds.isEmpty, "no read waits for a round any more")
@@ -46,7 +46,7 @@ extension Raft {
     private func refusal(of payload: [UInt8]) -> ProposalRefusal? {
         guard role == .leader else { return .notLeader }
         guard leadership.transfer == nil else {
-            Rare.writeDuringTransfer.mark()
+            CoverageMark.writeDuringTransfer.mark()
             return .transferring
         }
         precondition(leadership.uncommitted >= 0, "bytes are counted both ways")
@@ -75,7 +75,7 @@ extension Raft {
         }
         guard now >= leadership.heartbeatDue else { return }
         guard membership.hasMajority({ isInTouch($0) || isExcused($0) }) else {
-            Rare.majoritySilent.mark()
+            CoverageMark.majoritySilent.mark()
             return follow(nil, into: &effects)
         }
         leadership.heartbeatDue = now + settings.heartbeat
@@ -125,7 +125,7 @@ extension Raft {
         leadership.progress[place].heard = now
         confirm(response.readRound, by: place, into: &effects)
         if leadership.progress[place].alive(last: log.lastIndex) {
-            Rare.appendRepeated.mark()
+            CoverageMark.appendRepeated.mark()
             replicate(to: place, evenNothing: true, into: &effects)
         }
     }

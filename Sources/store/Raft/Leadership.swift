@@ -25,7 +25,7 @@ struct Leadership: Equatable {
 
     /// Takes up new members and marks voters. Who has left stays until `prune`, to hear of it.
     mutating func seat(_ membership: Membership, next: LogIndex, now: Instant) {
-        precondition(membership.members.contains { $0.seat == .voter }, "somebody votes")
+        precondition(membership.members.contains { $0.suffrage == .voter }, "somebody votes")
         precondition(membership.members.count <= Limits.members, "a membership has its limit")
         isJoint = membership.isJoint
         for member in membership.members where position(of: member.id) == nil {
@@ -34,7 +34,7 @@ struct Leadership: Equatable {
         }
         for place in progress.indices {
             let member = membership[progress[place].id]
-            progress[place].isComing = member?.seat == .voter
+            progress[place].isComing = member?.suffrage == .voter
             progress[place].isOutgoing = member?.outgoing == true
         }
         checkInvariants()

@@ -1,9 +1,9 @@
 /// Who belongs to the cluster. The newest one in the log is in force, committed or not.
 ///
 /// While `isJoint`, two sets of voters are in force and everything needs a majority of each
-/// (section 4.3): the coming voters are those with `Seat.voter`, the outgoing ones are marked.
+/// (section 4.3): the coming voters are those with `Suffrage.voter`, the outgoing ones are marked.
 package struct Membership: Equatable, Sendable {
-    package enum Seat: UInt8, Equatable, Sendable {
+    package enum Suffrage: UInt8, Equatable, Sendable {
         /// Removed when the joint membership ends.
         case none
         case voter
@@ -13,17 +13,18 @@ package struct Membership: Equatable, Sendable {
 
     package struct Member: Equatable, Sendable {
         package var id: MemberID
-        package var seat: Seat
+        package var suffrage: Suffrage
         /// A voter of the outgoing set, while two are in force.
         package var outgoing: Bool
         /// The shell's own: a name, addresses.
         package var context: [UInt8]
 
         package init(
-            id: MemberID, seat: Seat = .voter, outgoing: Bool = false, context: [UInt8] = []
+            id: MemberID, suffrage seat: Suffrage = .voter, outgoing: Bool = false,
+            context: [UInt8] = []
         ) {
             self.id = id
-            self.seat = seat
+            self.suffrage = seat
             self.outgoing = outgoing
             self.context = context
         }
@@ -50,17 +51,17 @@ extension Membership {
     package func isVoter(_ id: MemberID) -> Bool {
         guard let member = self[id] else { return false }
         precondition(isJoint || !member.outgoing, "only a joint membership has outgoing")
-        return member.seat == .voter || member.outgoing
+        return member.suffrage == .voter || member.outgoing
     }
 
     package func isLearner(_ id: MemberID) -> Bool {
         guard let member = self[id] else { return false }
         precondition(isJoint || !member.outgoing, "only a joint membership has outgoing")
-        return member.seat == .learner && !member.outgoing
+        return member.suffrage == .learner && !member.outgoing
     }
 
     /// The voters to come, or the only ones.
-    package var voters: [MemberID] { members.filter { $0.seat == .voter }.map(\.id) }
+    package var voters: [MemberID] { members.filter { $0.suffrage == .voter }.map(\.id) }
 
     /// What it weighs in a message.
     var size: Int {

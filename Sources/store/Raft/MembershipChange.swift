@@ -17,7 +17,7 @@ extension Raft {
         precondition(!membership.isJoint, "one change at a time")
         precondition(!wanted.voters.isEmpty, "somebody votes")
         let isJoint = wanted.voters != membership.voters
-        if isJoint { Rare.votersChange.mark() }
+        if isJoint { CoverageMark.votersChange.mark() }
         appoint(isJoint ? joint(to: wanted) : wanted, into: &effects)
         replicateToAll(into: &effects)
         advanceCommit(into: &effects)
@@ -30,9 +30,9 @@ extension Raft {
         for place in members.indices {
             members[place].outgoing = membership.isVoter(members[place].id)
         }
-        for old in membership.members where old.seat == .voter && wanted[old.id] == nil {
+        for old in membership.members where old.suffrage == .voter && wanted[old.id] == nil {
             var leaving = old
-            leaving.seat = .none
+            leaving.suffrage = .none
             leaving.outgoing = true
             members.append(leaving)
         }
@@ -45,7 +45,7 @@ extension Raft {
     mutating func leaveJoint(into effects: inout [Effect]) {
         precondition(membership.isJoint, "there are two to choose from")
         precondition(memberships.index <= commitIndex, "the joint membership is committed first")
-        var members = membership.members.filter { $0.seat != .none }
+        var members = membership.members.filter { $0.suffrage != .none }
         for place in members.indices { members[place].outgoing = false }
         appoint(Membership(members: members), into: &effects)
     }
@@ -66,7 +66,7 @@ extension Raft {
         guard hasCommittedInTerm, memberships.index <= commitIndex, !membership.isJoint,
             leadership.transfer == nil
         else {
-            Rare.changeWhileBusy.mark()
+            CoverageMark.changeWhileBusy.mark()
             return .failure(.busy)
         }
         precondition(membership.members.allSatisfy { !$0.outgoing }, "nobody is on the way out")
@@ -78,7 +78,7 @@ extension Raft {
         case .add(let id, let context): adding(id, context)
         case .promote(let id): seating(id, .voter)
         case .demote(let id): seating(id, .learner)
-        case .remove(let id): editing(id) { $0.seat = .none }
+        case .remove(let id): editing(id) { $0.suffrage = .none }
         case .update(let id, let context): editing(id) { $0.context = context }
         case .set(let voters, let learners): seating(voters, learners)
         }
@@ -90,18 +90,18 @@ extension Raft {
         guard id != .none else { return .failure(.unknownMember) }
         guard membership[id] == nil else { return .failure(.alreadyMember) }
         guard membership.members.count < Limits.members else { return .failure(.tooManyMembers) }
-        let member = Membership.Member(id: id, seat: .learner, context: context)
+        let member = Membership.Member(id: id, suffrage: .learner, context: context)
         let members = membership.members + [member]
         precondition(members.count <= Limits.members, "a membership has its limit")
         return .success(Membership(members: members.sorted { $0.id < $1.id }))
     }
 
     private func seating(
-        _ id: MemberID, _ seat: Membership.Seat
+        _ id: MemberID, _ seat: Membership.Suffrage
     ) -> Result<Membership, ChangeRefusal> {
         precondition(seat != .none, "who is to go is removed")
-        guard membership[id]?.seat != seat else { return .failure(.alreadyMember) }
-        return editing(id) { $0.seat = seat }
+        guard membership[id]?.suffrage != seat else { return .failure(.alreadyMember) }
+        return editing(id) { $0.suffrage = seat }
     }
 
     private func editing(
@@ -114,7 +114,7 @@ extension Raft {
         var members = membership.members
         edit(&members[place])
         precondition(members[place].id == id, "a member keeps its id")
-        return .success(Membership(members: members.filter { $0.seat != .none }))
+        return .success(Membership(members: members.filter { $0.suffrage != .none }))
     }
 
     private func seating(
@@ -127,10 +127,10 @@ extension Raft {
         var members = membership.members
         for place in members.indices {
             let id = members[place].id
-            members[place].seat =
+            members[place].suffrage =
                 voters.contains(id) ? .voter : learners.contains(id) ? .learner : .none
         }
-        members.removeAll { $0.seat == .none }
+        members.removeAll { $0.suffrage == .none }
         guard members != membership.members else { return .failure(.alreadyMember) }
         return .success(Membership(members: members))
     }
@@ -142,11 +142,11 @@ extension Raft {
         guard wanted.voters != membership.voters else { return .success(wanted) }
         let new = wanted.voters.filter { !membership.isVoter($0) }
         guard new.allSatisfy(hasCaughtUp) else {
-            Rare.learnerBehind.mark()
+            CoverageMark.learnerBehind.mark()
             return .failure(.notCaughtUp)
         }
         guard wanted.hasMajority(isInTouch) else {
-            Rare.quorumAtRisk.mark()
+            CoverageMark.quorumAtRisk.mark()
             return .failure(.quorumAtRisk)
         }
         precondition(!wanted.voters.isEmpty, "a majority is somebody")

@@ -41,7 +41,7 @@ struct Memberships: Equatable {
         precondition(!places.isEmpty, "one membership is always in force")
         precondition(places[0].index <= index, "a committed membership stays")
         while self.index > index {
-            Rare.membershipTakenBack.mark()
+            CoverageMark.membershipTakenBack.mark()
             places.removeLast()
             changes += 1
         }

@@ -43,7 +43,7 @@ package struct VoteResponse: Equatable, Sendable {
     package var granted: Bool
     package var preVote: Bool
     /// The voter may lack what it acknowledged: the vote is one of the majority, and no witness of
-    /// what was committed; see `Fitness`.
+    /// what was committed; see `ElectionEligibility`.
     package var recovering: Bool
 
     package init(

@@ -14,7 +14,7 @@ struct Progress: Equatable {
         case snapshot
     }
 
-    private struct Flight: Equatable {
+    private struct InflightAppend: Equatable {
         var last: LogIndex
         var size: Int
     }
@@ -39,7 +39,7 @@ struct Progress: Equatable {
     var round: UInt64 = 0
     /// The life of its log, as far as it told.
     private(set) var life: UInt64 = 0
-    private var flights: [Flight] = []
+    private var flights: [InflightAppend] = []
     private var flightSize = 0
     /// `match` at the heartbeat before.
     private var matchAtHeartbeat = LogIndex.zero
@@ -79,7 +79,7 @@ struct Progress: Equatable {
         }
         guard count > 0 else { return }
         next = next + count
-        flights.append(Flight(last: next.previous, size: size))
+        flights.append(InflightAppend(last: next.previous, size: size))
         flightSize += size
         checkInvariants()
     }
@@ -122,7 +122,7 @@ struct Progress: Equatable {
         }
         let fit = min(place, previous.previous)
         if fit < match {
-            Rare.acknowledgedAndLost.mark()
+            CoverageMark.acknowledgedAndLost.mark()
             lower(to: fit)
         }
         probe(from: fit.next)
@@ -153,7 +153,7 @@ struct Progress: Equatable {
     mutating func lost() {
         precondition(match < next, "what is known is not sent again")
         guard phase != .snapshot else { return }
-        if !flights.isEmpty { Rare.linkLostWithEntries.mark() }
+        if !flights.isEmpty { CoverageMark.linkLostWithEntries.mark() }
         probe(from: phase == .pipeline ? match.next : next)
         phase = .probed
         checkInvariants()
@@ -163,13 +163,13 @@ struct Progress: Equatable {
     /// what was known of it is, since its log may have lost that.
     mutating func lives(_ life: UInt64) -> Bool? {
         guard life >= self.life else {
-            Rare.wordOfEarlierLife.mark()
+            CoverageMark.wordOfEarlierLife.mark()
             return nil
         }
         guard life > self.life else { return false }
         self.life = life
         guard match > .zero else { return false }
-        Rare.acknowledgementsVoid.mark()
+        CoverageMark.acknowledgementsVoid.mark()
         match = .zero
         matchAtHeartbeat = .zero
         commitTold = .zero
@@ -190,7 +190,7 @@ struct Progress: Equatable {
     mutating func snapshotEnded(at index: LogIndex?) {
         precondition(match < next, "what is known is not sent again")
         precondition(phase != .snapshot || flights.isEmpty, "entries wait for the snapshot")
-        guard phase == .snapshot else { return Rare.snapshotNoLongerNeeded.mark() }
+        guard phase == .snapshot else { return CoverageMark.snapshotNoLongerNeeded.mark() }
         match = max(match, index ?? match)
         probe(from: match.next)
         if index == nil { phase = .probed }

@@ -7,11 +7,11 @@ extension Membership {
     }
 
     /// How a vote stands, when `vote` tells what each member said so far, and `knows` whether it
-    /// has all that it ever acknowledged; see `Fitness`.
+    /// has all that it ever acknowledged; see `ElectionEligibility`.
     func outcome(
         _ vote: (MemberID) -> Bool?, knows: (MemberID) -> Bool = { _ in true }
     ) -> Outcome {
-        let coming = outcome(vote, knows) { $0.seat == .voter }
+        let coming = outcome(vote, knows) { $0.suffrage == .voter }
         guard isJoint else { return coming }
         let outgoing = outcome(vote, knows) { $0.outgoing }
         if coming == .lost || outgoing == .lost { return .lost }

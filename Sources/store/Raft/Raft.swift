@@ -17,7 +17,7 @@
 /// - The latest membership in the log applies, whether or not it is committed.
 ///
 /// Files: `Election` and `Vote` elect a leader; `Leader`, `Replication` and `Commit` replicate and
-/// commit entries; `Follower` appends them. `ReadIndex`, `Transfer`, `MembershipChange` and
+/// commit entries; `MirrorWatcher` appends them. `ReadIndex`, `Transfer`, `MembershipChange` and
 /// `Snapshot` each implement one feature. `Log`, `Memberships`, `Durability` and `Progress` hold
 /// the state.
 ///
@@ -41,7 +41,7 @@ package struct Raft: Equatable {
     var memberships: Memberships
     var durability: Durability
     var reads: Reads
-    var chance: Chance
+    var generator: SeededGenerator
     var now: Instant
 
     /// When we last heard from the leader, voted or stood.
@@ -52,7 +52,7 @@ package struct Raft: Equatable {
     var leaderHeard: Instant?
 
     /// Whether this member may campaign, and how its vote counts.
-    var fitness: Fitness
+    var eligibility: ElectionEligibility
     /// Which life of the log this is: grows whenever entries that were written may be lost.
     let life: UInt64
 
@@ -60,7 +60,7 @@ package struct Raft: Equatable {
     var acknowledgement = Acknowledgement()
     var leadership = Leadership()
     /// The state as last reported in effects.
-    private var told: Told
+    private var reported: ReportedState
 
     /// - Parameters:
     ///   - snapshot: the checkpoint on disk; for a new cluster index 0, term 0 and who founds it.
@@ -68,17 +68,18 @@ package struct Raft: Equatable {
     ///     welcome: the one at its index tells whether the rest follows from it.
     ///   - applied: how far the state on disk has come; not below the snapshot.
     ///   - life: of the log; higher than ever before when entries of it may be lost, never lower.
-    ///   - isLogWhole: false when it may lack entries that were acknowledged; see `Fitness`.
+    ///   - isLogWhole: false when it may lack entries that were acknowledged; see `ElectionEligibility`.
     ///   - chance: seeded differently at every start of every member.
     package init(
         settings: Settings, hardState: HardState, snapshot: SnapshotMark, log: [Entry],
-        applied: LogIndex, life: UInt64 = 0, isLogWhole: Bool = true, chance: Chance, now: Instant
+        applied: LogIndex, life: UInt64 = 0, isLogWhole: Bool = true, generator: SeededGenerator,
+        now: Instant
     ) {
         self.settings = settings
         self.life = life
-        fitness = Fitness(log: isLogWhole ? .whole : .lost)
+        eligibility = ElectionEligibility(log: isLogWhole ? .complete : .incomplete)
         self.snapshot = snapshot
-        self.chance = chance
+        self.generator = generator
         self.now = now
         self.log = Log(base: snapshot.index, term: snapshot.term)
         memberships = Memberships(snapshot.membership, at: snapshot.index)
@@ -98,8 +99,8 @@ package struct Raft: Equatable {
             hardState: hardState, index: self.log.lastIndex, floor: snapshot.index)
         electionStart = now
         electionSpan = settings.election
-        reads = Reads(nextAttempt: self.chance.next())
-        told = Told(
+        reads = Reads(nextAttempt: self.generator.next())
+        reported = ReportedState(
             hardState: hardState, role: .follower, term: term, leader: nil, commit: applied,
             memberships: memberships.changes, isRecovering: !isLogWhole)
         drawElectionSpan()
@@ -119,14 +120,14 @@ package struct Raft: Equatable {
     }
 
     package mutating func step(_ event: Event, at now: Instant, into effects: inout [Effect]) {
-        precondition(told.commit == commitIndex, "all that was committed was told")
+        precondition(reported.commit == commitIndex, "all that was committed was told")
         self.now = max(self.now, now)
         take(event, into: &effects)
         endRecoveryIfReached()
         checkInvariants()
-        tell(into: &effects)
-        precondition(told.commit == commitIndex, "all that is committed is told")
-        precondition(told.hardState == hardState, "all that must be saved is told")
+        reportChanges(into: &effects)
+        precondition(reported.commit == commitIndex, "all that is committed is told")
+        precondition(reported.hardState == hardState, "all that must be saved is told")
     }
 
     private mutating func take(_ event: Event, into effects: inout [Effect]) {
@@ -166,7 +167,7 @@ package struct Raft: Equatable {
     }
 
     private func checkInvariants() {
-        precondition(term >= told.term, "terms never fall")
+        precondition(term >= reported.term, "terms never fall")
         precondition(commitIndex <= log.lastIndex, "what is committed is in the log")
         precondition(commitIndex >= log.base, "what is forgotten was committed")
         precondition(appliedIndex <= commitIndex, "what is applied was committed")
@@ -181,7 +182,7 @@ package struct Raft: Equatable {
         precondition(role == .leader || reads.rounds.isEmpty, "only leaders hold rounds")
         precondition(role == .follower || reads.attempt == nil, "only followers ask")
         precondition(role == .leader || leadership.progress.isEmpty, "only leaders track others")
-        precondition(role == .follower || fitness.isSound, "who is not sound does not lead")
+        precondition(role == .follower || eligibility.isEligible, "who is not sound does not lead")
     }
 }
 
@@ -225,7 +226,7 @@ extension Raft {
 // MARK: - Reporting state changes
 
 extension Raft {
-    private struct Told: Equatable {
+    private struct ReportedState: Equatable {
         var hardState: HardState
         var role: Role
         var term: Term
@@ -235,28 +236,28 @@ extension Raft {
         var isRecovering: Bool
     }
 
-    private mutating func tell(into effects: inout [Effect]) {
-        precondition(told.commit <= commitIndex, "the commit index never falls")
-        if told.hardState != hardState {
-            precondition(hardState.term >= told.hardState.term, "terms are saved in order")
-            told.hardState = hardState
+    private mutating func reportChanges(into effects: inout [Effect]) {
+        precondition(reported.commit <= commitIndex, "the commit index never falls")
+        if reported.hardState != hardState {
+            precondition(hardState.term >= reported.hardState.term, "terms are saved in order")
+            reported.hardState = hardState
             effects.append(.saveHardState(hardState))
         }
-        if told.memberships != memberships.changes {
-            told.memberships = memberships.changes
+        if reported.memberships != memberships.changes {
+            reported.memberships = memberships.changes
             effects.append(.membershipChanged(membership))
         }
-        if (told.role, told.term) != (role, term) || told.leader != leader {
-            (told.role, told.term, told.leader) = (role, term, leader)
+        if (reported.role, reported.term) != (role, term) || reported.leader != leader {
+            (reported.role, reported.term, reported.leader) = (role, term, leader)
             effects.append(.roleChanged(role, term: term, leader: leader))
         }
-        if told.isRecovering != isRecovering {
-            told.isRecovering = isRecovering
+        if reported.isRecovering != isRecovering {
+            reported.isRecovering = isRecovering
             effects.append(.recovered)
         }
-        if told.commit != commitIndex {
-            effects.append(.commit(log.entries(after: told.commit, through: commitIndex)))
-            told.commit = commitIndex
+        if reported.commit != commitIndex {
+            effects.append(.commit(log.entries(after: reported.commit, through: commitIndex)))
+            reported.commit = commitIndex
         }
     }
 
@@ -264,7 +265,7 @@ extension Raft {
     mutating func stateReplaced(at index: LogIndex) {
         precondition(index <= commitIndex, "a snapshot holds what is committed")
         precondition(index >= log.base, "what follows it is still there to be applied")
-        told.commit = index
+        reported.commit = index
         appliedIndex = index
     }
 }

@@ -8,7 +8,7 @@ internal import Base
 /// a late answer confirms nothing that came after it.
 struct Reads: Equatable {
     /// The origin of a read: this member or a follower.
-    enum Asker: Equatable {
+    enum Requester: Equatable {
         case here(UInt64)
         case member(MemberID, UInt64)
     }
@@ -19,8 +19,8 @@ struct Reads: Equatable {
         var number: UInt64 = 0
         /// The commit index when it started.
         var index = LogIndex.zero
-        var underWay: [Asker] = []
-        var waiting: [Asker] = []
+        var underWay: [Requester] = []
+        var waiting: [Requester] = []
 
         var isEmpty: Bool { underWay.isEmpty && waiting.isEmpty }
     }
@@ -77,7 +77,7 @@ extension Raft {
     /// Asks the voters whether we still lead, for all who wait; one round at a time.
     mutating func startRound(into effects: inout [Effect]) {
         guard hasCommittedInTerm else {
-            if !reads.rounds.waiting.isEmpty { Rare.readAwaitsFirstCommit.mark() }
+            if !reads.rounds.waiting.isEmpty { CoverageMark.readAwaitsFirstCommit.mark() }
             return
         }
         guard reads.rounds.underWay.isEmpty else { return }
@@ -112,12 +112,12 @@ extension Raft {
         precondition(index <= commitIndex, "a read waits for what is committed")
         for asker in reads.rounds.underWay { answer(asker, index, into: &effects) }
         reads.rounds.underWay.removeAll(keepingCapacity: true)
-        if !reads.rounds.waiting.isEmpty { Rare.readsMissedRound.mark() }
+        if !reads.rounds.waiting.isEmpty { CoverageMark.readsMissedRound.mark() }
         startRound(into: &effects)
     }
 
     private func answer(
-        _ asker: Reads.Asker, _ index: LogIndex?, into effects: inout [Effect]
+        _ asker: Reads.Requester, _ index: LogIndex?, into effects: inout [Effect]
     ) {
         switch asker {
         case .here(let id):
@@ -150,7 +150,7 @@ extension Raft {
             leadership.progress[place].isAlone = false
         }
         guard role == .leader, !reads.isFull else {
-            Rare.readAskedOfFollower.mark()
+            CoverageMark.readAskedOfFollower.mark()
             return answer(.member(member, request.id), nil, into: &effects)
         }
         reads.rounds.waiting.append(.member(member, request.id))
@@ -179,7 +179,7 @@ extension Raft {
     ) {
         precondition(role != .leader || reads.attempt == nil, "a leader asks nobody")
         guard let attempt = reads.attempt, attempt.number == response.id else {
-            return Rare.lateReadIndex.mark()
+            return CoverageMark.lateReadIndex.mark()
         }
         guard attempt.leader == member else { return }
         precondition(role == .follower && leader == member, "an attempt ends with its leader")
@@ -188,8 +188,8 @@ extension Raft {
         precondition(
             !response.refused || reads.askedAgain > now, "who refuses is not asked at once")
         for id in attempt.ids {
-            if id == Fitness.question {
-                if !response.refused { floorTold(response.index) }
+            if id == ElectionEligibility.recoveryReadID {
+                if !response.refused { receivedRecoveryIndex(response.index) }
                 continue
             }
             effects.append(
@@ -204,7 +204,7 @@ extension Raft {
         precondition(role == .follower || reads.attempt == nil, "only followers ask")
         guard now >= reads.due(settings) else { return }
         guard let attempt = reads.attempt else { return startAttempt(into: &effects) }
-        Rare.readIndexLost.mark()
+        CoverageMark.readIndexLost.mark()
         precondition(role == .follower, "an attempt ends with its leader")
         reads.attempt = nil
         refuse(attempt.ids, into: &effects)
@@ -215,7 +215,7 @@ extension Raft {
     mutating func refuseAttempts(into effects: inout [Effect]) {
         precondition(reads.attempt?.leader != settings.id, "nobody asks themselves")
         precondition(reads.queued.count <= Limits.waitingReads, "waiting has its limit")
-        if reads.attempt != nil { Rare.readsLoseTheirLeader.mark() }
+        if reads.attempt != nil { CoverageMark.readsLoseTheirLeader.mark() }
         refuse((reads.attempt?.ids ?? []) + reads.queued, into: &effects)
         reads.attempt = nil
         reads.queued.removeAll()
@@ -224,6 +224,8 @@ extension Raft {
     }
 
     private func refuse(_ ids: [UInt64], into effects: inout [Effect]) {
-        for id in ids where id != Fitness.question { effects.append(.readRefused(id: id)) }
+        for id in ids where id != ElectionEligibility.recoveryReadID {
+            effects.append(.readRefused(id: id))
+        }
     }
 }

@@ -103,10 +103,10 @@ extension Raft {
         precondition(member.next <= log.base, "the log does not reach back that far")
         precondition(snapshot.index >= log.base, "what is forgotten is in the snapshot")
         guard isInTouch(member) else {
-            Rare.lostMemberNeedsSnapshot.mark()
+            CoverageMark.lostMemberNeedsSnapshot.mark()
             return leadership.progress[place].lost()
         }
-        Rare.snapshotNeeded.mark()
+        CoverageMark.snapshotNeeded.mark()
         leadership.progress[place].awaitSnapshot()
         effects.append(.sendSnapshot(to: member.id))
     }
@@ -151,7 +151,7 @@ extension Raft {
             "nobody holds more than we do")
         let member = leadership.progress[place]
         guard member.phase == .snapshot, member.match >= log.base else { return }
-        Rare.caughtUpWithoutSnapshot.mark()
+        CoverageMark.caughtUpWithoutSnapshot.mark()
         leadership.progress[place].snapshotEnded(at: member.match)
     }
 
@@ -166,7 +166,7 @@ extension Raft {
             return
         }
         precondition(leadership.progress[place].phase == .probe, "a refusal leads to a probe")
-        Rare.searchForAgreement.mark()
+        CoverageMark.searchForAgreement.mark()
         replicate(to: place, evenNothing: true, into: &effects)
     }
 }

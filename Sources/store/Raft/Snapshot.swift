@@ -23,8 +23,8 @@ extension Raft {
     mutating func installed(_ mark: SnapshotMark, into effects: inout [Effect]) {
         precondition(mark.term > .zero, "every entry has a term")
         precondition(mark.index > snapshot.index, "snapshots go forward")
-        if mark.term > term { Rare.snapshotOfLaterTerm.mark() }
-        if leader == nil { Rare.snapshotWithoutLeader.mark() }
+        if mark.term > term { CoverageMark.snapshotOfLaterTerm.mark() }
+        if leader == nil { CoverageMark.snapshotWithoutLeader.mark() }
         if mark.term > term { follow(in: mark.term, into: &effects) }
         snapshot = mark
         if log.term(at: mark.index) == mark.term {
@@ -42,7 +42,7 @@ extension Raft {
 
     private mutating func keep(after mark: SnapshotMark) {
         precondition(log.term(at: mark.index) == mark.term, "the snapshot comes from this log")
-        if log.lastIndex > mark.index { Rare.snapshotWithinLog.mark() }
+        if log.lastIndex > mark.index { CoverageMark.snapshotWithinLog.mark() }
         precondition(mark.index <= log.lastIndex, "the log reaches to the snapshot")
         if role == .leader && mark.index > commitIndex {
             leadership.uncommitted -= log.size(after: commitIndex, through: mark.index)
@@ -56,7 +56,7 @@ extension Raft {
 
     private mutating func restart(at mark: SnapshotMark, into effects: inout [Effect]) {
         precondition(role != .leader, "a leader's log agrees with every snapshot")
-        if log.lastIndex >= mark.index { Rare.snapshotVoidsLog.mark() }
+        if log.lastIndex >= mark.index { CoverageMark.snapshotVoidsLog.mark() }
         precondition(mark.index > commitIndex, "what is committed agrees with every snapshot")
         precondition(mark.term >= log.baseTerm, "terms never fall along the log")
         log.restart(at: mark)
@@ -78,7 +78,7 @@ extension Raft {
             leadership.progress[place].snapshotEnded(at: index)
             replicate(to: place, evenNothing: true, into: &effects)
         case .failed:
-            Rare.snapshotFailed.mark()
+            CoverageMark.snapshotFailed.mark()
             leadership.progress[place].snapshotEnded(at: nil)
         }
     }

@@ -17,12 +17,12 @@ extension Raft {
         let isFresh = request.term > term || (request.term == term && !request.preVote)
         let granted =
             isFresh && lacksNothing(request) && (request.preVote || mayVote(candidate))
-        if !isUpToDate(request) { Rare.candidateLacksEntries.mark() }
-        if isFresh && !request.preVote && !mayVote(candidate) { Rare.voteGivenAway.mark() }
-        if granted && !fitness.isSound { Rare.recoveringVoter.mark() }
+        if !isUpToDate(request) { CoverageMark.candidateLacksEntries.mark() }
+        if isFresh && !request.preVote && !mayVote(candidate) { CoverageMark.voteGivenAway.mark() }
+        if granted && !eligibility.isEligible { CoverageMark.recoveringVoter.mark() }
         let answer = VoteResponse(
             term: granted ? request.term : term, granted: granted, preVote: request.preVote,
-            recovering: !fitness.isSound)
+            recovering: !eligibility.isEligible)
         guard granted && !request.preVote else {
             return effects.append(.send(.voteResponse(answer), to: candidate))
         }
@@ -34,10 +34,10 @@ extension Raft {
         (request.lastTerm, request.lastIndex) >= (log.lastTerm, log.lastIndex)
     }
 
-    /// A vote that is no witness (`Fitness`) leaves it to others to ask what the candidate holds. It
+    /// A vote that is no witness (`ElectionEligibility`) leaves it to others to ask what the candidate holds. It
     /// has to: of two voters the doubted one may hold an entry more, and then neither could lead.
     private func lacksNothing(_ request: VoteRequest) -> Bool {
-        fitness.isSound ? isUpToDate(request) : request.countsRecovering
+        eligibility.isEligible ? isUpToDate(request) : request.countsRecovering
     }
 
     private func mayVote(_ candidate: MemberID) -> Bool {
@@ -51,7 +51,7 @@ extension Raft {
         precondition(role == .follower || role == .preCandidate, "who stands votes for itself")
         precondition(answer.term == term, "a vote is for this term")
         precondition(vote == nil || vote == candidate, "one vote a term")
-        if vote == candidate { Rare.voteAskedTwice.mark() }
+        if vote == candidate { CoverageMark.voteAskedTwice.mark() }
         vote = candidate
         electionStart = now
         if durability.hardState == hardState {
@@ -65,11 +65,11 @@ extension Raft {
         _ response: VoteResponse, from voter: MemberID, into effects: inout [Effect]
     ) {
         precondition(role == .leader || leader != settings.id, "only leaders lead")
-        guard membership.isVoter(voter) else { return Rare.voteOfNobody.mark() }
+        guard membership.isVoter(voter) else { return CoverageMark.voteOfNobody.mark() }
         switch role {
         case .preCandidate where response.preVote:
             guard response.granted ? response.term == term.next : true else {
-                return Rare.preVoteOfEarlierTerm.mark()
+                return CoverageMark.preVoteOfEarlierTerm.mark()
             }
             ballot.note(response.granted, recovering: response.recovering, from: voter)
             countPreVotes(into: &effects)
@@ -77,7 +77,7 @@ extension Raft {
             precondition(response.term == term, "other terms were sorted out before")
             ballot.note(response.granted, recovering: response.recovering, from: voter)
             countVotes(into: &effects)
-        case .leader: Rare.voteAfterVictory.mark()
+        case .leader: CoverageMark.voteAfterVictory.mark()
         case .follower, .preCandidate, .candidate: break
         }
     }

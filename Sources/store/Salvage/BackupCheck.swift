@@ -7,7 +7,7 @@ internal import Store
 /// What a backup holds, after every byte of it was looked at.
 package struct BackupCheck: Equatable, Sendable {
     package var path: String
-    package var label: Archive.Label
+    package var header: Archive.Header
     package var size: Int
     package var isEncrypted: Bool
     package var totals: Archive.Totals
@@ -23,31 +23,31 @@ package struct BackupCheck: Equatable, Sendable {
     ) throws(Salvage.Failure) {
         let reader = try Salvage.opening(path, key)
         self.path = path
-        label = reader.label
+        header = reader.header
         size = reader.size
         isEncrypted = reader.isSealed
         totals = reader.totals
-        var last = label.from
-        while let box = try Salvage.nextBox(of: reader) {
-            switch label.kind {
-            case .full, .changes: try count(state: box, reader)
-            case .increment: try count(log: box, reader, &last)
+        var last = header.from
+        while let block = try Salvage.nextBlock(of: reader) {
+            switch header.kind {
+            case .full, .changes: try count(state: block, reader)
+            case .increment: try count(log: block, reader, &last)
             }
             progress(reader.offset, size)
         }
         totals = reader.totals
-        guard label.kind != .increment || last == label.mark else {
+        guard header.kind != .increment || last == header.mark else {
             throw Salvage.Failure(
-                "cannot use backup '\(path)': its header lists entries up to \(label.mark.index), "
+                "cannot use backup '\(path)': its header lists entries up to \(header.mark.index), "
                     + "but they end at \(last.index)")
         }
     }
 
     private mutating func count(
-        state box: [UInt8], _ reader: ArchiveReader
+        state block: [UInt8], _ reader: ArchiveReader
     ) throws(Salvage.Failure) {
         do throws(SnapshotCodec.Fault) {
-            records += try SnapshotCodec.check(chunk: box.span)
+            records += try SnapshotCodec.check(chunk: block.span)
         } catch {
             throw Salvage.Failure(
                 "cannot use backup '\(path)': the block that ends at byte \(reader.offset) "
@@ -56,9 +56,9 @@ package struct BackupCheck: Equatable, Sendable {
     }
 
     private mutating func count(
-        log box: [UInt8], _ reader: ArchiveReader, _ last: inout Archive.Mark
+        log block: [UInt8], _ reader: ArchiveReader, _ last: inout Archive.Mark
     ) throws(Salvage.Failure) {
-        for record in try Salvage.entries(in: box, reader) {
+        for record in try Salvage.entries(in: block, reader) {
             guard record.index == last.index + 1, record.term >= last.term,
                 Replay.isSound(record)
             else {
@@ -88,7 +88,7 @@ extension Salvage {
         }
     }
 
-    static func nextBox(of reader: ArchiveReader) throws(Failure) -> [UInt8]? {
+    static func nextBlock(of reader: ArchiveReader) throws(Failure) -> [UInt8]? {
         do throws(ArchiveReader.Failure) {
             return try reader.next()
         } catch {
@@ -97,12 +97,12 @@ extension Salvage {
     }
 
     static func entries(
-        in box: [UInt8], _ reader: ArchiveReader
+        in block: [UInt8], _ reader: ArchiveReader
     ) throws(Failure) -> [Archive.LogRecord] {
-        switch Archive.LogRecord.decode(box.span) {
+        switch Archive.LogRecord.decode(block.span) {
         case .success(let records): return records
         case .failure(let bad):
-            let fault = Archive.Fault.badEntry(at: reader.offset - box.count + bad.offset)
+            let fault = Archive.Fault.badEntry(at: reader.offset - block.count + bad.offset)
             throw Failure("cannot use backup '\(reader.path)': \(fault)")
         }
     }

@@ -43,15 +43,16 @@ package struct ForcedCluster {
         guard DataDirectory.occupation(of: path) == .member else {
             throw Salvage.Failure("no member data found in '\(path)'. Check the path")
         }
-        let checkup = try Checkup(path)
-        guard checkup.isSound else {
-            let parts = checkup.parts.filter { !$0.isSound }.map(\.name).joined(separator: ", ")
+        let directoryCheck = try DataDirectoryCheck(path)
+        guard directoryCheck.isIntact else {
+            let parts = directoryCheck.findings.filter { !$0.isIntact }.map(\.name).joined(
+                separator: ", ")
             throw Salvage.Failure(
                 "the data in '\(path)' is corrupt (\(parts)). Run 'martlet store verify' for "
                     + "details. Use another member, or restore a backup")
         }
         let slots: DualSlots
-        do throws(DirectoryRefusal) {
+        do throws(DataDirectoryError) {
             directory = try DataDirectory(path, reserve: 0)
             guard let found = try directory.identity() else {
                 throw .damaged(path: path, what: "the identity file is missing")
@@ -83,7 +84,7 @@ package struct ForcedCluster {
         above mark: Mark
     ) throws(Salvage.Failure) -> [Archive.LogRecord] {
         let recovery = try Salvage.disk { () throws(DiskFailure) in
-            let files = try SegmentFiles(directory.logPath)
+            let files = try WALSegmentFiles(directory.logPath)
             return try WAL.recover(
                 identity: identity, segments: files.numbers,
                 knownDurable: slots.content.knownDurable
@@ -100,17 +101,17 @@ package struct ForcedCluster {
     /// Makes the new directory, and puts it in the place of the old one.
     package func run() throws(Salvage.Failure) -> Outcome {
         let kept = try freePath()
-        let construction = try Construction(path, of: identity.cluster)
+        let builder = try DataDirectoryBuilder(path, of: identity.cluster)
         do throws(Salvage.Failure) {
-            try copyState(to: construction)
-            for record in log { _ = try construction.apply(record, upTo: nil) }
-            let state = construction.replay
+            try copyState(to: builder)
+            for record in log { _ = try builder.apply(record, upTo: nil) }
+            let state = builder.replay
             let token = Salvage.seal("", "forced", identity.cluster, state, 0)
             var founding = try Salvage.founding(name, peerAddress, nil, token: token)
             founding.members[0].clientAddresses =
                 state.members.first { $0.id.rawValue == identity.member }?.clientAddresses ?? []
             let foundedAs = directory.foundedAs ?? identity.cluster
-            try construction.finish(founding, foundedAs: foundedAs, skipping: 0) {
+            try builder.finish(founding, foundedAs: foundedAs, skipping: 0) {
                 () throws(DiskFailure) in try directory.move(to: kept)
             }
             return Outcome(
@@ -118,21 +119,21 @@ package struct ForcedCluster {
                 revision: state.revision.rawValue, keys: state.keyCount, entries: log.count,
                 kept: kept)
         } catch {
-            construction.abandon()
+            builder.abandon()
             throw error
         }
     }
 
-    private func copyState(to construction: Construction) throws(Salvage.Failure) {
+    private func copyState(to builder: DataDirectoryBuilder) throws(Salvage.Failure) {
         let snapshot = try Salvage.disk { () throws(DiskFailure) in try engine.snapshot() }
         let state = Replay(cluster: identity.cluster, tables: snapshot.tables)
         while let records = snapshot.next(limit: MVCC::Limits.snapshotChunk) {
-            try construction.add(records.span, from: "the database in '\(path)'")
+            try builder.add(records.span, from: "the database in '\(path)'")
         }
         guard !snapshot.isDamaged else {
             throw Salvage.Failure("the database in '\(path)' is corrupt")
         }
-        try construction.begin(
+        try builder.begin(
             state.mark, digest: state.digest, revision: state.revision.rawValue,
             from: "the database in '\(path)'")
     }

@@ -33,7 +33,7 @@ package struct Restoration {
     }
 
     private let backups: [String]
-    private let labels: [Archive.Label]
+    private let headers: [Archive.Header]
     private let directory: String
     private let limit: Limit
     private let key: BackupKey?
@@ -48,36 +48,36 @@ package struct Restoration {
         self.directory = directory
         self.limit = limit
         self.key = key
-        var labels: [Archive.Label] = []
-        for path in backups { labels.append(try Salvage.opening(path, key).label) }
-        self.labels = labels
+        var headers: [Archive.Header] = []
+        for path in backups { headers.append(try Salvage.opening(path, key).header) }
+        self.headers = headers
         try checkOrder()
         try checkReach()
         try checkPlace()
     }
 
     private func checkOrder() throws(Salvage.Failure) {
-        guard let first = labels.first, first.kind == .full else {
+        guard let first = headers.first, first.kind == .full else {
             throw Salvage.Failure(
                 "the first backup must be a full backup"
                     + (backups.first.map { ", but '\($0)' is incremental" } ?? ""))
         }
-        for place in labels.indices.dropFirst() {
-            let (label, before) = (labels[place], labels[place - 1])
-            guard label.kind != .full else {
+        for place in headers.indices.dropFirst() {
+            let (header, before) = (headers[place], headers[place - 1])
+            guard header.kind != .full else {
                 throw Salvage.Failure(
                     "'\(backups[place])' is a full backup, but all after the first must be incremental"
                 )
             }
-            guard label.cluster == first.cluster else {
+            guard header.cluster == first.cluster else {
                 throw Salvage.Failure(
-                    "'\(backups[place])' is from cluster \(hex(label.cluster)), the others from "
+                    "'\(backups[place])' is from cluster \(hex(header.cluster)), the others from "
                         + hex(first.cluster))
             }
-            guard label.from.index <= before.mark.index, label.mark.index >= before.mark.index
+            guard header.from.index <= before.mark.index, header.mark.index >= before.mark.index
             else {
                 throw Salvage.Failure(
-                    "'\(backups[place])' continues from entry \(label.from.index), but "
+                    "'\(backups[place])' continues from entry \(header.from.index), but "
                         + "'\(backups[place - 1])' ends at \(before.mark.index): an incremental "
                         + "backup is missing between them, or they are in the wrong order")
             }
@@ -85,7 +85,7 @@ package struct Restoration {
     }
 
     private func checkReach() throws(Salvage.Failure) {
-        let (first, last) = (labels[0], labels[labels.count - 1])
+        let (first, last) = (headers[0], headers[headers.count - 1])
         switch limit {
         case .end: break
         case .revision(let revision):
@@ -117,7 +117,7 @@ package struct Restoration {
             throw Salvage.Failure(
                 "cannot restore into '\(directory)': it is not empty. Specify a new directory")
         case .member:
-            do throws(DirectoryRefusal) {
+            do throws(DataDirectoryError) {
                 _ = try DataDirectory(directory, reserve: 0)
             } catch {
                 throw Salvage.Failure(
@@ -139,56 +139,56 @@ package struct Restoration {
     ) throws(Salvage.Failure) -> Outcome {
         // A mistake in the list is told before the work is done.
         let plain = try Salvage.founding(name, peerAddress, initialCluster, token: token)
-        let construction = try Construction(directory, of: labels[0].cluster)
+        let builder = try DataDirectoryBuilder(directory, of: headers[0].cluster)
         do throws(Salvage.Failure) {
-            let entries = try fill(construction, progress)
-            let state = construction.replay
+            let entries = try fill(builder, progress)
+            let state = builder.replay
             let founding = try Salvage.founding(
                 name, peerAddress, initialCluster,
-                token: Salvage.seal(token, "restored", labels[0].cluster, state, skipped))
-            try construction.finish(founding, foundedAs: plain.cluster, skipping: skipped)
+                token: Salvage.seal(token, "restored", headers[0].cluster, state, skipped))
+            try builder.finish(founding, foundedAs: plain.cluster, skipping: skipped)
             return Outcome(
                 cluster: founding.cluster, member: founding.member.rawValue,
                 members: founding.members.count, revision: state.revision.rawValue + skipped,
                 keys: state.keyCount, index: state.mark.index, entries: entries)
         } catch {
-            construction.abandon()
+            builder.abandon()
             throw error
         }
     }
 
     /// The state, then the log; how many entries of it.
     private func fill(
-        _ construction: Construction, _ progress: (Int, Int) -> Void
+        _ builder: DataDirectoryBuilder, _ progress: (Int, Int) -> Void
     ) throws(Salvage.Failure) -> Int {
         let readers = try backups.map { (path) throws(Salvage.Failure) in
             try Salvage.opening(path, key)
         }
         let size = readers.reduce(0) { $0 + $1.size }
         let source = "backup '\(backups[0])'"
-        while let box = try Salvage.nextBox(of: readers[0]) {
-            try construction.add(box.span, from: source)
+        while let block = try Salvage.nextBlock(of: readers[0]) {
+            try builder.add(block.span, from: source)
             progress(readers[0].offset, size)
         }
-        let label = labels[0]
-        try construction.begin(
-            Mark(index: label.mark.index, term: label.mark.term), digest: label.digest,
-            revision: label.revision, from: source)
+        let header = headers[0]
+        try builder.begin(
+            Mark(index: header.mark.index, term: header.mark.term), digest: header.digest,
+            revision: header.revision, from: source)
         var done = readers[0].size
         var entries = 0
         for reader in readers.dropFirst() {
-            let before = construction.replay.mark
-            let isLog = reader.label.kind == .increment
+            let before = builder.replay.mark
+            let isLog = reader.header.kind == .increment
             let goesOn =
-                switch isLog ? .all : try reach(of: reader.label, construction) {
+                switch isLog ? .all : try scope(of: reader.header, builder) {
                 case .none: false
                 case .part(let revision):
-                    try rewrite(reader, construction, upTo: revision) { progress(done + $0, size) }
+                    try rewrite(reader, builder, upTo: revision) { progress(done + $0, size) }
                 case .all where isLog:
-                    try carryOut(reader, construction) { progress(done + $0, size) }
-                case .all: try change(reader, construction) { progress(done + $0, size) }
+                    try carryOut(reader, builder) { progress(done + $0, size) }
+                case .all: try change(reader, builder) { progress(done + $0, size) }
                 }
-            entries += isLog ? Int(construction.replay.mark.index - before.index) : 0
+            entries += isLog ? Int(builder.replay.mark.index - before.index) : 0
             done += reader.size
             if !goesOn { break }
         }
@@ -197,23 +197,23 @@ package struct Restoration {
 
     /// All that changed.
     private func change(
-        _ reader: ArchiveReader, _ construction: Construction, _ progress: (Int) -> Void
+        _ reader: ArchiveReader, _ builder: DataDirectoryBuilder, _ progress: (Int) -> Void
     ) throws(Salvage.Failure) -> Bool {
         let source = "backup '\(reader.path)'"
-        try construction.beginChanges()
-        while let box = try Salvage.nextBox(of: reader) {
-            try construction.change(box.span, from: source)
+        try builder.beginChanges()
+        while let block = try Salvage.nextBlock(of: reader) {
+            try builder.change(block.span, from: source)
             progress(reader.offset)
         }
-        let label = reader.label
-        try construction.endChanges(
-            Mark(index: label.mark.index, term: label.mark.term), digest: label.digest,
-            revision: label.revision, from: source)
+        let header = reader.header
+        try builder.endChanges(
+            Mark(index: header.mark.index, term: header.mark.term), digest: header.digest,
+            revision: header.revision, from: source)
         return true
     }
 
     /// How much of a changes backup to restore.
-    private enum Reach {
+    private enum Scope {
         case none, all
         /// Only the keys, up to this revision.
         case part(Int64)
@@ -221,50 +221,50 @@ package struct Restoration {
 
     /// Changes tell of each revision of the keys, but not when it was, and of all else only what became
     /// of it.
-    private func reach(
-        of label: Archive.Label, _ construction: Construction
-    ) throws(Salvage.Failure) -> Reach {
-        let reached = construction.replay.revision.rawValue
+    private func scope(
+        of header: Archive.Header, _ builder: DataDirectoryBuilder
+    ) throws(Salvage.Failure) -> Scope {
+        let reached = builder.replay.revision.rawValue
         switch limit {
         case .end: return .all
         case .revision(let revision):
-            if revision >= label.revision { return .all }
+            if revision >= header.revision { return .all }
             return revision > reached ? .part(revision) : .none
         case .time(let seconds):
-            if seconds >= label.wallTime / 1_000_000_000 { return .all }
+            if seconds >= header.wallTime / 1_000_000_000 { return .all }
             throw Salvage.Failure(
                 "cannot restore to that time: the incremental backup taken at Unix time "
-                    + "\(label.wallTime / 1_000_000_000) records what changed since the previous "
+                    + "\(header.wallTime / 1_000_000_000) records what changed since the previous "
                     + "backup, but not when. Specify a time that is not between the two, or use "
-                    + "--to-revision \(reached) to \(label.revision)")
+                    + "--to-revision \(reached) to \(header.revision)")
         }
     }
 
     /// Writes the keys again, revision by revision. All else stays as it was before these changes.
     private func rewrite(
-        _ reader: ArchiveReader, _ construction: Construction, upTo limit: Int64,
+        _ reader: ArchiveReader, _ builder: DataDirectoryBuilder, upTo limit: Int64,
         _ progress: (Int) -> Void
     ) throws(Salvage.Failure) -> Bool {
         let source = "backup '\(reader.path)'"
         let leases = try leases(in: reader.path)
         var writes: [Rewrite] = []
-        while let box = try Salvage.nextBox(of: reader) {
+        while let block = try Salvage.nextBlock(of: reader) {
             var ignored: [LeaseID: Int64] = [:]
-            for write in try Salvage.rewrites(in: box, source, &ignored) {
+            for write in try Salvage.rewrites(in: block, source, &ignored) {
                 if let last = writes.last, last.revision != write.revision {
-                    try construction.rewrite(writes, leases: leases, from: source)
+                    try builder.rewrite(writes, leases: leases, from: source)
                     writes.removeAll(keepingCapacity: true)
                 }
                 guard write.revision.rawValue <= limit else { break }
-                if write.revision > construction.replay.revision { writes.append(write) }
+                if write.revision > builder.replay.revision { writes.append(write) }
             }
             progress(reader.offset)
         }
-        if !writes.isEmpty { try construction.rewrite(writes, leases: leases, from: source) }
-        guard construction.replay.revision.rawValue == limit else {
+        if !writes.isEmpty { try builder.rewrite(writes, leases: leases, from: source) }
+        guard builder.replay.revision.rawValue == limit else {
             throw Salvage.Failure("cannot use \(source): it does not reach revision \(limit)")
         }
-        construction.endAllSessions()
+        builder.endAllSessions()
         return false
     }
 
@@ -272,31 +272,31 @@ package struct Restoration {
     private func leases(in path: String) throws(Salvage.Failure) -> [LeaseID: Int64] {
         let reader = try Salvage.opening(path, key)
         var leases: [LeaseID: Int64] = [:]
-        while let box = try Salvage.nextBox(of: reader) {
-            _ = try Salvage.rewrites(in: box, "backup '\(path)'", &leases)
+        while let block = try Salvage.nextBlock(of: reader) {
+            _ = try Salvage.rewrites(in: block, "backup '\(path)'", &leases)
         }
         return leases
     }
 
     /// One increment; false when the limit was reached in it.
     private func carryOut(
-        _ reader: ArchiveReader, _ construction: Construction, _ progress: (Int) -> Void
+        _ reader: ArchiveReader, _ builder: DataDirectoryBuilder, _ progress: (Int) -> Void
     ) throws(Salvage.Failure) -> Bool {
-        while let box = try Salvage.nextBox(of: reader) {
-            for record in try Salvage.entries(in: box, reader)
-            where record.index > construction.replay.mark.index {
-                guard record.index == construction.replay.mark.index + 1, Replay.isSound(record)
+        while let block = try Salvage.nextBlock(of: reader) {
+            for record in try Salvage.entries(in: block, reader)
+            where record.index > builder.replay.mark.index {
+                guard record.index == builder.replay.mark.index + 1, Replay.isSound(record)
                 else {
                     throw Salvage.Failure(
                         "cannot use backup '\(reader.path)': entry \(record.index) is malformed")
                 }
-                guard try apply(record, construction) else { return false }
+                guard try apply(record, builder) else { return false }
             }
             progress(reader.offset)
         }
-        let (state, label) = (construction.replay, reader.label)
-        guard state.mark == Mark(index: label.mark.index, term: label.mark.term),
-            state.digest == label.digest
+        let (state, header) = (builder.replay, reader.header)
+        guard state.mark == Mark(index: header.mark.index, term: header.mark.term),
+            state.digest == header.digest
         else {
             throw Salvage.Failure(
                 "cannot use backup '\(reader.path)': the restored state does not match its "
@@ -306,25 +306,25 @@ package struct Restoration {
     }
 
     private func apply(
-        _ record: Archive.LogRecord, _ construction: Construction
+        _ record: Archive.LogRecord, _ builder: DataDirectoryBuilder
     ) throws(Salvage.Failure) -> Bool {
         switch limit {
-        case .end: return try construction.apply(record, upTo: nil)
+        case .end: return try builder.apply(record, upTo: nil)
         case .revision(let revision):
-            return try construction.apply(record, upTo: Revision(rawValue: revision))
+            return try builder.apply(record, upTo: Revision(rawValue: revision))
         case .time(let seconds):
             guard Replay.wallSeconds(of: record) ?? 0 <= seconds else { return false }
-            return try construction.apply(record, upTo: nil)
+            return try builder.apply(record, upTo: nil)
         }
     }
 }
 
 extension Salvage {
     static func rewrites(
-        in box: [UInt8], _ source: String, _ leases: inout [LeaseID: Int64]
+        in block: [UInt8], _ source: String, _ leases: inout [LeaseID: Int64]
     ) throws(Failure) -> [Rewrite] {
         do throws(SnapshotCodec.Fault) {
-            return try SnapshotCodec.rewrites(in: box.span, leases: &leases)
+            return try SnapshotCodec.rewrites(in: block.span, leases: &leases)
         } catch {
             throw Failure("cannot use \(source): it contains a malformed record")
         }
@@ -332,9 +332,9 @@ extension Salvage {
 
     static func founding(
         _ name: String, _ peerAddress: String, _ initialCluster: String?, token: String
-    ) throws(Failure) -> Founding {
-        do throws(Founding.Fault) {
-            return try Founding(
+    ) throws(Failure) -> ClusterBootstrap {
+        do throws(ClusterBootstrap.Fault) {
+            return try ClusterBootstrap(
                 name: name, peerAddress: peerAddress, clientAddresses: [],
                 initialCluster: initialCluster, token: token)
         } catch {

@@ -1,6 +1,6 @@
 /// Offline operations on a data directory: verify, restore and force a new cluster.
 ///
-/// `Checkup` verifies a stopped member's directory, and `BackupCheck` a backup file. `Restoration`
+/// `DataDirectoryCheck` verifies a stopped member's directory, and `BackupCheck` a backup file. `Restoration`
 /// builds a directory from a full backup and incremental ones. `ForcedCluster` turns a surviving
 /// member into the first member of a new cluster after quorum is lost.
 ///

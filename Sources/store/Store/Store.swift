@@ -43,12 +43,12 @@ package struct Store {
 
     var raft: Raft
     var mvcc: MVCC
-    var journal: WAL
-    var chance: Chance
+    var wal: WAL
+    var generator: SeededGenerator
     var now: Instant
 
     /// Someone wants to see every entry that is applied.
-    package var isWitnessed = false
+    package var reportsAppliedEntries = false
 
     /// What the shell is to do, in order within each kind. The shell takes it after every turn.
     package var effects = Effects()
@@ -61,9 +61,9 @@ package struct Store {
     var proposals: Proposals
     var reads = Reads()
     var rangeCache = RangeCache()
-    var sessions = Sessions()
+    var connections = ClientConnections()
     /// Range streams that may have something to send.
-    var ranges: [(SessionID, UInt32)] = []
+    var ranges: [(ClientConnectionID, UInt32)] = []
     var watches = Watches()
     var clusterClock = ClusterClock()
     var stages = Stages()
@@ -75,7 +75,7 @@ package struct Store {
     var recordings: [SentRecording] = []
     var keepAlives = KeepAlives()
     var sessionClock = SessionClock()
-    var lines = Lines()
+    var lockQueues = LockQueues()
     var applying = Applying()
     var checkpointing = Checkpointing()
     var transfers: Transfers
@@ -87,18 +87,18 @@ package struct Store {
     var scrub = Scrub()
     var administration = Administration()
     var memberWatches = MemberWatches()
-    var access: Access
-    var passwords = Passwords()
+    var auth: AuthStore
+    var passwordJobs = PendingPasswordJobs()
     var quotas: Quotas
-    var pace = Throughput()
+    var throughput = Throughput()
     /// The command of a user that is being carried out.
     var carrying: OnBehalf?
     var versions = Versions()
-    var strangers = Strangers()
+    var identities = MemberIdentities()
     var addresses = Addresses()
     var promotion = Promotion()
     var replacement: Replacement?
-    var callers = Callers()
+    var peerIncarnations = PeerIncarnations()
     /// Alarms about space that stand.
     var shortages: [Alarm] = []
     var space = Space()
@@ -108,7 +108,7 @@ package struct Store {
     var directory = Directory()
     /// Committed entries that are not applied yet, oldest first.
     var backlog = Backlog()
-    var awakening: Awakening
+    var earlyElection: EarlyElection
 
     /// A member that goes on from what its disk holds.
     ///
@@ -127,10 +127,10 @@ package struct Store {
         self.settings = settings
         self.mvcc = mvcc
         self.now = now
-        journal = recovered.journal
-        chance = Chance(seed: seed, name: "store")
+        wal = recovered.wal
+        generator = SeededGenerator(seed: seed, name: "store")
         proposals = Proposals(origin: incarnation)
-        access = Access(mvcc)
+        auth = AuthStore(mvcc)
         quotas = Quotas(mvcc)
         transfers = Transfers(next: incarnation, rate: settings.snapshotRate)
         digests = Digests(applied: mvcc.meta.mark.index)
@@ -138,18 +138,18 @@ package struct Store {
         raft = Raft(
             settings: settings.raft(for: identity.member), hardState: recovered.newestHardState,
             snapshot: log.mark, log: log.entries, applied: LogIndex(rawValue: mvcc.meta.mark.index),
-            life: recovered.life ?? journal.life, isLogWhole: journal.abandoned.isEmpty,
-            chance: Chance(seed: seed, name: "raft"), now: now)
-        awakening = Awakening(at: now, &chance)
+            life: recovered.life ?? wal.life, isLogWhole: wal.abandoned.isEmpty,
+            generator: SeededGenerator(seed: seed, name: "raft"), now: now)
+        earlyElection = EarlyElection(at: now, &generator)
         persistence.durable = raft.lastIndex
         for record in recovered.records where record.index > log.mark.index.rawValue {
             checkpointing.grew(record.index, record.payload.count)
         }
-        persistence.reached(journal.lastGroup, at: now)
-        if journal.lastIndex != raft.lastIndex.rawValue { persistence.restart = log.mark.index }
+        persistence.reached(wal.lastGroup, at: now)
+        if wal.lastIndex != raft.lastIndex.rawValue { persistence.restart = log.mark.index }
         watches.delivered = mvcc.meta.revision.rawValue
-        lines.followed = mvcc.meta.revision.rawValue
-        directory.watches.delivered = mvcc.treeBook.index
+        lockQueues.processedRevision = mvcc.meta.revision.rawValue
+        directory.watches.delivered = mvcc.treeMetadata.index
         clusterClock.observe(mvcc.clusterTime, at: now)
         checkpointing.durable = mvcc.meta.mark.index
         if settings.scrub != .off { scrub.due = now + Limits.scrubPause }
@@ -162,7 +162,7 @@ package struct Store {
     /// What is kept of the state's facts in memory, read anew.
     mutating func readFacts() {
         versions.cluster = Store.clusterVersion(of: mvcc)
-        strangers = Strangers(mvcc)
+        identities = MemberIdentities(mvcc)
         replacement = Store.replacement(of: mvcc)
         shortages = alarms.filter(\.kind.isAboutSpace)
         precondition(shortages.count <= Limits.alarms, "alarms have their bound")
@@ -184,7 +184,7 @@ package struct Store {
     var shownTime: Instant { clusterClock.estimate(at: now, applied: mvcc.clusterTime) }
 
     /// The values that the caller checks after each turn.
-    package struct Glance: Sendable {
+    package struct TurnSummary: Sendable {
         package let role: Raft::Role
         package let term: Term
         package let commit: LogIndex
@@ -195,8 +195,8 @@ package struct Store {
     }
 
     /// Changes nothing. It is `mutating` to avoid copying the store, which costs more than a turn.
-    package mutating func glance() -> Glance {
-        Glance(
+    package mutating func turnSummary() -> TurnSummary {
+        TurnSummary(
             role: raft.role, term: raft.term, commit: raft.commitIndex,
             applied: LogIndex(rawValue: mvcc.meta.mark.index), digest: mvcc.meta.digest.state,
             deadline: deadline,
@@ -209,10 +209,10 @@ package struct Store {
         var next = min(raft.deadline, proposals.deadline, reads.deadline)
         next = min(next, watches.deadline, administration.deadline)
         next = min(next, backups.deadline, transfers.deadline)
-        next = min(next, awakening.due, space.due)
+        next = min(next, earlyElection.due, space.due)
         if proposals.waiting > 0, writesDue > now { next = min(next, writesDue) }
         if proposals.underWay > 0 { next = min(next, resendDue) }
-        next = min(next, keepAlives.deadline, lines.deadline)
+        next = min(next, keepAlives.deadline, lockQueues.deadline)
         if keepAlives.due > now { next = min(next, keepAlives.due) }
         next = min(next, digestDeadline, repairDeadline, scrubDeadline)
         next = min(next, persistence.writeDeadline, persistence.noteDeadline, restDeadline)
@@ -233,7 +233,8 @@ package struct Store {
         let isServing =
             repair.isSound
             && (reads.isReady(at: appliedIndex) || !ranges.isEmpty || !watches.waking.isEmpty
-                || !watches.telling.isEmpty || directory.wantsTurn || !backups.waking.isEmpty)
+                || !watches.scheduledQueues.isEmpty || directory.wantsTurn
+                || !backups.waking.isEmpty)
         return mayApply || isServing || !digestWalks.isEmpty || wantsToSendRecording
     }
 
@@ -260,11 +261,12 @@ package struct Store {
         switch event {
         case .tick: tick()
         case .opened(let session, let streamCredit, let connectionCredit):
-            sessions.open(session, streamCredit: streamCredit, connectionCredit: connectionCredit)
-        case .identified(let session, let caller): sessions[session]?.caller = caller
+            connections.open(
+                session, streamCredit: streamCredit, connectionCredit: connectionCredit)
+        case .identified(let session, let caller): connections[session]?.caller = caller
         case .closed(let session): close(session)
         case .credit(let session, let stream, let bytes): credit(session, stream, bytes)
-        case .heldUp(let session): sessions[session]?.isHeldUp = true
+        case .heldUp(let session): connections[session]?.isBackpressured = true
         case .cancelled(let session, let stream): cancel(session, stream)
         case .peerLost(let member):
             versions.forget(member)
@@ -325,10 +327,12 @@ package struct Store {
         tellOfMembers()
         guard repair.isSound else { return }
         serveReads()
-        tendLines()
+        processLockQueues()
         deliverEvents()
         deliverTreeEvents()
-        precondition(lines.followed == mvcc.meta.revision.rawValue, "lines stand as the state does")
+        precondition(
+            lockQueues.processedRevision == mvcc.meta.revision.rawValue,
+            "lines stand as the state does")
         precondition(watches.delivered == mvcc.meta.revision.rawValue, "every event was offered")
         advanceStreams()
     }
@@ -343,7 +347,7 @@ package struct Store {
         windSessionClock()
         expireSessions()
         submitKeepAlives()
-        tendLines()
+        processLockQueues()
         submitBatch()
         precondition(proposals.open.count == 0, "a turn leaves no command behind")
         startReads()
@@ -352,13 +356,13 @@ package struct Store {
     private mutating func tick() {
         precondition(!performing, "time passes between steps")
         raftStep(.tick)
-        standEarly()
+        campaignEarly()
         expireProposals()
         expireReads()
         expireKeepAlives()
         expireLeases()
         expireSessions()
-        expireStanding()
+        expireLockWaiters()
         expireTree()
         expireAdministration()
         expireMemberWatches()
@@ -382,7 +386,7 @@ package struct Store {
 }
 
 extension Store {
-    /// What holds between any two steps. Like `glance` it is mutating, and changes nothing.
+    /// What holds between any two steps. Like `turnSummary` it is mutating, and changes nothing.
     mutating func checkInvariants() {
         precondition(raftEffects.isEmpty && !performing, "all that Raft asked for was done")
         precondition(appliedIndex <= raft.commitIndex, "only what is committed is carried out")
@@ -393,7 +397,8 @@ extension Store {
             mvcc.meta.compacted <= mvcc.meta.revision, "only what has happened is forgotten")
         precondition(
             watches.delivered <= mvcc.meta.revision.rawValue, "nobody is told of what is to come")
-        precondition(lines.followed <= mvcc.meta.revision.rawValue, "lines follow the state")
+        precondition(
+            lockQueues.processedRevision <= mvcc.meta.revision.rawValue, "lines follow the state")
         precondition(repair.isSound || raft.role != .leader, "who is doubted does not lead")
         precondition(
             persistence.inFlight == nil || persistence.stallDue < .never,

@@ -39,7 +39,7 @@ extension WAL.Damage: CustomStringConvertible {
 }
 
 extension WAL.Damage.Reason {
-    var rarity: Rare {
+    var coverageMark: CoverageMark {
         switch self {
         case .badGroup, .badRecord: .groupDamaged
         case .badHeader: .headerDamaged

@@ -56,7 +56,7 @@ extension WAL {
 
 /// A log that is being read, segment by segment.
 struct Reading {
-    private(set) var journal: WAL
+    private(set) var wal: WAL
     private let after: UInt64
     private let seed: UInt32
     private(set) var records: [WAL.Record] = []
@@ -64,12 +64,12 @@ struct Reading {
     /// A group behind the place where the segment that was read last broke off.
     private var stranded: UInt64?
 
-    init(_ journal: WAL, after: UInt64) {
+    init(_ wal: WAL, after: UInt64) {
         precondition(
-            journal.live.isEmpty && journal.lastGroup == 0, "a log is read from its beginning")
-        self.journal = journal
+            wal.live.isEmpty && wal.lastGroup == 0, "a log is read from its beginning")
+        self.wal = wal
         self.after = after
-        seed = journal.seed
+        seed = wal.seed
     }
 
     /// Reads the next segment; says so when reading ends with it.
@@ -78,9 +78,9 @@ struct Reading {
     ) -> WAL.Recovery? {
         precondition(cut == nil, "nothing is read behind a torn tail")
         precondition(
-            journal.live.isEmpty || journal.live.last!.number <= number,
+            wal.live.isEmpty || wal.live.last!.number <= number,
             "segments are read in order")
-        if let last = journal.live.last, number != last.number + 1 {
+        if let last = wal.live.last, number != last.number + 1 {
             let reason: WAL.Damage.Reason =
                 number == last.number ? .segmentTwice : .segmentMissing
             return damaged(reason, segment: last.number + (reason == .segmentTwice ? 0 : 1), at: 0)
@@ -88,7 +88,7 @@ struct Reading {
         switch SegmentHeader.read(bytes) {
         case .newerFormat(let format):
             return .newerFormat(format)
-        case .header(let header) where header.identity != journal.identity:
+        case .header(let header) where header.identity != wal.identity:
             return .foreign(header.identity)
         case .header(let header) where header.number == number:
             return read(bytes, header, isNewest: isNewest)
@@ -105,71 +105,71 @@ struct Reading {
         precondition(cut == nil, "only the end of the log can be torn")
         // No header tells where the segment before has ended, so that it has to tell by itself.
         if let stranded {
-            return damaged(.badGroup, segment: number - 1, at: journal.offset, before: stranded)
+            return damaged(.badGroup, segment: number - 1, at: wal.offset, before: stranded)
         }
-        let isPlausible = !journal.live.isEmpty || number == WAL.Limits.firstSegment
+        let isPlausible = !wal.live.isEmpty || number == WAL.Limits.firstSegment
         let survivor = search(bytes, of: number, from: WAL.Limits.segmentHeaderBytes)
         guard isNewest, isPlausible, survivor == nil else {
             return damaged(.badHeader, segment: number, at: 0, before: survivor)
         }
         precondition(
-            journal.live.isEmpty || journal.live.last!.number + 1 == number,
+            wal.live.isEmpty || wal.live.last!.number + 1 == number,
             "segments follow one another")
         cut = WAL.TornTail(segment: number, offset: 0)
-        Rare.headerTorn.mark()
+        CoverageMark.headerTorn.mark()
         return nil
     }
 
     private mutating func read(
         _ bytes: Bytes, _ header: SegmentHeader, isNewest: Bool
     ) -> WAL.Recovery? {
-        precondition(header.identity == journal.identity, "only a log of our own is read")
+        precondition(header.identity == wal.identity, "only a log of our own is read")
         precondition(
-            journal.live.isEmpty || journal.live.last!.number < header.number,
+            wal.live.isEmpty || wal.live.last!.number < header.number,
             "segments are read in order")
-        if journal.live.isEmpty {
+        if wal.live.isEmpty {
             begin(with: header)
-        } else if header.sequence != journal.lastGroup || header.chain != journal.chain
-            || header.lastIndex != journal.lastIndex
+        } else if header.sequence != wal.lastGroup || header.chain != wal.chain
+            || header.lastIndex != wal.lastIndex
         {
             return damaged(
-                .badGroup, segment: header.number - 1, at: journal.offset,
+                .badGroup, segment: header.number - 1, at: wal.offset,
                 through: header.sequence)
         }
         guard bytes.count >= header.size else {
             return damaged(.fileShort, segment: header.number, at: bytes.count)
         }
-        journal.enter(header)
+        wal.enter(header)
         let bytes = bytes.extracting(0..<header.size)
         while let group = next(in: bytes) {
             guard take(group, from: bytes) else {
                 return damaged(.badRecord, segment: header.number, at: group.offset)
             }
         }
-        stranded = search(bytes, of: header.number, from: journal.offset)
+        stranded = search(bytes, of: header.number, from: wal.offset)
         return isNewest ? end(bytes, of: header.number) : nil
     }
 
     /// The oldest segment there is says where the log stood.
     private mutating func begin(with header: SegmentHeader) {
-        precondition(journal.live.isEmpty && records.isEmpty, "the oldest segment is read first")
-        journal.lastGroup = header.sequence
-        journal.chain = header.chain
-        journal.lastIndex = header.lastIndex
-        journal.firstIndex = header.lastIndex + 1
-        precondition(journal.firstIndex > journal.lastIndex, "no record was read yet")
+        precondition(wal.live.isEmpty && records.isEmpty, "the oldest segment is read first")
+        wal.lastGroup = header.sequence
+        wal.chain = header.chain
+        wal.lastIndex = header.lastIndex
+        wal.firstIndex = header.lastIndex + 1
+        precondition(wal.firstIndex > wal.lastIndex, "no record was read yet")
     }
 
     /// The next group in order, if it is whole.
     private func next(in bytes: Bytes) -> Group? {
-        precondition(!journal.live.isEmpty, "groups lie in a segment")
+        precondition(!wal.live.isEmpty, "groups lie in a segment")
         precondition(
-            journal.offset >= WAL.Limits.segmentHeaderBytes,
+            wal.offset >= WAL.Limits.segmentHeaderBytes,
             "the segment's header comes before its groups")
         guard
             let group = Group.header(
-                in: bytes, at: journal.offset, of: journal.live.last!.number, seed: seed),
-            group.sequence == journal.lastGroup + 1, group.chain == journal.chain,
+                in: bytes, at: wal.offset, of: wal.live.last!.number, seed: seed),
+            group.sequence == wal.lastGroup + 1, group.chain == wal.chain,
             group.verifies(in: bytes)
         else { return nil }
         return group
@@ -177,39 +177,39 @@ struct Reading {
 
     private mutating func take(_ group: Group, from bytes: Bytes) -> Bool {
         precondition(
-            group.segment == journal.live.last!.number, "a group lies in the segment that is read")
-        precondition(group.sequence == journal.lastGroup + 1, "groups are read in order")
+            group.segment == wal.live.last!.number, "a group lies in the segment that is read")
+        precondition(group.sequence == wal.lastGroup + 1, "groups are read in order")
         guard let added = group.records(in: bytes, after: after) else { return false }
         if group.flags == Group.restart {
-            Rare.restartRead.mark()
+            CoverageMark.restartRead.mark()
             records.removeAll()
-            journal.forget(through: group.last)
+            wal.forget(through: group.last)
         }
         for record in added {
-            guard record.index > 0, record.index <= journal.lastIndex + 1 else { return false }
+            guard record.index > 0, record.index <= wal.lastIndex + 1 else { return false }
             keep(record)
         }
-        journal.accept(group)
+        wal.accept(group)
         checkInvariants()
         return true
     }
 
     private mutating func keep(_ record: WAL.Record) {
         precondition(
-            record.index <= journal.lastIndex + 1, "records follow one another without gaps")
-        if let first = records.first?.index, record.index <= journal.lastIndex {
-            Rare.replacedRecordsRead.mark()
+            record.index <= wal.lastIndex + 1, "records follow one another without gaps")
+        if let first = records.first?.index, record.index <= wal.lastIndex {
+            CoverageMark.replacedRecordsRead.mark()
             records.removeLast(records.count - Int(max(record.index, first) - first))
         }
-        journal.follow(record.index)
+        wal.follow(record.index)
         if record.index > after { records.append(record) }
         checkInvariants()
     }
 
     private func checkInvariants() {
-        journal.checkInvariants()
+        wal.checkInvariants()
         guard let first = records.first, let last = records.last else { return }
-        precondition(last.index == journal.lastIndex, "what was read ends where the log does")
+        precondition(last.index == wal.lastIndex, "what was read ends where the log does")
         precondition(
             last.index - first.index == UInt64(records.count - 1), "what was read has no gaps")
         precondition(first.index > after, "only what is asked for is kept")
@@ -218,16 +218,16 @@ struct Reading {
     /// Whether the end of the newest segment is a clean end, a torn tail, or damage.
     private mutating func end(_ bytes: Bytes, of number: UInt64) -> WAL.Recovery? {
         precondition(cut == nil, "a log has one end")
-        precondition(journal.live.last?.number == number, "the newest segment is read last")
+        precondition(wal.live.last?.number == number, "the newest segment is read last")
         if let stranded {
-            return damaged(.badGroup, segment: number, at: journal.offset, before: stranded)
+            return damaged(.badGroup, segment: number, at: wal.offset, before: stranded)
         }
-        if journal.offset + WAL.Limits.groupHeaderBytes <= bytes.count,
-            bytes.little(UInt32.self, at: journal.offset) == Group.magic,
-            bytes.little(UInt64.self, at: journal.offset + 16) == journal.lastGroup + 1
+        if wal.offset + WAL.Limits.groupHeaderBytes <= bytes.count,
+            bytes.little(UInt32.self, at: wal.offset) == Group.magic,
+            bytes.little(UInt64.self, at: wal.offset + 16) == wal.lastGroup + 1
         {
-            cut = WAL.TornTail(segment: number, offset: journal.offset)
-            Rare.groupTorn.mark()
+            cut = WAL.TornTail(segment: number, offset: wal.offset)
+            CoverageMark.groupTorn.mark()
         }
         return nil
     }
@@ -240,7 +240,7 @@ struct Reading {
         while offset + WAL.Limits.groupHeaderBytes <= bytes.count {
             if bytes.little(UInt32.self, at: offset) == Group.magic,
                 let group = Group.header(in: bytes, at: offset, of: number, seed: seed),
-                group.sequence > journal.lastGroup, group.verifies(in: bytes)
+                group.sequence > wal.lastGroup, group.verifies(in: bytes)
             {
                 precondition(group.offset == offset, "a group lies where it says")
                 return group.sequence
@@ -252,7 +252,7 @@ struct Reading {
 
     /// The oldest files are gone although nobody gave them up.
     func lostFront(_ covered: UInt64?) -> WAL.Recovery? {
-        guard let covered, let first = journal.live.first, journal.firstIndex > covered + 1 else {
+        guard let covered, let first = wal.live.first, wal.firstIndex > covered + 1 else {
             return nil
         }
         let group = max(1, first.sequence)
@@ -263,14 +263,14 @@ struct Reading {
     }
 
     consuming func finish(knownDurable: UInt64) -> WAL.Recovery {
-        if journal.lastGroup > knownDurable { Rare.newerThanKnown.mark() }
-        if journal.lastGroup < knownDurable {
-            let segment = journal.live.last?.number ?? WAL.Limits.firstSegment
+        if wal.lastGroup > knownDurable { CoverageMark.newerThanKnown.mark() }
+        if wal.lastGroup < knownDurable {
+            let segment = wal.live.last?.number ?? WAL.Limits.firstSegment
             return damaged(
-                .groupsMissing, segment: segment, at: journal.offset, through: knownDurable)
+                .groupsMissing, segment: segment, at: wal.offset, through: knownDurable)
         }
         checkInvariants()
-        return .ready(journal, records, cut: cut)
+        return .ready(wal, records, cut: cut)
     }
 
     private func damaged(
@@ -278,13 +278,13 @@ struct Reading {
         before survivor: UInt64? = nil, through last: UInt64? = nil
     ) -> WAL.Recovery {
         precondition(offset >= 0, "damage has a place")
-        precondition(survivor ?? .max > journal.lastGroup, "only a later group tells of damage")
-        reason.rarity.mark()
-        let first = journal.lastGroup + 1
+        precondition(survivor ?? .max > wal.lastGroup, "only a later group tells of damage")
+        reason.coverageMark.mark()
+        let first = wal.lastGroup + 1
         let last = last ?? survivor.map { $0 - 1 } ?? first
         return .damaged(
             WAL.Damage(
                 segment: segment, offset: offset, reason: reason,
-                groups: first...max(first, last), lastIndex: journal.lastIndex))
+                groups: first...max(first, last), lastIndex: wal.lastIndex))
     }
 }

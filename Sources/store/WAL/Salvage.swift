@@ -39,16 +39,16 @@ extension WAL {
             let rest = try recover(
                 identity: identity, segmentBytes: segmentBytes, segments: Array(numbers[place...]),
                 knownDurable: knownDurable, load: load)
-            guard case .ready(let journal, let records, _) = rest,
-                reading.isContinued(by: journal, covered: covered)
+            guard case .ready(let wal, let records, _) = rest,
+                reading.isContinued(by: wal, covered: covered)
             else { continue }
             precondition(place >= damaged, "what is whole is behind the damage")
             precondition(
-                journal.lastGroup >= knownDurable, "nothing that is known to be durable is given up"
+                wal.lastGroup >= knownDurable, "nothing that is known to be durable is given up"
             )
             let drops = numbers[..<place].map { Write.drop(segment: $0) }
-            Rare.damageCovered.mark()
-            return .whole(journal, records, drops: drops)
+            CoverageMark.damageCovered.mark()
+            return .whole(wal, records, drops: drops)
         }
         return reading.rebuilt(
             beside: numbers, knownDurable: knownDurable, covered: covered)
@@ -58,7 +58,7 @@ extension WAL {
     package mutating func abandon(into writes: inout [Write]) {
         precondition(
             abandoned.isEmpty || !live.isEmpty, "a damaged log goes when another one is there")
-        if !abandoned.isEmpty { Rare.damagedLogDropped.mark() }
+        if !abandoned.isEmpty { CoverageMark.damagedLogDropped.mark() }
         writes += abandoned.map { .drop(segment: $0) }
         abandoned.removeAll()
         checkInvariants()
@@ -72,8 +72,8 @@ extension Reading {
         guard let first = later.live.first else { return false }
         precondition(
             first.sequence <= later.lastGroup, "a segment begins after the groups before it")
-        return later.firstIndex <= covered + 1 && first.sequence >= journal.lastGroup
-            && first.sequence - journal.lastGroup < WAL.Limits.leap
+        return later.firstIndex <= covered + 1 && first.sequence >= wal.lastGroup
+            && first.sequence - wal.lastGroup < WAL.Limits.leap
     }
 
     /// A new log with the records that were read so far, if they reach to the checkpoint.
@@ -82,17 +82,17 @@ extension Reading {
     ) -> WAL.Salvage {
         let reaches = (records.last?.index ?? 0) >= covered
         let kept = reaches && (records.first?.index ?? .max) <= covered + 1 ? records : []
-        Rare.logRebuilt.mark()
-        var fresh = WAL(identity: journal.identity, segmentBytes: journal.segmentBytes)
+        CoverageMark.logRebuilt.mark()
+        var fresh = WAL(identity: wal.identity, segmentBytes: wal.segmentBytes)
         var writes: [WAL.Write] = []
         var numbers = numbers
         if numbers.isEmpty {
             // Where no file is left, an empty one tells the next start that something is missing.
             numbers = [WAL.Limits.firstSegment]
-            writes.append(.prepare(segment: numbers[0], bytes: journal.segmentBytes))
+            writes.append(.prepare(segment: numbers[0], bytes: wal.segmentBytes))
         }
         fresh.nextSegment = numbers[numbers.count - 1] + 1
-        fresh.lastGroup = max(knownDurable, journal.lastGroup) + WAL.Limits.leap
+        fresh.lastGroup = max(knownDurable, wal.lastGroup) + WAL.Limits.leap
         fresh.abandoned = numbers
         fresh.restart(after: kept.first.map { $0.index - 1 } ?? covered, into: &writes)
         fresh.append(kept, into: &writes)

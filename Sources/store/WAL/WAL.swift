@@ -93,7 +93,7 @@ package struct WAL: Equatable, Sendable {
         var rest = records[...]
         while !rest.isEmpty {
             let (count, length) = measure(rest)
-            if count < rest.count { Rare.appendSplit.mark() }
+            if count < rest.count { CoverageMark.appendSplit.mark() }
             add(rest.prefix(count), length: length, into: &writes)
             rest = rest.dropFirst(count)
         }
@@ -108,7 +108,7 @@ package struct WAL: Equatable, Sendable {
     package mutating func restart(after index: UInt64, into writes: inout [Write]) {
         var group = begin(length: 0, into: &writes)
         precondition(group.length == 0, "there is nothing in a group that begins the log anew")
-        Rare.logRestarted.mark()
+        CoverageMark.logRestarted.mark()
         group.flags = Group.restart
         group.first = index
         group.last = index
@@ -147,7 +147,7 @@ package struct WAL: Equatable, Sendable {
         let count = live.dropLast().prefix { $0.last <= index && $0.number < needed }.count
         precondition(live.isEmpty || count < live.count, "the segment being written stays")
         for segment in live.prefix(count) {
-            Rare.segmentReleased.mark()
+            CoverageMark.segmentReleased.mark()
             writes.append(.drop(segment: segment.number))
             firstIndex = max(firstIndex, segment.last + 1)
         }
@@ -245,7 +245,7 @@ extension WAL {
         precondition(
             abandoned.isEmpty || abandoned.last! < number,
             "no segment takes the place of a damaged one")
-        if !live.isEmpty { Rare.segmentFull.mark() }
+        if !live.isEmpty { CoverageMark.segmentFull.mark() }
         let header = SegmentHeader(
             identity: identity, number: number, size: segmentBytes, sequence: lastGroup,
             chain: chain, lastIndex: lastIndex)
@@ -286,9 +286,9 @@ extension WAL {
         precondition(!live.isEmpty, "records lie in segments")
         precondition(index > 0 && index <= lastIndex + 1, "records follow one another without gaps")
         if index <= lastIndex {
-            Rare.recordsReplaced.mark()
+            CoverageMark.recordsReplaced.mark()
             if live.dropLast().contains(where: { $0.last >= index }) {
-                Rare.recordsReplacedAcrossSegments.mark()
+                CoverageMark.recordsReplacedAcrossSegments.mark()
             }
             for place in live.indices { live[place].last = min(live[place].last, index - 1) }
         }

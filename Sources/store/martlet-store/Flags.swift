@@ -271,7 +271,7 @@ struct Flags: ParsableArguments {
 }
 
 /// Looks up a setting on the command line first, then in the configuration file.
-private struct Said {
+private struct SettingLookup {
     let file: ConfigFile?
 
     func callAsFunction(_ flag: String?, _ key: String) -> String? {
@@ -304,11 +304,11 @@ struct Options {
     var clusterToken: String
     var join: Address?
     /// Who asks to be taken in.
-    var introduction: Introduction?
+    var joinLogin: InitialCall?
     var isLearner: Bool
     var cluster: UInt64
-    var clientPapers: PaperFiles?
-    var peerPapers: PaperFiles?
+    var clientTLSFiles: TLSFiles?
+    var peerTLSFiles: TLSFiles?
     var clientCertAuth: Bool
     var settings: Store::Settings
     var metrics: MetricsAddress
@@ -334,7 +334,7 @@ struct Options {
         }
 
     init(_ flags: Flags) throws {
-        let said = Said(file: try Options.load(flags))
+        let said = SettingLookup(file: try Options.load(flags))
         name = said(flags.name, "name") ?? "default"
         guard !name.isEmpty, name.utf8.count <= 64, !name.utf8.contains(where: { $0 <= 0x20 })
         else {
@@ -350,14 +350,14 @@ struct Options {
         initialCluster = said(flags.initialCluster, "initial-cluster")
         clusterToken = said(flags.clusterToken, "cluster-token") ?? ""
         join = try said(flags.join, "join").map(Options.address)
-        clientPapers = try Options.papers(
+        clientTLSFiles = try Options.tlsFiles(
             said, "", flags.certFile, flags.keyFile, flags.caFile, flags.crlFile)
-        peerPapers = try Options.papers(
+        peerTLSFiles = try Options.tlsFiles(
             said, "peer-", flags.peerCertFile, flags.peerKeyFile, flags.peerCaFile,
             flags.peerCrlFile)
         clientCertAuth = try Options.isOn(
             said(flags.clientCertAuth, "client-cert-auth") ?? "on")
-        introduction = try Options.introduction(
+        joinLogin = try Options.joinLogin(
             said(flags.joinUser, "join-user"),
             said(flags.joinPasswordFile, "join-password-file"))
         let election = try said(flags.electionMs, "election-ms") ?? 250
@@ -395,11 +395,11 @@ struct Options {
                     + "an existing member")
         }
         try advertise(flags, said)
-        try chooseUpkeep(flags, said)
+        try resolveMaintenance(flags, said)
     }
 
     /// What the membership is to say of us, if anything. A listed founder keeps what the list says.
-    private mutating func advertise(_ flags: Flags, _ said: Said) throws {
+    private mutating func advertise(_ flags: Flags, _ said: SettingLookup) throws {
         let isListed = initialCluster != nil
         let peer = said(flags.advertisePeer, "advertise-peer")
         let clients = said(flags.advertise, "advertise")
@@ -415,7 +415,7 @@ struct Options {
         }
     }
 
-    private mutating func chooseUpkeep(_ flags: Flags, _ said: Said) throws {
+    private mutating func resolveMaintenance(_ flags: Flags, _ said: SettingLookup) throws {
         if let highest = try said(
             flags.highestVersion.map(UInt64.init), "highest-version")
         {
@@ -483,12 +483,12 @@ struct Options {
         }
     }
 
-    private static func papers(
-        _ said: Said, _ prefix: String, _ certificate: String?, _ key: String?,
+    private static func tlsFiles(
+        _ said: SettingLookup, _ prefix: String, _ certificate: String?, _ key: String?,
         _ authority: String?, _ revoked: String?
-    ) throws -> PaperFiles? {
-        do throws(PaperFiles.Missing) {
-            return try PaperFiles(
+    ) throws -> TLSFiles? {
+        do throws(TLSFiles.Missing) {
+            return try TLSFiles(
                 certificate: said(certificate, "\(prefix)cert-file"),
                 key: said(key, "\(prefix)key-file"),
                 authority: said(authority, "\(prefix)ca-file"),
@@ -564,7 +564,7 @@ struct Options {
         return bytes
     }
 
-    private static func introduction(_ user: String?, _ path: String?) throws -> Introduction? {
+    private static func joinLogin(_ user: String?, _ path: String?) throws -> InitialCall? {
         guard let user else { return nil }
         guard let path else {
             throw ValidationError("--join-user requires --join-password-file")
@@ -573,7 +573,7 @@ struct Options {
             throw ValidationError("cannot read '\(path)' for --join-password-file")
         }
         let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }
-        return Introduction(
+        return InitialCall(
             .authenticate,
             AuthenticateRequest(user: user, password: String(decoding: line, as: UTF8.self)).encoded
         )

@@ -5,10 +5,10 @@ import WAL
 
 /// What the log's thread owns: the segment files and the slots. Nothing else writes to them.
 final class LogThread {
-    private let files: SegmentFiles
+    private let files: WALSegmentFiles
     private let slots: DualSlots
 
-    init(_ files: SegmentFiles, _ slots: DualSlots) {
+    init(_ files: WALSegmentFiles, _ slots: DualSlots) {
         self.files = files
         self.slots = slots
     }

@@ -1,7 +1,7 @@
 /// The store daemon: runs one member of the cluster.
 ///
 /// `Store` makes every decision, and this program does its I/O. `Flags` parses the configuration,
-/// `Life` handles startup, listeners, logging and shutdown, `Opened` recovers the data directory,
+/// `MemberDaemon` handles startup, listeners, logging and shutdown, `MemberStorage` recovers the data directory,
 /// and `Shell` passes events to the store and performs its effects.
 ///
 /// Invariants:
@@ -62,10 +62,10 @@ struct MartletStore: ParsableCommand {
         // A file that may grow no further is a full disk, and no reason to die.
         signal(SIGXFSZ, SIG_IGN)
         if let folder = manPages {
-            return try DaemonMain.write(Handbook.page, into: folder, program: "martlet-store")
+            return try DaemonMain.write(StoreManPage.page, into: folder, program: "martlet-store")
         }
         let options = try Options(flags)
-        let life = Life(options)
+        let life = MemberDaemon(options)
         let code = withExtendedLifetime(life) { life.run() }
         if code != 0 { throw ExitCode(code) }
     }

@@ -23,14 +23,14 @@ final class PeerLinks {
     private let software: String
     private let keyring: Keyring?
     private var links: [Link] = []
-    private var chance: Chance
+    private var generator: SeededGenerator
     /// The body of a PeerMessage, and the member by whose connection it came; false when it says
     /// that it is of another.
     var onMessage: ((Bytes, MemberID) -> Bool)?
     var onLost: ((MemberID) -> Void)?
     var onState: ((Shell.Report) -> Void)?
     /// A member calls: its incarnation, a number of ours, and why it is not let in, if so.
-    var onCall: ((MemberID, UInt64, UInt64) -> Dismissal?)?
+    var onCall: ((MemberID, UInt64, UInt64) -> PeerRejection?)?
     var onCallEnd: ((UInt64) -> Void)?
     var incarnation: UInt64 = 0
     /// What the cluster agreed upon; programs that do not know it are not talked to.
@@ -63,7 +63,7 @@ final class PeerLinks {
         self.loop = loop
         self.identity = identity
         self.software = software
-        chance = Chance(seed: Loop.seed(), name: "dial")
+        generator = SeededGenerator(seed: Loop.seed(), name: "dial")
     }
 
     /// Dials who is new, hangs up on who is gone or has moved.
@@ -99,11 +99,11 @@ final class PeerLinks {
         let link = Link(
             member: member, small: dialer(address, member), bulk: dialer(address, member))
         link.small.onUp = { [weak self] connection, _ in
-            connection.onGoaway = { [weak self] in self?.dismissed($1) }
+            connection.onGoaway = { [weak self] in self?.wasRejected($1) }
             self?.isUp(member)
         }
         link.bulk.onUp = { [weak self] connection, _ in
-            connection.onGoaway = { [weak self] in self?.dismissed($1) }
+            connection.onGoaway = { [weak self] in self?.wasRejected($1) }
         }
         link.small.onDown = { [weak self] connection, words in
             self?.isDown(member, words, wasUp: connection != nil)
@@ -121,7 +121,7 @@ final class PeerLinks {
         if version >= .second { settings.hello.requiredFeatures |= RPC::Settings.secondVersion }
         return Dialer(
             on: loop, to: address, PeerLinks.attentive(settings),
-            chance: Chance(seed: chance.next(), name: member.name),
+            generator: SeededGenerator(seed: generator.next(), name: member.name),
             security: keyring.map { Security($0, expecting: .member(member.name)) })
     }
 
@@ -135,7 +135,7 @@ final class PeerLinks {
     }
 
     /// A member turned us away.
-    private func dismissed(_ goaway: Goaway) {
+    private func wasRejected(_ goaway: Goaway) {
         switch goaway.code {
         case .memberRemoved: onState?(.removed)
         case .identityLost, .versionTooLow: onState?(.mustStop(goaway.message))
@@ -146,15 +146,15 @@ final class PeerLinks {
             }
             taken = (since ?? now, now)
             guard now.since(since ?? now) >= PeerLinks.takenPatience else { return }
-            onState?(.doubled(goaway.message))
+            onState?(.duplicateMember(goaway.message))
         default: break
         }
     }
 
     /// Turns a member away that calls us.
-    func dismiss(_ dismissal: Dismissal) {
+    func reject(_ dismissal: PeerRejection) {
         for caller in callers where caller.member == dismissal.member {
-            caller.connection.drain(dismissal.code, dismissal.words)
+            caller.connection.drain(dismissal.code, dismissal.message)
         }
     }
 
@@ -220,9 +220,9 @@ final class PeerLinks {
         guard check(connection, member), member != .none else { return }
         lastCaller += 1
         if let dismissal = onCall?(member, hello.incarnation, lastCaller) {
-            onState?(.dismissed(name(of: member), dismissal.words))
+            onState?(.peerRejected(name(of: member), dismissal.message))
             connection.onFrame = nil
-            return connection.drain(dismissal.code, dismissal.words)
+            return connection.drain(dismissal.code, dismissal.message)
         }
         callers.append(Caller(number: lastCaller, member: member, connection: connection))
     }

@@ -46,7 +46,7 @@ final class Shell {
     private var timer: Timer?
     private var spaceTimer: Timer?
     /// Most of what is free lies with the thread of the state, where a gigabyte takes a fifth of a second.
-    private var thrift: Thrift?
+    private var thrift: MemoryTrimmer?
     private var isTending = false
     /// Says what an operator should know.
     var report: (Report) -> Void = { _ in }
@@ -63,17 +63,17 @@ final class Shell {
         /// The member must stop, and starting it again will not help.
         case mustStop(String)
         /// The member must stop, as another process is alive that says it is this member.
-        case doubled(String)
+        case duplicateMember(String)
         case raised(ClusterVersion)
         /// Somebody who calls as this member is turned away.
-        case dismissed(String, String)
+        case peerRejected(String, String)
         case removed
         case snapshotFailed(String)
         case notice(String)
         case slow(String)
         /// An audit event and the client's address.
-        case deed(AuditLine, String)
-        case moreDeeds(Int)
+        case audit(AuditLine, String)
+        case auditSkipped(Int)
         /// An alarm was raised or, false, cleared.
         case alarm(String, Bool)
         case health(Health)
@@ -82,7 +82,7 @@ final class Shell {
     }
 
     init(
-        on loop: Loop, _ opened: Opened, settings: Store::Settings, links: PeerLinks
+        on loop: Loop, _ opened: MemberStorage, settings: Store::Settings, links: PeerLinks
     ) {
         self.loop = loop
         self.links = links
@@ -113,7 +113,7 @@ final class Shell {
         timer = Timer(on: loop) { [weak self] _ in self?.tick() }
         spaceTimer = Timer(on: loop) { [weak self] _ in self?.measureSpace() }
         spaceTimer?.start(every: Shell.spacePatience)
-        thrift = Thrift(on: loop) { [weak self] in self?.rest($0) }
+        thrift = MemoryTrimmer(on: loop) { [weak self] in self?.rest($0) }
         measureSpace()
         links.onMessage = { [weak self] in
             self?.arrivals += 1
@@ -122,9 +122,9 @@ final class Shell {
         links.onLost = { [weak self] in self?.store.step(.peerLost($0), at: loop.now) }
         links.onState = { [weak self] in self?.report($0) }
         links.onCall = { [weak self] in
-            self?.store.called(by: $0, incarnation: $1, connection: $2)
+            self?.store.peerConnected(by: $0, incarnation: $1, connection: $2)
         }
-        links.onCallEnd = { [weak self] in self?.store.calledOff(connection: $0) }
+        links.onCallEnd = { [weak self] in self?.store.peerDisconnected(connection: $0) }
         links.incarnation = incarnation
         links.version = store.clusterVersion
         links.connect(to: store.peers)
@@ -135,7 +135,7 @@ final class Shell {
 
     /// Reports that the database is a placeholder: the member serves no requests until it has a
     /// snapshot from the leader.
-    func doubt(_ words: String) {
+    func reportCorruptState(_ words: String) {
         report(.damage("database file: \(words)"))
         store.step(.stateDamaged(words), at: loop.now)
     }
@@ -197,7 +197,9 @@ final class Shell {
     }
 
     @inline(__always)
-    private func take(_ header: FrameHeader, _ body: Bytes, _ session: SessionID, at now: Instant) {
+    private func take(
+        _ header: FrameHeader, _ body: Bytes, _ session: ClientConnectionID, at now: Instant
+    ) {
         let deadline =
             header.deadline == FrameHeader.noDeadline
             ? nil : now + .milliseconds(UInt64(header.deadline))
@@ -205,7 +207,7 @@ final class Shell {
         if header.method == .status { refreshFacts() }
         if header.method == .metrics { refreshMachine() }
         store.request(
-            session: session, stream: header.stream,
+            connection: session, stream: header.stream,
             method: UInt32(bitPattern: header.method.rawValue), deadline: deadline, body: body,
             at: now)
     }
@@ -215,7 +217,7 @@ final class Shell {
         if bustle < Shell.calm {
             state.perform({ _ in giveBack() }, then: {})
         } else {
-            thrift?.wait()
+            thrift?.postpone()
         }
     }
 
@@ -248,7 +250,7 @@ final class Shell {
             effects.clear()
         }
         let (wantsTurn, deadline) = Shell.look(at: &store) { ($0.wantsTurn, $0.deadline) }
-        if Shell.look(at: &store, { $0.isGathering }) { Thrift.splurge() }
+        if Shell.look(at: &store, { $0.isGathering }) { MemoryTrimmer.useHugePages() }
         if wantsTurn { loop.nextTurn {} }
         if deadline == .never { timer?.stop() } else { timer?.start(at: deadline) }
     }
@@ -279,7 +281,7 @@ final class Shell {
     /// believed. Whoever waits for one is hung up on, and asks again, or elsewhere.
     private func withhold() {
         knownDamage = tables.damage
-        for frame in store.effects.frames { clients[frame.session]?.close() }
+        for frame in store.effects.frames { clients[frame.connection]?.close() }
         store.effects.frames.removeAll()
         let words = "a record that was read fails its checksum"
         report(.damage("database file: \(words)"))
@@ -296,8 +298,8 @@ final class Shell {
     private func perform() {
         let bytes = effects.bytes
         var frames = effects.frames[...]
-        while let session = frames.first?.session {
-            let run = frames.prefix { $0.session == session }
+        while let session = frames.first?.connection {
+            let run = frames.prefix { $0.connection == session }
             send(run, to: session, bytes.span)
             frames = frames.dropFirst(run.count)
         }
@@ -311,7 +313,7 @@ final class Shell {
         for job in effects.passwords { work(job) }
         tell(effects.audit, effects.auditSkipped)
         for job in effects.scrub { scrub(job) }
-        for dismissal in effects.dismissals { links.dismiss(dismissal) }
+        for dismissal in effects.peerRejections { links.reject(dismissal) }
         for words in effects.notices { report(.notice(words)) }
         if effects.versionRaised { raiseVersion() }
         if effects.membershipChanged { links.connect(to: store.peers) }
@@ -323,7 +325,9 @@ final class Shell {
         if effects.removed { report(.removed) }
     }
 
-    private func send(_ frames: ArraySlice<OutgoingFrame>, to session: SessionID, _ bytes: Bytes) {
+    private func send(
+        _ frames: ArraySlice<OutgoingFrame>, to session: ClientConnectionID, _ bytes: Bytes
+    ) {
         if session == .probe {
             for frame in frames { probes.answered(frame.stream, frame.type) }
         }
@@ -341,7 +345,7 @@ final class Shell {
         client.stream.push()
     }
 
-    private func tell(_ slow: LoggedSlowness) {
+    private func tell(_ slow: SlowOperationLogEntry) {
         let rest =
             slow.suppressed > 0 ? "; \(slow.suppressed) more suppressed since the last message" : ""
         report(.slow(store.words(slow.operation) + rest))
@@ -359,9 +363,9 @@ final class Shell {
 
     private func tell(_ deeds: [AuditLine], _ skipped: Int) {
         for line in deeds {
-            report(.deed(line, clients[line.session]?.peerName ?? "a closed connection"))
+            report(.audit(line, clients[line.connection]?.peerName ?? "a closed connection"))
         }
-        if skipped > 0 { report(.moreDeeds(skipped)) }
+        if skipped > 0 { report(.auditSkipped(skipped)) }
     }
 
     private func work(_ job: PasswordJob) {
@@ -491,7 +495,7 @@ final class Shell {
         case .checkpointed:
             guard renew() else { return }
             store.step(.checkpointed(tables), at: now)
-            thrift?.wait()
+            thrift?.postpone()
         case .opened(let transfer, let mark, let membership, let digest):
             store.step(
                 .snapshot(
@@ -545,8 +549,8 @@ final class Shell {
         }
     }
 
-    private func scrubbed(_ found: ScrubFound, _ end: ScrubEnd) {
-        if found.damaged > 0 { report(.damage(found.words)) }
+    private func scrubbed(_ found: ScrubResult, _ end: ScrubEnd) {
+        if found.damaged > 0 { report(.damage(found.message)) }
         store.step(.scrubbed(found, end), at: loop.now)
     }
 
@@ -585,17 +589,17 @@ extension Caller {
 extension SegmentScrub {
     fileprivate func part(
         _ segment: UInt64, from place: SegmentPlace?, through last: UInt64, limit: Int
-    ) -> (ScrubFound, ScrubEnd) {
+    ) -> (ScrubResult, ScrubEnd) {
         do throws(DiskFailure) {
             let part = try scrub(segment, from: place, through: last, limit: limit)
-            return (ScrubFound(part.found), .log(next: part.next))
+            return (ScrubResult(part.found), .log(next: part.next))
         } catch {
-            return (ScrubFound(), .failed)
+            return (ScrubResult(), .failed)
         }
     }
 }
 
-extension ScrubFound {
+extension ScrubResult {
     init(_ found: Scrubbed) {
         self.init(
             bytes: found.bytes, checked: found.checked, damaged: found.damaged, words: found.words)
@@ -620,11 +624,11 @@ struct ClientTable {
     private var connections: [Connection?] = []
     private var uses: [UInt32] = []
     private var free: [Int] = []
-    private var sessions: [ObjectIdentifier: SessionID] = [:]
+    private var sessions: [ObjectIdentifier: ClientConnectionID] = [:]
 
     var count: Int { connections.count - free.count }
 
-    mutating func add(_ connection: Connection) -> SessionID {
+    mutating func add(_ connection: Connection) -> ClientConnectionID {
         let place = free.popLast() ?? connections.count
         if place == connections.count {
             connections.append(nil)
@@ -633,12 +637,12 @@ struct ClientTable {
         connections[place] = connection
         // Never 0: that number is the store's own.
         uses[place] = uses[place] == .max ? 1 : uses[place] + 1
-        let session = SessionID(rawValue: UInt64(uses[place]) << 32 | UInt64(place))
+        let session = ClientConnectionID(rawValue: UInt64(uses[place]) << 32 | UInt64(place))
         sessions[ObjectIdentifier(connection)] = session
         return session
     }
 
-    mutating func remove(_ connection: Connection) -> SessionID? {
+    mutating func remove(_ connection: Connection) -> ClientConnectionID? {
         guard let session = sessions.removeValue(forKey: ObjectIdentifier(connection)) else {
             return nil
         }
@@ -649,7 +653,7 @@ struct ClientTable {
     }
 
     @inline(__always)
-    subscript(session: SessionID) -> Connection? {
+    subscript(session: ClientConnectionID) -> Connection? {
         let place = Int(session.rawValue & 0xFFFF_FFFF)
         guard place < connections.count, uses[place] == UInt32(session.rawValue >> 32) else {
             return nil

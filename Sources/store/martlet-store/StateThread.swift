@@ -111,12 +111,12 @@ final class StateThread {
         return .read(transfer: transfer, records: records ?? [], last: records == nil)
     }
 
-    func scrub(from place: [UInt8], limit: Int) -> (ScrubFound, ScrubEnd) {
+    func scrub(from place: [UInt8], limit: Int) -> (ScrubResult, ScrubEnd) {
         do throws(DiskFailure) {
             let found = try engine.scrub(from: place, limit: limit)
-            return (ScrubFound(found), .state(next: found.next))
+            return (ScrubResult(found), .state(next: found.next))
         } catch {
-            return (ScrubFound(), .failed)
+            return (ScrubResult(), .failed)
         }
     }
 

@@ -1,8 +1,8 @@
 /// A deterministic simulation of the scheduler, with fault injection.
 ///
 /// The decision code is the code that ships: `Controller` with `Placement`, `Reconciler`, and the
-/// conversions and batches of `Records`. The code around it is not. `Dispatcher`, `Desk` and
-/// `Fence` are hand-written copies of martlet-scheduler's dispatcher, agent and fence, and the
+/// conversions and batches of `Records`. The code around it is not. `SimulatedDispatcher`, `SimulatedAgent` and
+/// `SimulatedFence` are hand-written copies of martlet-scheduler's dispatcher, agent and fence, and the
 /// store, its client and systemd are models. A bug in the shipped dispatcher, agent or fence is
 /// therefore not found here, and a change to one of them must be repeated in its copy. Reachability
 /// probes, the leader's audit, health checks, secrets and load reports are not simulated.
@@ -12,10 +12,10 @@
 ///
 /// - `ClusterSimulation.run` is the entry point. `World` holds the clock and the event queue;
 ///   `Scenario` is the configuration drawn from the seed.
-/// - `People` changes the desired state, and `Accidents` injects faults.
-/// - `Picture` checks each decision against what the leader knew, with `Absences` for the
-///   disruption budget. `Referee` checks the actual state of all machines.
-/// - `Metropolis` is a benchmark of `Placement` alone, for 10,000 machines.
+/// - `SimulatedUsers` changes the desired state, and `ClusterFaultInjector` injects faults.
+/// - `LeaderView` checks each decision against what the leader knew, with `DisruptionChecker` for the
+///   disruption budget. `InvariantChecker` checks the actual state of all machines.
+/// - `LargeCluster` is a benchmark of `Placement` alone, for 10,000 machines.
 ///
 /// Invariants:
 /// - The same seed and options produce the same run.
@@ -39,7 +39,7 @@ package struct ClusterSimulation {
         /// The names of faults to disable.
         package var without: [String] = []
         /// A mistake on purpose, to try who looks for it.
-        package var planted: Planted?
+        package var injectedBug: InjectedBug?
         /// Is given every line of the trace.
         package var trace: ((String) -> Void)?
 
@@ -50,7 +50,7 @@ package struct ClusterSimulation {
             var line = "swift run -c release martlet-simulate --scheduler --seed \(seed)"
             if let machines { line += " --machines \(machines)" }
             if let duration { line += " --ticks \(duration.nanoseconds / 1_000_000)" }
-            for accident in without { line += " --without \(accident)" }
+            for fault in without { line += " --without \(fault)" }
             return line
         }
     }
@@ -63,18 +63,18 @@ package struct ClusterSimulation {
         package var machines: Int
         package var simulated: Moment
         package var violation: Violation?
-        package var tally: Tally
+        package var counters: Counters
     }
 
     package static let machines = Limits.machines
-    package static let accidents = Accident.allCases.map { "\($0)" }
+    package static let faults = ClusterFault.allCases.map { "\($0)" }
 
     package static func run(_ options: Options) -> Report {
         let world = World(options)
         world.run()
         return Report(
             seed: options.seed, hash: world.trace.hash, machines: world.nodes.count,
-            simulated: world.now, violation: world.violation, tally: world.tally)
+            simulated: world.now, violation: world.violation, counters: world.counters)
     }
 
     /// The same failure with less around it, as long as that helps.
@@ -93,7 +93,7 @@ package struct ClusterSimulation {
             tell(candidate.line)
             return true
         }
-        for accident in accidents { _ = attempt { $0.without.append(accident) } }
+        for fault in faults { _ = attempt { $0.without.append(fault) } }
         for part in [8, 4, 2] as [UInt64] {
             let whole = Scenario(smallest).duration.nanoseconds
             while attempt({

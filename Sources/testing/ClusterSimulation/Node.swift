@@ -9,8 +9,8 @@ final class Node {
     let name: String
     let number: Int
     var record: MachineRecord
-    private(set) var systemd: Systemd!
-    private(set) var daemon: Daemon?
+    private(set) var systemd: SimulatedSystemd!
+    private(set) var daemon: SimulatedDaemon?
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
     private(set) var hasPower = false
@@ -22,20 +22,20 @@ final class Node {
     /// Seconds that its clock on the wall is ahead of the time.
     var error = 0
 
-    init(_ world: World, _ number: Int, _ chance: inout Chance) {
+    init(_ world: World, _ number: Int, _ generator: inout SeededGenerator) {
         self.world = world
         self.number = number
         name = "m\(number)"
-        age = .seconds(chance.below(1_000_000))
-        let disk = chance.coin() ? "ssd" : "hdd"
+        age = .seconds(generator.below(1_000_000))
+        let disk = generator.coin() ? "ssd" : "hdd"
         record = MachineRecord(
             id: "id-\(number)", boot: "1", address: "10.0.0.\(number)",
             labels: [
                 MachineLabel(name: "zone", value: "z\(number % 3)"),
                 MachineLabel(name: "disk", value: disk),
-            ], cpu: UInt32(chance.pick([2_000, 4_000, 8_000])),
-            memory: UInt64(chance.pick([2, 4, 8])) << 30, version: "1")
-        systemd = Systemd(self)
+            ], cpu: UInt32(generator.pick([2_000, 4_000, 8_000])),
+            memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1")
+        systemd = SimulatedSystemd(self)
     }
 
     var zone: Int { number % 3 }
@@ -61,7 +61,7 @@ final class Node {
     func startDaemon() {
         guard hasPower, daemon == nil else { return }
         world.note("\(name): scheduler starts")
-        daemon = Daemon(self)
+        daemon = SimulatedDaemon(self)
     }
 
     /// Its units go on.
@@ -75,14 +75,14 @@ final class Node {
 }
 
 /// The simulated martlet-scheduler of one machine.
-final class Daemon {
+final class SimulatedDaemon {
     let process: Process
-    let desk: Desk
-    let dispatcher: Dispatcher?
+    let agent: SimulatedAgent
+    let dispatcher: SimulatedDispatcher?
 
     init(_ node: Node) {
         process = Process(node)
-        desk = Desk(process)
-        dispatcher = node.number <= Limits.candidates ? Dispatcher(process) : nil
+        agent = SimulatedAgent(process)
+        dispatcher = node.number <= Limits.candidates ? SimulatedDispatcher(process) : nil
     }
 }

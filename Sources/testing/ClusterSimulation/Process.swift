@@ -16,7 +16,7 @@ final class Process {
     private(set) var isOver = false
     /// Somebody else has the processor, or a debugger does.
     var standsUntil = Moment.zero
-    var replicas: [Replica] = []
+    var replicas: [SimulatedReplica] = []
 
     init(_ node: Node) {
         world = node.world
@@ -58,14 +58,15 @@ final class Process {
     /// Asks until there is an answer, or patience ends: then nil. The store may have done it all the same,
     /// and more than once.
     func ask<Answer>(
-        for patience: Instant.Span = Limits.patience, _ call: @escaping (inout Store) -> Answer,
+        for patience: Instant.Span = Limits.patience,
+        _ call: @escaping (inout SimulatedStore) -> Answer,
         then: @escaping (Answer?) -> Void
     ) {
         attempt(until: world.now + patience, call, then)
     }
 
     private func attempt<Answer>(
-        until end: Moment, _ call: @escaping (inout Store) -> Answer,
+        until end: Moment, _ call: @escaping (inout SimulatedStore) -> Answer,
         _ then: @escaping (Answer?) -> Void
     ) {
         let again = { [self] in
@@ -76,12 +77,12 @@ final class Process {
         }
         guard !world.isLost(node) else { return again() }
         world.after(world.delay(node)) { [self] in
-            guard world.store.away == nil else { return again() }
+            guard world.store.unavailableSince == nil else { return again() }
             let answer = call(&world.store)
             world.storeChanged()
             if world.isRepeated() {
                 world.after(world.delay(node) + world.delay(node)) { [unowned world] in
-                    guard world.store.away == nil else { return }
+                    guard world.store.unavailableSince == nil else { return }
                     _ = call(&world.store)
                     world.storeChanged()
                 }
@@ -93,16 +94,16 @@ final class Process {
 }
 
 /// Delivers messages in order. Messages in flight are lost when the process exits.
-final class Line {
+final class OrderedChannel {
     private let process: Process
     /// The receiver is another process, which keeps reading while this one is paused.
-    private let leadsOut: Bool
+    private let isOutgoing: Bool
     private var waiting: [() -> Void] = []
     private(set) var isCut = false
 
-    init(_ process: Process, leadsOut: Bool = false) {
+    init(_ process: Process, isOutgoing leadsOut: Bool = false) {
         self.process = process
-        self.leadsOut = leadsOut
+        self.isOutgoing = leadsOut
     }
 
     func cut() {
@@ -116,7 +117,7 @@ final class Line {
         let arrive = { [self] in
             if !isCut, !process.isOver { waiting.removeFirst()() }
         }
-        leadsOut ? process.world.after(span, arrive) : process.after(span, arrive)
+        isOutgoing ? process.world.after(span, arrive) : process.after(span, arrive)
     }
 }
 
@@ -145,7 +146,7 @@ extension World {
     /// Whether a message between this machine and the store does not arrive.
     func isLost(_ node: Node) -> Bool {
         let isUnlucky = !isHealed && network.happens(perMillion: scenario.loss)
-        return isUnlucky || node.isCutOff || store.away != nil
+        return isUnlucky || node.isCutOff || store.unavailableSince != nil
     }
 
     func isRepeated() -> Bool { !isHealed && network.happens(perMillion: scenario.repetition) }
@@ -153,7 +154,7 @@ extension World {
     /// Whoever follows hears of it, and whoever is next in line.
     func storeChanged() {
         for node in nodes {
-            for replica in node.daemon?.process.replicas ?? [] { replica.hear() }
+            for replica in node.daemon?.process.replicas ?? [] { replica.deliverChanges() }
         }
     }
 }

@@ -18,32 +18,32 @@ struct Scenario {
     /// Wishes with which the world begins, for each machine.
     var fill: Int
     /// Between two accidents of a kind, on average; nil: there are none.
-    var accidents: [Instant.Span?]
+    var faultIntervals: [Instant.Span?]
 
-    var planted: Planted?
+    var injectedBug: InjectedBug?
 
     init(_ options: ClusterSimulation.Options) {
-        var chance = Chance(seed: options.seed, name: "cluster.scenario")
-        let isCalm = chance.once(in: 10)
-        machines = chance.pick([1, 2, 3, 3, 3, 5, 5, 8, 12, 20, 30])
-        duration = .seconds(UInt64(chance.draw(20...180)))
-        delay = .milliseconds(chance.pick([1, 1, 5, 50]))
-        loss = isCalm ? 0 : chance.pick([0, 1_000, 10_000, 50_000])
-        repetition = isCalm ? 0 : chance.pick([0, 1_000, 10_000, 50_000])
-        failure = isCalm ? 0 : chance.pick([0, 10_000, 100_000])
-        think = .milliseconds(chance.pick([200, 1_000, 5_000]))
-        fill = chance.pick([1, 3, 6])
-        accidents = Accident.allCases.map { _ in
-            let mean = chance.pick([10, 30, 60, 120] as [UInt64])
-            return chance.once(in: 3) || isCalm ? nil : .seconds(mean)
+        var generator = SeededGenerator(seed: options.seed, name: "cluster.scenario")
+        let isCalm = generator.once(in: 10)
+        machines = generator.pick([1, 2, 3, 3, 3, 5, 5, 8, 12, 20, 30])
+        duration = .seconds(UInt64(generator.draw(20...180)))
+        delay = .milliseconds(generator.pick([1, 1, 5, 50]))
+        loss = isCalm ? 0 : generator.pick([0, 1_000, 10_000, 50_000])
+        repetition = isCalm ? 0 : generator.pick([0, 1_000, 10_000, 50_000])
+        failure = isCalm ? 0 : generator.pick([0, 10_000, 100_000])
+        think = .milliseconds(generator.pick([200, 1_000, 5_000]))
+        fill = generator.pick([1, 3, 6])
+        faultIntervals = ClusterFault.allCases.map { _ in
+            let mean = generator.pick([10, 30, 60, 120] as [UInt64])
+            return generator.once(in: 3) || isCalm ? nil : .seconds(mean)
         }
-        for (place, accident) in Accident.allCases.enumerated()
-        where options.without.contains("\(accident)") {
-            accidents[place] = nil
+        for (place, fault) in ClusterFault.allCases.enumerated()
+        where options.without.contains("\(fault)") {
+            faultIntervals[place] = nil
         }
-        if options.without.contains("\(Accident.loss)") { (loss, repetition) = (0, 0) }
-        if options.without.contains("\(Accident.failure)") { failure = 0 }
-        planted = options.planted
+        if options.without.contains("\(ClusterFault.loss)") { (loss, repetition) = (0, 0) }
+        if options.without.contains("\(ClusterFault.failure)") { failure = 0 }
+        injectedBug = options.injectedBug
         machines = options.machines ?? machines
         duration = options.duration ?? duration
     }

@@ -10,49 +10,52 @@ final class World {
     private var schedule: Schedule<() -> Void>
     private(set) var trace: Trace
     private(set) var violation: Violation?
-    private(set) var tally = ClusterSimulation.Tally()
-    var store = Store()
+    private(set) var counters = ClusterSimulation.Counters()
+    var store = SimulatedStore()
     private(set) var nodes: [Node] = []
     /// What is drawn for one of them never shifts what is drawn for another.
-    var network: Chance
-    var systemd: Chance
-    private(set) var people: People!
-    private(set) var accidents: Accidents!
-    let referee = Referee()
+    var network: SeededGenerator
+    var systemd: SeededGenerator
+    private(set) var users: SimulatedUsers!
+    private(set) var faultInjector: ClusterFaultInjector!
+    let checker = InvariantChecker()
     /// Faults have ended, and what was broken is mended.
     private(set) var isHealed = false
     private var isOver = false
-    private var demands: [String: Demand?] = [:]
+    private var unitSpecs: [String: UnitSpec?] = [:]
 
     init(_ options: ClusterSimulation.Options) {
         let seed = options.seed
         scenario = Scenario(options)
-        schedule = Schedule(chance: Chance(seed: seed, name: "cluster.ties"))
+        schedule = Schedule(generator: SeededGenerator(seed: seed, name: "cluster.ties"))
         trace = Trace(seed: seed, write: options.trace)
-        network = Chance(seed: seed, name: "cluster.network")
-        systemd = Chance(seed: seed, name: "cluster.systemd")
-        people = People(self, Chance(seed: seed, name: "cluster.people"))
-        accidents = Accidents(self, Chance(seed: seed, name: "cluster.accidents"))
-        var chance = Chance(seed: seed, name: "cluster.machines")
+        network = SeededGenerator(seed: seed, name: "cluster.network")
+        systemd = SeededGenerator(seed: seed, name: "cluster.systemd")
+        users = SimulatedUsers(self, SeededGenerator(seed: seed, name: "cluster.people"))
+        faultInjector = ClusterFaultInjector(
+            self, SeededGenerator(seed: seed, name: "cluster.accidents"))
+        var generator = SeededGenerator(seed: seed, name: "cluster.machines")
         for number in 1...scenario.machines {
-            nodes.append(Node(self, number, &chance))
+            nodes.append(Node(self, number, &generator))
         }
     }
 
     func run() {
         for node in nodes { node.powerOn() }
-        people.begin()
-        accidents.begin()
+        users.begin()
+        faultInjector.start()
         at(Moment.zero + scenario.duration) { [unowned self] in heal() }
         while violation == nil, !isOver, let (time, event) = schedule.next() {
             now = time
-            tally.events += 1
+            counters.events += 1
             event()
-            if tally.events > Limits.events { fail("too many events: the simulation is in a loop") }
+            if counters.events > Limits.events {
+                fail("too many events: the simulation is in a loop")
+            }
         }
         for node in nodes { node.killDaemon() }
         // What is planned holds on to those who planned it.
-        schedule = Schedule(chance: Chance(seed: 0, name: ""))
+        schedule = Schedule(generator: SeededGenerator(seed: 0, name: ""))
     }
 
     /// Seconds since 1970.
@@ -68,7 +71,9 @@ final class World {
         trace.note(Hash64.of(Array(text.utf8)), now) { text }
     }
 
-    func count(_ what: WritableKeyPath<ClusterSimulation.Tally, Int>) { tally[keyPath: what] += 1 }
+    func count(_ what: WritableKeyPath<ClusterSimulation.Counters, Int>) {
+        counters[keyPath: what] += 1
+    }
 
     func fail(_ text: String) {
         guard violation == nil else { return }
@@ -77,13 +82,13 @@ final class World {
     }
 
     /// What a text asks of the cluster; nil when it is wrong.
-    func demand(_ text: String, of name: UnitName) -> Demand? {
+    func unitSpec(_ text: String, of name: UnitName) -> UnitSpec? {
         let key = "\(name) \(text)"
-        if let known = demands[key] { return known }
+        if let known = unitSpecs[key] { return known }
         var faults: [UnitFault] = []
-        let demand = Demand(UnitFile(text), of: name, &faults)
-        demands[key] = .some(faults.isEmpty ? demand : nil)
-        return faults.isEmpty ? demand : nil
+        let unitSpec = UnitSpec(UnitFile(text), of: name, &faults)
+        unitSpecs[key] = .some(faults.isEmpty ? unitSpec : nil)
+        return faults.isEmpty ? unitSpec : nil
     }
 
     // MARK: The end
@@ -91,19 +96,19 @@ final class World {
     private func heal() {
         note("all faults end")
         isHealed = true
-        accidents.heal()
-        people.heal()
+        faultInjector.heal()
+        users.heal()
         watch(since: now, calm: now, store.revision)
     }
 
     /// Looks each second whether all is as it should be, and stays so.
     private func watch(since start: Moment, calm: Moment, _ revision: Int64) {
         after(.seconds(1)) { [unowned self] in
-            let trouble = referee.complaint(self)
+            let trouble = checker.divergence(self)
             let isCalm = trouble == nil && store.revision == revision
             let calm = isCalm ? calm : now
             if now.since(calm) >= Limits.rest {
-                tally.rest = calm.since(start)
+                counters.convergenceTime = calm.since(start)
                 isOver = true
             } else if now.since(start) > Limits.convergence {
                 fail("the cluster does not converge: \(trouble ?? "records keep changing")")

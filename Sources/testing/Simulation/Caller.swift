@@ -25,9 +25,9 @@ final class Caller {
     }
 
     let index: Int
-    var chance: Chance
+    var generator: SeededGenerator
     /// For what takes several steps.
-    var craft: Chance
+    var scenarioGenerator: SeededGenerator
     /// The connection it has, as its number in the world.
     var session: Int?
     private var lastStream: UInt32 = 0
@@ -42,15 +42,15 @@ final class Caller {
     var leases: [Int64] = []
     /// Whom its connections belong to; nil for nobody.
     var user: String?
-    var notebook = Notebook()
-    var holdings = Holdings()
+    var onceSession = ExactlyOnceSession()
+    var heldLocks = HeldLocks()
     /// Gives no credit before.
     var stalledUntil = Moment.zero
 
     init(index: Int, seed: UInt64) {
         self.index = index
-        chance = Chance(seed: seed, name: "caller \(index)")
-        craft = Chance(seed: seed, name: "craft of caller \(index)")
+        generator = SeededGenerator(seed: seed, name: "caller \(index)")
+        scenarioGenerator = SeededGenerator(seed: seed, name: "craft of caller \(index)")
     }
 
     func connect(_ session: Int, connectionCredit: Int) {

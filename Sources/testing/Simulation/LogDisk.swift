@@ -190,10 +190,10 @@ struct LogDisk {
 
     /// The program ends, and the machine goes on: what was written reaches the disk, but of what a failed
     /// sync was to save only a part.
-    mutating func flush(except broken: UInt64?, _ chance: inout Chance) {
+    mutating func flush(except broken: UInt64?, _ generator: inout SeededGenerator) {
         flushCache()
         for place in files.indices {
-            if files[place].number == broken { tear(place, 0, &chance) }
+            if files[place].number == broken { tear(place, 0, &generator) }
             for patch in files[place].dirty { patch.apply(to: &files[place].bytes) }
             files[place].dirty.removeAll()
         }
@@ -206,35 +206,35 @@ struct LogDisk {
     ///
     /// - Parameter forgets: up to which group the disk may have lied.
     mutating func crash(
-        during writes: [WAL.Write], forgets known: UInt64 = 0, _ chance: inout Chance
+        during writes: [WAL.Write], forgets known: UInt64 = 0, _ generator: inout SeededGenerator
     ) {
-        let done = chance.draw(0...writes.count)
+        let done = generator.draw(0...writes.count)
         if perform(Array(writes.prefix(done))) == nil, done < writes.count {
             switch writes[done] {
             case .write: perform(writes[done])
-            case .prepare, .drop: if chance.coin() { perform([writes[done]]) }
+            case .prepare, .drop: if generator.coin() { perform([writes[done]]) }
             case .sync: break
             }
         }
-        if known > 0 { loseNames(known, &chance) }
-        for place in files.indices { tear(place, known, &chance) }
+        if known > 0 { loseNames(known, &generator) }
+        for place in files.indices { tear(place, known, &generator) }
     }
 
-    private mutating func loseNames(_ known: UInt64, _ chance: inout Chance) {
+    private mutating func loseNames(_ known: UInt64, _ generator: inout SeededGenerator) {
         for place in files.indices.reversed()
-        where !files[place].isNamed && files[place].end(of: known) > 0 && chance.once(in: 4) {
+        where !files[place].isNamed && files[place].end(of: known) > 0 && generator.once(in: 4) {
             files.remove(at: place)
             losses += 1
         }
     }
 
-    private mutating func tear(_ place: Int, _ known: UInt64, _ chance: inout Chance) {
+    private mutating func tear(_ place: Int, _ known: UInt64, _ generator: inout SeededGenerator) {
         var file = files[place]
         files[place].bytes = []
         let end = file.end(of: known)
         for patch in file.cached {
             patch.sectors { range, bytes in
-                if range.lowerBound < end, chance.coin() {
+                if range.lowerBound < end, generator.coin() {
                     guard file.bytes[range] != bytes else { return }
                     file.isWounded = true
                     losses += 1
@@ -245,7 +245,7 @@ struct LogDisk {
         }
         for patch in file.dirty {
             patch.sectors { range, bytes in
-                if chance.coin() { file.bytes.replaceSubrange(range, with: bytes) }
+                if generator.coin() { file.bytes.replaceSubrange(range, with: bytes) }
             }
         }
         file.cached.removeAll()
@@ -257,7 +257,7 @@ struct LogDisk {
     // MARK: Damage
 
     /// Ways in which a durable sector can be corrupted.
-    enum Spoiling {
+    enum Corruption {
         /// Some bits are flipped.
         case rot
         /// A lost write: the sector has its previous contents.
@@ -268,31 +268,35 @@ struct LogDisk {
     }
 
     /// A sector in which damage is noticed: where it is, by file and offset.
-    private func victim(_ known: UInt64, _ chance: inout Chance) -> (file: Int, offset: Int)? {
+    private func victim(_ known: UInt64, _ generator: inout SeededGenerator) -> (
+        file: Int, offset: Int
+    )? {
         // Between the header and the first group is nothing.
         let start = WAL.Limits.segmentHeaderBytes
         let places = files.indices.filter { files[$0].reach(of: known) > start }
         guard !places.isEmpty else { return nil }
-        let file = chance.pick(places)
+        let file = generator.pick(places)
         let first = start / LogDisk.sector
         let last = (files[file].reach(of: known) - 1) / LogDisk.sector
-        let sector = chance.once(in: 16) ? 0 : chance.draw(first...last)
+        let sector = generator.once(in: 16) ? 0 : generator.draw(first...last)
         return (file, sector * LogDisk.sector)
     }
 
     /// Damages durable groups; says whether it did. Those up to `known` are known to be.
-    mutating func spoil(_ how: Spoiling, _ known: UInt64, _ chance: inout Chance) -> Bool {
-        guard let (file, offset) = victim(known, &chance) else { return false }
+    mutating func spoil(_ how: Corruption, _ known: UInt64, _ generator: inout SeededGenerator)
+        -> Bool
+    {
+        guard let (file, offset) = victim(known, &generator) else { return false }
         let range = offset..<offset + LogDisk.sector
         var bytes = Array(files[file].bytes[range])
         switch how {
         case .rot:
-            for _ in 0..<chance.draw(1...8) {
-                bytes[chance.draw(0...LogDisk.sector - 1)] ^= 1 << UInt8(chance.below(8))
+            for _ in 0..<generator.draw(1...8) {
+                bytes[generator.draw(0...LogDisk.sector - 1)] ^= 1 << UInt8(generator.below(8))
             }
         case .stale: bytes = Array(files[file].before[range])
         case .misdirected:
-            guard let (other, place) = victim(known, &chance), (other, place) != (file, offset),
+            guard let (other, place) = victim(known, &generator), (other, place) != (file, offset),
                 overwrite(other, place, with: bytes, known)
             else { return false }
             _ = overwrite(file, offset, with: Array(files[file].before[range]), known)
@@ -311,9 +315,11 @@ struct LogDisk {
     }
 
     /// What a read of a segment gives that fetched one sector from the wrong place.
-    func misread(_ known: UInt64, _ chance: inout Chance) -> (segment: UInt64, bytes: [UInt8])? {
-        guard let (file, offset) = victim(known, &chance),
-            let (other, place) = victim(known, &chance)
+    func misread(_ known: UInt64, _ generator: inout SeededGenerator) -> (
+        segment: UInt64, bytes: [UInt8]
+    )? {
+        guard let (file, offset) = victim(known, &generator),
+            let (other, place) = victim(known, &generator)
         else { return nil }
         let sector = Array(files[other].bytes[place..<place + LogDisk.sector])
         guard files[file].isDamaged(by: sector, at: offset, known) else { return nil }

@@ -31,7 +31,7 @@ extension Moment: CustomStringConvertible {
     }
 }
 
-extension Chance {
+extension SeededGenerator {
     /// A whole number within the range.
     package mutating func draw(_ range: ClosedRange<Int>) -> Int {
         range.lowerBound + Int(below(UInt64(range.upperBound - range.lowerBound + 1)))

@@ -36,7 +36,7 @@ struct Network {
     }
 
     private(set) var rates: Rates
-    private var chance: Chance
+    private var generator: SeededGenerator
     private var loss: Odds
     private var duplication: Odds
     private var lateness: Odds
@@ -47,7 +47,7 @@ struct Network {
     init(_ rates: Rates, odds: (Fault) -> UInt64, seed: UInt64) {
         func odd(_ fault: Fault) -> Odds { Odds(fault, perMillion: odds(fault), seed: seed) }
         self.rates = rates
-        chance = Chance(seed: seed, name: "network")
+        generator = SeededGenerator(seed: seed, name: "network")
         loss = odd(.loss)
         duplication = odd(.duplication)
         lateness = odd(.lateness)
@@ -121,7 +121,7 @@ struct Network {
     private mutating func arrival(
         _ place: Int, _ bulk: Bool, _ size: Int, at now: Moment
     ) -> Moment? {
-        var time = max(now, ways[place].clogged) + chance.span(rates.delay)
+        var time = max(now, ways[place].clogged) + generator.span(rates.delay)
         if lateness.strike() { time = time + lateness.around(rates.lateness) }
         if ways[place].slowness > 0 {
             let work = Instant.Span(nanoseconds: ways[place].slowness * UInt64(size))
@@ -163,10 +163,10 @@ struct Network {
 }
 
 extension Network.Rates {
-    init(_ chance: inout Chance) {
-        let slow = UInt64(chance.pick([100, 500, 5_000, 30_000]))
+    init(_ generator: inout SeededGenerator) {
+        let slow = UInt64(generator.pick([100, 500, 5_000, 30_000]))
         delay = .microseconds(20)...(.microseconds(slow))
-        lateness = .milliseconds(UInt64(chance.draw(5...1_000)))
-        ordered = chance.coin()
+        lateness = .milliseconds(UInt64(generator.draw(5...1_000)))
+        ordered = generator.coin()
     }
 }

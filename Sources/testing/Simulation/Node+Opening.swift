@@ -4,7 +4,7 @@ import Raft
 import Store
 import WAL
 
-// How a member begins, from what its disk holds: as `Opened` of martlet-store does it.
+// How a member begins, from what its disk holds: as `MemberStorage` of martlet-store does it.
 extension Node {
     /// Why a member fails to start.
     enum Refusal: Error {
@@ -19,7 +19,7 @@ extension Node {
     }
 
     /// Faults injected while a member starts.
-    struct Trouble {
+    struct StartupFaults {
         /// Reading this segment returns these bytes.
         var misread: (segment: UInt64, bytes: [UInt8])?
         /// Power fails after a damaged WAL has been scanned.
@@ -28,51 +28,53 @@ extension Node {
         var findsRot = false
     }
 
-    var journalIdentity: WAL.Identity {
+    var walIdentity: WAL.Identity {
         WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
     }
 
     func start(
-        at now: Moment, _ trouble: Trouble, _ chance: inout Chance
+        at now: Moment, _ startupFaults: StartupFaults, _ generator: inout SeededGenerator
     ) throws(Refusal) {
         life += 1
-        let drift = chance.draw(-LocalClock.largestDrift...LocalClock.largestDrift)
+        let drift = generator.draw(-LocalClock.largestDrift...LocalClock.largestDrift)
         clock = LocalClock(
-            offset: chance.draw(1_000_000_000...9_000_000_000_000), drift: drifts ? drift : 0,
+            offset: generator.draw(1_000_000_000...9_000_000_000_000), drift: drifts ? drift : 0,
             at: now)
-        if engine.isRotten, trouble.findsRot { engine.isDoubted = true }
-        let recovered = try recover(trouble, &chance)
+        if engine.isRotten, startupFaults.findsRot { engine.isDoubted = true }
+        let recovered = try recover(startupFaults, &generator)
         store = Store(
             identity: identity, settings: settings, recovered: recovered,
-            incarnation: chance.next() | 1, seed: chance.next(), now: clock.instant(at: now))
-        store!.isWitnessed = true
+            incarnation: generator.next() | 1, seed: generator.next(), now: clock.instant(at: now))
+        store!.reportsAppliedEntries = true
         isUp = true
         guard engine.isDoubted else { return }
         store!.step(.stateDamaged("its pages are damaged"), at: clock.instant(at: now))
     }
 
     private func recover(
-        _ trouble: Trouble, _ chance: inout Chance
+        _ startupFaults: StartupFaults, _ generator: inout SeededGenerator
     ) throws(Refusal) -> Recovered {
         guard let slots = slots.value else {
             throw .damaged("the member's term and vote are unreadable")
         }
         let tables = engine.isDoubted ? engine.standIn : engine.durable
         let recovery = WAL.recover(
-            identity: journalIdentity, segmentBytes: segmentBytes, segments: log.segments,
+            identity: walIdentity, segmentBytes: segmentBytes, segments: log.segments,
             knownDurable: slots.durableGroup, covered: MVCC(tables: tables).mark.index
         ) { segment in
-            if let misread = trouble.misread, misread.segment == segment { return misread.bytes }
+            if let misread = startupFaults.misread, misread.segment == segment {
+                return misread.bytes
+            }
             return log.contents(of: segment)
         }
         let recovered: Recovered
         switch recovery {
-        case .ready(let journal, let records, _):
+        case .ready(let wal, let records, _):
             recovered = Recovered(
-                journal: journal, records: records, hardState: slots.hardState, tables: tables)
+                wal: wal, records: records, hardState: slots.hardState, tables: tables)
         case .damaged(let damage):
             guard isHurt else { throw .mistaken("\(damage)") }
-            recovered = try mend(damage, slots, tables, trouble, &chance)
+            recovered = try mend(damage, slots, tables, startupFaults, &generator)
         case .foreign, .newerFormat: throw .damaged("its WAL is reported as foreign: \(recovery)")
         }
         guard engine.isDoubted else { return recovered }
@@ -84,40 +86,41 @@ extension Node {
 
     /// Makes the best of a damaged log. The damaged files stay until the others gave what is missing.
     private func mend(
-        _ damage: WAL.Damage, _ slots: Slots, _ tables: MemoryTables, _ trouble: Trouble,
-        _ chance: inout Chance
+        _ damage: WAL.Damage, _ slots: Slots, _ tables: MemoryTables,
+        _ startupFaults: StartupFaults,
+        _ generator: inout SeededGenerator
     ) throws(Refusal) -> Recovered {
         let salvage = WAL.salvage(
-            identity: journalIdentity, segmentBytes: segmentBytes, segments: log.segments,
+            identity: walIdentity, segmentBytes: segmentBytes, segments: log.segments,
             knownDurable: slots.durableGroup, covered: MVCC(tables: tables).mark.index
         ) { log.contents(of: $0) }
         let (recovered, writes, isWhole): (Recovered, [WAL.Write], Bool) =
             switch salvage {
-            case .whole(let journal, let records, let drops):
-                (Recovered(journal, records, slots, tables), drops, true)
-            case .part(let journal, let records, let writes):
-                (Recovered(journal, records, slots, tables), writes, false)
+            case .whole(let wal, let records, let drops):
+                (Recovered(wal, records, slots, tables), drops, true)
+            case .part(let wal, let records, let writes):
+                (Recovered(wal, records, slots, tables), writes, false)
             }
         guard isWhole || recovered.hasOtherVoters(than: identity.member) else {
             throw .damaged("\(damage), and there is no peer to repair from")
         }
-        if trouble.isCutShort {
-            log.crash(during: writes, &chance)
+        if startupFaults.isCutShort {
+            log.crash(during: writes, &generator)
             throw .powerCut
         }
         guard log.perform(writes) == nil else { throw .unreadable }
         guard !isWhole else { return recovered }
         self.slots.save(
-            Slots(hardState: slots.hardState, durableGroup: recovered.journal.lastGroup))
+            Slots(hardState: slots.hardState, durableGroup: recovered.wal.lastGroup))
         return recovered
     }
 }
 
 extension Recovered {
     fileprivate init(
-        _ journal: WAL, _ records: [WAL.Record], _ slots: Slots, _ tables: MemoryTables
+        _ wal: WAL, _ records: [WAL.Record], _ slots: Slots, _ tables: MemoryTables
     ) {
         self.init(
-            journal: journal, records: records, hardState: slots.hardState, tables: tables)
+            wal: wal, records: records, hardState: slots.hardState, tables: tables)
     }
 }

@@ -49,7 +49,7 @@ final class Node {
     var frozenUntil = Moment.zero
     var isFrozen: Bool { frozenUntil > .zero }
     /// What came while it was frozen, in order.
-    var postponed: [Happening] = []
+    var postponed: [SimulationEvent] = []
     /// Sessions that this life serves.
     var sessions: [Int] = []
 
@@ -88,31 +88,31 @@ final class Node {
     /// Power goes: what was under way is half done, what waited is forgotten.
     ///
     /// - Parameter forgets: a disk that lied about its syncs may lose what it said was durable.
-    func crash(forgets: Bool = false, _ chance: inout Chance) {
+    func crash(forgets: Bool = false, _ generator: inout SeededGenerator) {
         let writes: [WAL.Write] =
             switch logJobs.first {
             case .write(let writes)?, .tidy(let writes)?: writes
             case .save?, nil: []
             }
-        crashSlots(&chance)
+        crashSlots(&generator)
         let known = forgets ? slots.value?.durableGroup ?? 0 : 0
-        log.crash(during: writes, forgets: known, &chance)
-        end(&chance)
+        log.crash(during: writes, forgets: known, &generator)
+        end(&generator)
     }
 
     /// The program stops, since a sync failed; the machine goes on.
-    func stop(broken segment: UInt64?, _ chance: inout Chance) {
-        if segment == nil { crashSlots(&chance) }
-        log.flush(except: segment, &chance)
-        end(&chance)
+    func stop(broken segment: UInt64?, _ generator: inout SeededGenerator) {
+        if segment == nil { crashSlots(&generator) }
+        log.flush(except: segment, &generator)
+        end(&generator)
     }
 
-    private func crashSlots(_ chance: inout Chance) {
-        if case .save(let value)? = logJobs.first { slots.crash(during: value, &chance) }
+    private func crashSlots(_ generator: inout SeededGenerator) {
+        if case .save(let value)? = logJobs.first { slots.crash(during: value, &generator) }
     }
 
-    private func end(_ chance: inout Chance) {
-        engine.crash(during: stateJobs.first, &chance)
+    private func end(_ generator: inout SeededGenerator) {
+        engine.crash(during: stateJobs.first, &generator)
         logJobs.removeAll()
         stateJobs.removeAll()
         waiting.removeAll()

@@ -33,37 +33,37 @@ extension Plan {
 
 extension Plan {
     static func isBeyondRepair(_ options: Simulation.Options) -> Bool {
-        var chance = Chance(seed: options.seed, name: "plan.beyond")
-        return options.isBeyondRepair || chance.once(in: 16)
+        var generator = SeededGenerator(seed: options.seed, name: "plan.beyond")
+        return options.isBeyondRepair || generator.once(in: 16)
     }
 }
 
 extension Plan.FaultRates {
-    init(_ weather: Plan.Weather, _ seed: UInt64) {
+    init(_ weather: Plan.Severity, _ seed: UInt64) {
         for fault in Fault.allCases { draw(fault, weather, seed) }
-        var chance = Chance(seed: seed, name: "plan.downtime")
-        downtime = .milliseconds(chance.draw(50...3_000))
-        partitionTime = .milliseconds(chance.draw(100...3_000))
-        startsOld = means[Fault.upgrade.rawValue] != nil && chance.coin()
+        var generator = SeededGenerator(seed: seed, name: "plan.downtime")
+        downtime = .milliseconds(generator.draw(50...3_000))
+        partitionTime = .milliseconds(generator.draw(100...3_000))
+        startsOld = means[Fault.upgrade.rawValue] != nil && generator.coin()
     }
 
-    private mutating func draw(_ fault: Fault, _ weather: Plan.Weather, _ seed: UInt64) {
-        var chance = Chance(seed: seed, name: "plan.\(fault)")
+    private mutating func draw(_ fault: Fault, _ weather: Plan.Severity, _ seed: UInt64) {
+        var generator = SeededGenerator(seed: seed, name: "plan.\(fault)")
         func isOn(oneIn count: UInt64) -> Bool {
-            let isDrawn = chance.once(in: count)
+            let isDrawn = generator.once(in: count)
             return switch weather {
             case .calm: isDrawn && fault.isOrdinary
             case .mixed: isDrawn
-            case .brutal: isDrawn || chance.coin()
+            case .brutal: isDrawn || generator.coin()
             }
         }
-        switch fault.habit {
-        case .comes(let seconds, let count):
+        switch fault.trigger {
+        case .periodic(let seconds, let count):
             let fastest = weather == .brutal ? 1 : seconds.lowerBound
-            let mean = chance.draw(fastest * 1_000...seconds.upperBound * 1_000)
+            let mean = generator.draw(fastest * 1_000...seconds.upperBound * 1_000)
             means[fault.rawValue] = isOn(oneIn: count) ? .milliseconds(UInt64(mean)) : nil
-        case .befalls(let choices, let count):
-            let drawn = weather == .brutal ? choices.last! : chance.pick(choices)
+        case .perOperation(let choices, let count):
+            let drawn = weather == .brutal ? choices.last! : generator.pick(choices)
             odds[fault.rawValue] = isOn(oneIn: count) ? drawn : 0
         }
     }
@@ -72,20 +72,20 @@ extension Plan.FaultRates {
 /// A fault that befalls things that are done, with its own stream of chance.
 struct Odds {
     var perMillion: UInt64
-    private var chance: Chance
+    private var generator: SeededGenerator
 
     init(_ fault: Fault, perMillion: UInt64, seed: UInt64) {
         self.perMillion = perMillion
-        chance = Chance(seed: seed, name: "befalls.\(fault)")
+        generator = SeededGenerator(seed: seed, name: "befalls.\(fault)")
     }
 
     @inline(__always)
-    mutating func strike() -> Bool { perMillion > 0 && chance.happens(perMillion: perMillion) }
+    mutating func strike() -> Bool { perMillion > 0 && generator.happens(perMillion: perMillion) }
 
     /// For what follows when it strikes.
-    mutating func draw(_ range: ClosedRange<Int>) -> Int { chance.draw(range) }
+    mutating func draw(_ range: ClosedRange<Int>) -> Int { generator.draw(range) }
 
-    mutating func around(_ mean: Instant.Span) -> Instant.Span { chance.around(mean) }
+    mutating func around(_ mean: Instant.Span) -> Instant.Span { generator.around(mean) }
 
-    mutating func with<R>(_ body: (inout Chance) -> R) -> R { body(&chance) }
+    mutating func with<R>(_ body: (inout SeededGenerator) -> R) -> R { body(&generator) }
 }

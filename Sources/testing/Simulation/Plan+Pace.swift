@@ -16,30 +16,30 @@ extension Plan {
     static func pace(_ options: Simulation.Options) -> Pace {
         if let pace = options.pace { return pace }
         guard options.duration == nil else { return .dense }
-        var chance = Chance(seed: options.seed, name: "plan.pace")
-        return chance.once(in: 8) ? .long : .dense
+        var generator = SeededGenerator(seed: options.seed, name: "plan.pace")
+        return generator.once(in: 8) ? .long : .dense
     }
 
     /// Makes it long: what was drawn for seconds is for minutes now.
     mutating func stretch(_ options: Simulation.Options) {
-        var chance = Chance(seed: options.seed, name: "plan.pace.long")
-        let length = Instant.Span.seconds(UInt64(chance.draw(1_200...7_200)))
+        var generator = SeededGenerator(seed: options.seed, name: "plan.pace.long")
+        let length = Instant.Span.seconds(UInt64(generator.draw(1_200...7_200)))
         duration = options.duration ?? length
-        let election = UInt64(chance.pick([250, 500, 1_000, 3_000]))
+        let election = UInt64(generator.pick([250, 500, 1_000, 3_000]))
         settings.election = .milliseconds(election)
-        settings.heartbeat = .milliseconds(election / UInt64(chance.draw(3...6)))
-        settings.progressInterval = .seconds(UInt64(chance.draw(5...60)))
+        settings.heartbeat = .milliseconds(election / UInt64(generator.draw(3...6)))
+        settings.progressInterval = .seconds(UInt64(generator.draw(5...60)))
         settings.proposalTimeout = .milliseconds(2 * election + 4_000)
-        work.stretch(&chance)
-        faults.stretch(by: UInt64(chance.draw(40...120)))
+        work.stretch(&generator)
+        faults.stretch(by: UInt64(generator.draw(40...120)))
     }
 }
 
 extension Plan.WorkRates {
-    fileprivate mutating func stretch(_ chance: inout Chance) {
-        think = .seconds(UInt64(chance.draw(2...15)))
-        disconnect = .seconds(UInt64(chance.draw(60...1_800)))
-        leaseSeconds = 5...chance.draw(30...600)
+    fileprivate mutating func stretch(_ generator: inout SeededGenerator) {
+        think = .seconds(UInt64(generator.draw(2...15)))
+        disconnect = .seconds(UInt64(generator.draw(60...1_800)))
+        leaseSeconds = 5...generator.draw(30...600)
     }
 }
 

@@ -8,7 +8,7 @@ package struct Recorded: Equatable, Sendable {
     package var unknown = 0
     package var placed = 0
     package var revisions: Int64 = 0
-    package var tellings = 0
+    package var watchObservations = 0
     package var violation: Violation?
 
     /// Bytes that a history may have.
@@ -19,7 +19,7 @@ package struct Recorded: Equatable, Sendable {
         let history = try RecordedHistory(text)
         var verdict = Recorded()
         verdict.operations = history.operations.count
-        verdict.tellings = history.tellings.count
+        verdict.watchObservations = history.watchObservations.count
         verdict.unknown = history.operations.count(where: { operation in
             operation.request.isCommand && operation.outcome == .unknown
         })
@@ -37,7 +37,7 @@ package struct Recorded: Equatable, Sendable {
     /// One line for people.
     package var text: String {
         "\(operations) operations, \(unknown) of unknown outcome (\(placed) applied), \(revisions) "
-            + "revisions, \(tellings) watch responses: "
+            + "revisions, \(watchObservations) watch responses: "
             + (violation.map { "violation: \($0.text)" } ?? "all checks passed")
     }
 }

@@ -14,7 +14,7 @@ import Wire
 /// Every client writes values that nobody else writes, and some watch follows all keys from the first
 /// revision on: these two say in which order everything took effect.
 struct RecordedHistory {
-    struct Telling {
+    struct WatchObservation {
         enum What {
             case begun(WatchRequest)
             case told(WatchResponse)
@@ -28,7 +28,7 @@ struct RecordedHistory {
 
     /// `id` is one more than the place.
     private(set) var operations: [Operation] = []
-    private(set) var tellings: [Telling] = []
+    private(set) var watchObservations: [WatchObservation] = []
 
     init(_ text: [UInt8]) throws(RecordedFault) {
         var number = 0
@@ -75,19 +75,20 @@ struct RecordedHistory {
 
     private mutating func read(_ line: RecordedLine, watch: Int) throws(RecordedFault) {
         if let revision = line.number("through") {
-            tellings.append(
-                Telling(watch: watch, at: .zero, what: .through(Int64(clamping: revision))))
+            watchObservations.append(
+                WatchObservation(watch: watch, at: .zero, what: .through(Int64(clamping: revision)))
+            )
             return
         }
         let at = try line.moment("at")
         let isBeginning = line.word("request") != nil
         let body = try line.bytes(isBeginning ? "request" : "reply")
         do throws(MessageFault) {
-            let what: Telling.What =
+            let what: WatchObservation.What =
                 isBeginning
                 ? .begun(try WatchRequest(decoding: body.span))
                 : .told(try WatchResponse(decoding: body.span))
-            tellings.append(Telling(watch: watch, at: at, what: what))
+            watchObservations.append(WatchObservation(watch: watch, at: at, what: what))
         } catch {
             throw RecordedFault("invalid watch message")
         }

@@ -15,7 +15,7 @@ struct RecordedLedger {
         var parts: [Int: [Wire::Event]] = [:]
         var whole: Set<Int> = []
         var last: Int64 = 1
-        for telling in history.tellings {
+        for telling in history.watchObservations {
             switch telling.what {
             case .begun(let request):
                 parts[telling.watch] = []
@@ -72,7 +72,7 @@ struct RecordedLedger {
             else { continue }
             note(reply.revision, at)
         }
-        for telling in history.tellings {
+        for telling in history.watchObservations {
             guard case .told(let answer) = telling.what else { continue }
             note(answer.header?.revision ?? 0, telling.at)
         }

@@ -33,7 +33,7 @@ package struct Replay {
         package var member: String
         package var version: String
 
-        package var isWell: Bool {
+        package var passed: Bool {
             switch outcome {
             case .same, .checked, .sameUntilGap: true
             case .differs, .broken: false
@@ -167,15 +167,15 @@ package struct Replay {
         } catch {
             return false
         }
-        var journal = WAL(
+        var wal = WAL(
             identity: WAL.Identity(
                 cluster: head.identity.cluster, member: head.identity.member.rawValue))
         var writes: [WAL.Write] = []
         let first = head.records.first?.index ?? head.lastIndex + 1
-        if first > 1 { journal.restart(after: first - 1, into: &writes) }
-        if !head.records.isEmpty { journal.append(head.records, into: &writes) }
+        if first > 1 { wal.restart(after: first - 1, into: &writes) }
+        if !head.records.isEmpty { wal.append(head.records, into: &writes) }
         var recovered = Recovered(
-            journal: journal, records: head.records, hardState: head.hardState, tables: tables)
+            wal: wal, records: head.records, hardState: head.hardState, tables: tables)
         recovered.life = head.life
         store = Store(
             identity: head.identity, settings: head.settings, recovered: recovered,
@@ -189,7 +189,7 @@ package struct Replay {
         case .turn: endTurn(at: now)
         case .request(let session, let stream, let method, let within, let body):
             store!.request(
-                session: session, stream: stream, method: method,
+                connection: session, stream: stream, method: method,
                 deadline: within.map { now + Instant.Span(nanoseconds: $0) }, body: body.span,
                 at: now)
         case .message(let bytes): store!.receive(bytes.span, at: now)
@@ -323,7 +323,7 @@ extension RecordedEvent {
         }
     }
 
-    private static func name(_ session: SessionID) -> String {
+    private static func name(_ session: ClientConnectionID) -> String {
         "client \(session.rawValue & 0xFFFF_FFFF)/\(session.rawValue >> 32)"
     }
 

@@ -21,17 +21,17 @@ package struct Schedule<Item> {
     private var items: [Item?] = []
     /// Places of `items` that are free.
     private var free: [Int] = []
-    private var chance: Chance
+    private var generator: SeededGenerator
     private var sequence: UInt64 = 0
 
-    package init(chance: Chance) { self.chance = chance }
+    package init(generator: SeededGenerator) { self.generator = generator }
 
     var count: Int { heap.count }
 
     package mutating func add(_ item: Item, at time: Moment) {
         sequence += 1
         let slot = Slot(
-            time: time.nanoseconds, tie: chance.next(), sequence: sequence, place: keep(item))
+            time: time.nanoseconds, tie: generator.next(), sequence: sequence, place: keep(item))
         heap.append(slot)
         var hole = heap.count - 1
         while hole > 0 {

@@ -83,7 +83,7 @@ package struct Shrink {
     }
 
     private mutating func reduceOperations() {
-        let asked = min(smallest.operations ?? .max, report.tally.operations)
+        let asked = min(smallest.operations ?? .max, report.statistics.operations)
         if smallest.operations == nil { attempt { $0.operations = asked } }
         guard let operations = smallest.operations else { return }
         lower(operations, to: 0) { $0.operations = $1 }

@@ -16,7 +16,7 @@
 /// - Faults stay within what the store is designed to survive, except in "beyond repair" runs.
 ///   There the cluster may become unavailable, but must never return a wrong answer.
 ///
-/// To extend it, add a `Fault`, a way to lose data in `LogDisk`, a client `Craft`, or a checker in
+/// To extend it, add a `Fault`, a way to lose data in `LogDisk`, a client `ClientScenario`, or a checker in
 /// `Checkers`.
 ///
 /// Imports: `Store`, `Raft`, `MVCC`, `WAL`, `Wire`, `Base`. Never: `EventLoop`, files, sockets,
@@ -80,7 +80,7 @@ package struct Simulation {
         package var hash: UInt64
         /// How much time passed in the world.
         package var simulated: Moment
-        package var weather: String
+        package var severity: String
         package var pace: Plan.Pace
         package var members: Int
         package var clients: Int
@@ -90,7 +90,7 @@ package struct Simulation {
         package var elections: UInt64
         package var rest: Instant.Span
         package var violation: Violation?
-        package var tally: Tally
+        package var statistics: RunStatistics
         /// Of the members that are up in the end, if they were to record.
         package var recordings: [[UInt8]] = []
     }
@@ -117,9 +117,9 @@ package struct Simulation {
             options.recordingBytes > 0 ? world.nodes.compactMap { $0.store?.recording } : []
         return Report(
             seed: options.seed, hash: world.trace.hash, simulated: world.now,
-            weather: world.plan.weather.rawValue, pace: world.plan.pace,
+            severity: world.plan.severity.rawValue, pace: world.plan.pace,
             members: world.plan.members, clients: world.plan.clients, effects: world.effects,
             elections: world.probe.elections, rest: world.probe.rest, violation: violation,
-            tally: world.tally, recordings: recordings)
+            statistics: world.statistics, recordings: recordings)
     }
 }

@@ -32,10 +32,10 @@ struct SlotsFile {
     }
 
     /// Power goes while this was being saved: each copy was written, or not, or is unreadable now.
-    mutating func crash(during value: Slots, _ chance: inout Chance) {
+    mutating func crash(during value: Slots, _ generator: inout SeededGenerator) {
         let copy = Copy(generation: (newest?.generation ?? 0) + 1, value: value)
         for place in places(of: copy.generation) {
-            switch chance.below(3) {
+            switch generator.below(3) {
             case 0: break
             case 1: places[place] = copy
             default: places[place] = nil
@@ -45,11 +45,11 @@ struct SlotsFile {
 
     /// One copy cannot be read any more; never the last one of the newest value, since nobody could
     /// tell that there had been one.
-    mutating func rot(_ chance: inout Chance) -> Bool {
+    mutating func rot(_ generator: inout SeededGenerator) -> Bool {
         guard let newest else { return false }
         let readable = places(of: newest.generation).filter { places[$0] != nil }
         guard readable.count == SlotsFile.copies else { return false }
-        places[chance.pick(readable)] = nil
+        places[generator.pick(readable)] = nil
         return true
     }
 

@@ -203,8 +203,8 @@ struct StateEngine {
     }
 
     /// Power goes while this job was being performed: it was, or was not.
-    mutating func crash(during job: StateJob?, _ chance: inout Chance) {
-        if let job, chance.coin() { _ = perform(job) }
+    mutating func crash(during job: StateJob?, _ generator: inout SeededGenerator) {
+        if let job, generator.coin() { _ = perform(job) }
         snapshots.removeAll()
         building = nil
         isBehind = false

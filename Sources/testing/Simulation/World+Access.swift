@@ -14,31 +14,33 @@ extension World {
 
     /// True when the client had users, roles or quotas to see to.
     func keepOrder(_ caller: Caller) -> Bool {
-        guard plan.hasAccess, caller.index == 0, caller.craft.once(in: 6) else { return false }
-        ask(.access(nextChange(&caller.craft)), caller)
+        guard plan.hasAccess, caller.index == 0, caller.scenarioGenerator.once(in: 6) else {
+            return false
+        }
+        ask(.access(nextChange(&caller.scenarioGenerator)), caller)
         return true
     }
 
     /// First what everything else needs, then anything.
-    private func nextChange(_ chance: inout Chance) -> AccessChange {
+    private func nextChange(_ generator: inout SeededGenerator) -> AccessChange {
         let book = ledger.access
         let root = AccessModel.root
         guard let administrator = book.users[root] else { return .addUser(root) }
         guard administrator.roles.contains(root) else { return .give(root, root) }
-        let name = "u\(chance.draw(1...max(1, plan.clients - 1)))"
-        let role = chance.pick(["most", "few", "some"])
+        let name = "u\(generator.draw(1...max(1, plan.clients - 1)))"
+        let role = generator.pick(["most", "few", "some"])
         if book.users[name] == nil { return .addUser(name) }
         if book.roles[role] == nil { return .addRole(role) }
         if !book.isEnabled, let need = need(of: name, book) { return need }
-        switch chance.below(20) {
+        switch generator.below(20) {
         case 0: return .disable
         case 1...4: return .enable
-        case 5...9: return .permit(role, permission(&chance))
-        case 10: return .withdraw(role, book.roles[role]!.first ?? permission(&chance))
+        case 5...9: return .permit(role, permission(&generator))
+        case 10: return .withdraw(role, book.roles[role]!.first ?? permission(&generator))
         case 11...14: return .give(role, name)
         case 15: return .take(role, name)
-        case 16: return chance.coin() ? .deleteUser(name) : .deleteRole(role)
-        default: return .limit(quota(name, &chance))
+        case 16: return generator.coin() ? .deleteUser(name) : .deleteRole(role)
+        default: return .limit(quota(name, &generator))
         }
     }
 
@@ -52,11 +54,11 @@ extension World {
             ? .give("most", name) : nil
     }
 
-    private func permission(_ chance: inout Chance) -> Permission {
-        let mode = chance.pick([PermissionMode.readWrite, .readWrite, .read, .write])
-        let text = chance.pick(["a", "b", "dir/", "dir/1", "lock"])
+    private func permission(_ generator: inout SeededGenerator) -> Permission {
+        let mode = generator.pick([PermissionMode.readWrite, .readWrite, .read, .write])
+        let text = generator.pick(["a", "b", "dir/", "dir/1", "lock"])
         let prefix = Interval(prefix: Array(text.utf8))
-        switch chance.below(8) {
+        switch generator.below(8) {
         case 0...2:
             return Permission(space: .keys, mode: .readWrite, key: [0], rangeEnd: [0])
         case 3...4:
@@ -67,16 +69,16 @@ extension World {
                 space: .treePaths, mode: mode, key: Array("/a".utf8), rangeEnd: Array("/b".utf8))
         default:
             return Permission(
-                space: .cluster, right: chance.pick([ClusterRight.inspect, .upkeep]))
+                space: .cluster, right: generator.pick([ClusterRight.inspect, .upkeep]))
         }
     }
 
-    private func quota(_ user: String, _ chance: inout Chance) -> Quota {
-        let isOfUser = chance.coin()
+    private func quota(_ user: String, _ generator: inout SeededGenerator) -> Quota {
+        let isOfUser = generator.coin()
         return Quota(
             user: isOfUser ? user : "",
-            prefix: isOfUser ? [] : Array(chance.pick(["a", "dir/"]).utf8),
-            bytes: chance.pick([0, 100, 2_000]), keys: chance.pick([0, 0, 3, 20]))
+            prefix: isOfUser ? [] : Array(generator.pick(["a", "dir/"]).utf8),
+            bytes: generator.pick([0, 100, 2_000]), keys: generator.pick([0, 0, 3, 20]))
     }
 
     // MARK: What nobody may see

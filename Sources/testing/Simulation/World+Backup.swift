@@ -8,7 +8,7 @@ import Wire
 // The whole cluster once more, from a backup of one member: a new one founded on it must have
 // everything, and live.
 extension World {
-    private static let reader = SessionID(rawValue: .max - 1)
+    private static let reader = ClientConnectionID(rawValue: .max - 1)
     private static let credit = 64 << 20
     private static let turnsInASecond = 200
     /// Turns, for an answer that nobody has asked to be slow.
@@ -32,13 +32,13 @@ extension World {
         }
         let founder = founder(of: World.cluster + 1, &state, tables, head)
         do throws(Node.Refusal) {
-            try founder.start(at: now, Node.Trouble(), &nodeChance)
+            try founder.start(at: now, Node.StartupFaults(), &nodeChance)
         } catch {
             throw Violation("a restored member does not start: \(error)")
         }
         try readAll(founder)
         try live(founder)
-        tally.restorations += 1
+        statistics.restorations += 1
     }
 
     /// What the operator's tools make of a member's files while it is down: its log, carried out on its
@@ -49,7 +49,7 @@ extension World {
         }
         let tables = node.engine.durable
         let recovery = WAL.recover(
-            identity: node.journalIdentity, segmentBytes: node.segmentBytes,
+            identity: node.walIdentity, segmentBytes: node.segmentBytes,
             segments: node.log.segments, knownDurable: slots.durableGroup,
             covered: MVCC(tables: tables).mark.index
         ) { node.log.contents(of: $0) }
@@ -64,7 +64,7 @@ extension World {
         for record in rest.prefix(due) { state.apply(record) }
         try ledger.stands(
             at: state.mark.index, digest: state.digest, member: node.identity.member)
-        tally.replays += 1
+        statistics.replays += 1
     }
 
     /// A member of a new cluster, alone, with this state.
@@ -139,13 +139,13 @@ extension World {
             if !isAsked, method == .backup || node.store!.role == .leader {
                 isAsked = true
                 node.store!.request(
-                    session: World.reader, stream: 1, method: UInt32(method.rawValue),
+                    connection: World.reader, stream: 1, method: UInt32(method.rawValue),
                     deadline: nil, body: body.span, at: time)
             }
             node.store!.endTurn(at: time)
             var effects = Effects()
             swap(&effects, &node.store!.effects)
-            for frame in effects.frames where frame.session == World.reader {
+            for frame in effects.frames where frame.connection == World.reader {
                 let bytes = Array(effects.bytes[frame.body])
                 switch frame.type {
                 case .stream: part(bytes)

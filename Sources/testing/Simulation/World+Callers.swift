@@ -8,7 +8,7 @@ extension World {
     func think(_ caller: Int) {
         // Where all is well, nobody waits long to connect again.
         let mean = isHealed ? min(plan.work.think, .milliseconds(200)) : plan.work.think
-        let wait = callers[caller].chance.around(mean)
+        let wait = callers[caller].generator.around(mean)
         schedule.add(.think(caller: caller), at: now + wait)
     }
 
@@ -18,7 +18,7 @@ extension World {
             "client \(index) picks its next step"
         }
         if caller.session == nil {
-            connect(caller, to: caller.chance.draw(0...nodes.count - 1))
+            connect(caller, to: caller.generator.draw(0...nodes.count - 1))
             resumeWatches(caller)
             resumeFollowings(caller)
         } else if !isHealed, history.operations.count < operations {
@@ -28,16 +28,16 @@ extension World {
     }
 
     private func act(_ caller: Caller) {
-        if caller.chance.below(plan.work.disconnect.nanoseconds) < plan.work.think.nanoseconds {
+        if caller.generator.below(plan.work.disconnect.nanoseconds) < plan.work.think.nanoseconds {
             return hangUp(caller)
         }
-        if caller.chance.once(in: 200) {
-            caller.stalledUntil = now + caller.chance.around(.seconds(1))
+        if caller.generator.once(in: 200) {
+            caller.stalledUntil = now + caller.generator.around(.seconds(1))
         }
-        guard caller.open.count < 12, !keepOrder(caller), !practise(caller) else { return }
+        guard caller.open.count < 12, !keepOrder(caller), !runScenario(caller) else { return }
         let step = workload.next(
             id: history.operations.count + 1, leases: caller.leases, seen: history.told,
-            &caller.chance)
+            &caller.generator)
         switch step {
         case .ask(let request): ask(request, caller)
         case .watch(let request): watch(request, caller)
@@ -99,10 +99,10 @@ extension World {
     func ask(_ request: Request, _ caller: Caller, deadline: Instant.Span? = nil) -> Int {
         let id = history.begin(
             request, client: caller.index, user: caller.user, entries: ledger.count, at: now)
-        tally.operations += 1
+        statistics.operations += 1
         remember(request, caller)
         let drawn: Instant.Span? =
-            caller.chance.once(in: 4) ? .milliseconds(caller.chance.draw(20...3_000)) : nil
+            caller.generator.once(in: 4) ? .milliseconds(caller.generator.draw(20...3_000)) : nil
         open(
             request.isListing ? .listing(id, nodes: []) : .operation(id, pairs: []), caller,
             request.method, request.tagged(id),
@@ -144,7 +144,8 @@ extension World {
     private func watch(_ request: WatchRequest, _ caller: Caller) {
         guard caller.watches.count < 4 else { return }
         let request =
-            plan.crafts.has(.filters) ? workload.sift(request, &caller.craft) : request
+            plan.scenarios.has(.filters)
+            ? workload.sift(request, &caller.scenarioGenerator) : request
         caller.watches.append(Caller.Watch(record: WatchRecord(request)))
         start(caller.watches.count - 1, caller)
     }
@@ -166,7 +167,7 @@ extension World {
     private func unwatch(_ caller: Caller) {
         let places = caller.watches.indices.filter { caller.watches[$0].isWanted }
         guard !places.isEmpty, let session = caller.session else { return }
-        let place = caller.chance.pick(places)
+        let place = caller.generator.pick(places)
         guard let stream = caller.watches[place].stream else { return }
         caller.watches[place].isWanted = false
         send(.cancel(stream: stream), session)
@@ -194,7 +195,7 @@ extension World {
         send(
             .frame(
                 type: frame.type, stream: frame.stream, method: frame.method,
-                body: Array(pool[frame.body])), Int(frame.session.rawValue))
+                body: Array(pool[frame.body])), Int(frame.connection.rawValue))
     }
 
     // MARK: At the node
@@ -209,14 +210,14 @@ extension World {
         trace.note(.upward, now, (UInt64(session), UInt64(link.node))) {
             "m\(link.node + 1) session \(session): \(event)"
         }
-        take(event, SessionID(rawValue: UInt64(session)), node)
+        take(event, ClientConnectionID(rawValue: UInt64(session)), node)
         guard case .request(_, _, _, let body) = event else { return }
         // All that was sent to a frozen member comes at once, and a segment must hold a batch.
         node.heard += body.count
         if node.heard > node.segmentBytes / 2 { try turn(node.index, node.life) }
     }
 
-    private func take(_ event: Link.Upward, _ session: SessionID, _ node: Node) {
+    private func take(_ event: Link.Upward, _ session: ClientConnectionID, _ node: Node) {
         switch event {
         case .open(let streamCredit, let connectionCredit):
             node.sessions.append(Int(session.rawValue))
@@ -232,7 +233,7 @@ extension World {
                 history.arrived(id, entries: Int(node.store!.appliedIndex.rawValue))
             }
             node.store!.request(
-                session: session, stream: stream, method: method,
+                connection: session, stream: stream, method: method,
                 deadline: deadline.map { local + $0 }, body: body.span, at: local)
             planTurn(node)
         case .credit(let stream, let bytes):
@@ -315,7 +316,7 @@ extension World {
 
     private func pay(_ bytes: Int, _ stream: UInt32, _ caller: Caller) throws(Violation) {
         try caller.spend(bytes, stream)
-        let wait = caller.chance.around(.milliseconds(2))
+        let wait = caller.generator.around(.milliseconds(2))
         let time = max(now, isHealed ? now : caller.stalledUntil) + wait
         schedule.add(.repay(session: caller.session!, stream: stream, bytes: bytes), at: time)
     }
@@ -364,7 +365,7 @@ extension World {
             response.nodes = nodes
             reply = .tree(response)
         }
-        tally.answered += 1
+        statistics.answered += 1
         history.answer(id, reply, at: now)
         try history.check(id, ledger)
         try ledger.told(history[id])
@@ -399,8 +400,8 @@ extension World {
         } catch {
             throw Violation("client \(caller.index), watch \(place): \(error.text)")
         }
-        tally.watchEvents += answer.events.count
-        if answer.fragment { tally.fragments += 1 }
+        statistics.watchEvents += answer.events.count
+        if answer.fragment { statistics.fragments += 1 }
     }
 
     /// A watch ended: because the client wanted it, or it must begin anew.
@@ -433,7 +434,7 @@ extension World {
         var request = watch.record.request
         // It goes on behind what is forgotten, or from now on.
         request.startRevision =
-            error.code == .compacted && caller.craft.coin() ? error.revision + 1 : 0
+            error.code == .compacted && caller.scenarioGenerator.coin() ? error.revision + 1 : 0
         if isHealed || !watch.isWanted { request = Workload.silence }
         caller.watches[place] = Caller.Watch(record: WatchRecord(request), isWanted: true)
         if caller.session != nil { start(place, caller) }

@@ -33,13 +33,13 @@ extension World {
     /// What came meanwhile comes now, in order; its clock may be looked at before or after.
     func thaw(_ node: Node) throws(Violation) {
         node.frozenUntil = .zero
-        var postponed: [Happening] = []
+        var postponed: [SimulationEvent] = []
         swap(&postponed, &node.postponed)
-        for happening in postponed {
-            if case .tick = happening {
-                schedule.add(happening, at: now + .microseconds(nodeChance.below(3_000)))
+        for scheduled in postponed {
+            if case .tick = scheduled {
+                schedule.add(scheduled, at: now + .microseconds(nodeChance.below(3_000)))
             } else {
-                try happen(happening)
+                try handle(scheduled)
             }
         }
     }

@@ -51,11 +51,11 @@ extension World {
         case .done(let events):
             for event in events {
                 switch event {
-                case .checkpointed: tally.checkpoints += 1
+                case .checkpointed: statistics.checkpoints += 1
                 case .snapshot(let event):
                     probe.transferred = now
                     guard case .restored = event else { break }
-                    tally.snapshots += 1
+                    statistics.snapshots += 1
                     node.horizon = nodes.compactMap { $0.store?.lastIndex }.max() ?? .zero
                 default: break
                 }
@@ -84,12 +84,12 @@ extension World {
 
     /// A sync failed: the program ends, and is started again.
     private func stop(_ node: Node, broken segment: UInt64?) {
-        tally.crashes += 1
+        statistics.crashes += 1
         trace.note(.crash, now, (UInt64(node.index), node.life)) {
             "> stop \(node.index + 1): a sync failed"
         }
         dropSessions(of: node)
-        tally.logSyncs += node.log.syncs
+        statistics.logSyncs += node.log.syncs
         node.stop(broken: segment, &diskChance)
         schedule.add(
             .restart(node: node.index), at: now + failingSync.around(.milliseconds(500)))
@@ -97,16 +97,18 @@ extension World {
 
     // MARK: Starting
 
-    func trouble(of node: Node) -> Node.Trouble {
-        var trouble = Node.Trouble()
-        trouble.findsRot = diskChance.coin()
-        guard !isHealed else { return trouble }
-        trouble.isCutShort = plan.faults[.crash] != nil && diskChance.once(in: 8)
+    func startupFaults(of node: Node) -> Node.StartupFaults {
+        var startupFaults = Node.StartupFaults()
+        startupFaults.findsRot = diskChance.coin()
+        guard !isHealed else { return startupFaults }
+        startupFaults.isCutShort = plan.faults[.crash] != nil && diskChance.once(in: 8)
         if misdirectedRead.strike(), mayHurt(node), let slots = node.slots.value {
-            trouble.misread = misdirectedRead.with { node.log.misread(slots.durableGroup, &$0) }
-            if trouble.misread != nil { hurt(node) }
+            startupFaults.misread = misdirectedRead.with {
+                node.log.misread(slots.durableGroup, &$0)
+            }
+            if startupFaults.misread != nil { hurt(node) }
         }
-        return trouble
+        return startupFaults
     }
 
     /// It did not start.
@@ -139,11 +141,13 @@ extension World {
         guard !memberships.contains(where: { $0.contains { isLost($0.id) } }) else { return false }
         // A leader promotes by itself: the voters from before count until that is done.
         let committed = ledger.membership.members
-        let before = committed.count { ledger.membership.isJoint ? $0.outgoing : $0.seat == .voter }
+        let before = committed.count {
+            ledger.membership.isJoint ? $0.outgoing : $0.suffrage == .voter
+        }
         var voters = memberships.map { $0.count { !$0.isLearner } }.min() ?? 0
         if before > 0 { voters = min(voters, before) }
         let checkpoint = Recovered(
-            journal: WAL(identity: node.journalIdentity), records: [],
+            wal: WAL(identity: node.walIdentity), records: [],
             hardState: HardState(term: .zero, vote: nil), tables: node.engine.durable)
         guard checkpoint.hasOtherVoters(than: node.identity.member) else { return false }
         return nodes.count { $0 !== node && isHurt($0) } < voters / 2
@@ -160,11 +164,11 @@ extension World {
 
     func hurt(_ node: Node) {
         node.isHurt = true
-        tally.damages += 1
+        statistics.damages += 1
         trace.note(.fault, now, (UInt64(node.index), 3)) { "  \(node.index + 1): is damaged" }
     }
 
-    func spoilLog(_ how: LogDisk.Spoiling) {
+    func spoilLog(_ how: LogDisk.Corruption) {
         let node = faultChance.pick(nodes)
         guard mayHurt(node), let slots = node.slots.value,
             node.log.spoil(how, slots.durableGroup, &faultChance)
@@ -225,7 +229,7 @@ extension World {
     // MARK: Reading again
 
     /// Asks for a scrub; answers to it go nowhere.
-    static let watchman = SessionID(rawValue: .max - 2)
+    static let watchman = ClientConnectionID(rawValue: .max - 2)
 
     func askForScrub() {
         let node = faultChance.pick(nodes)
@@ -234,7 +238,7 @@ extension World {
         step(node, .identified(World.watchman, .certificate(name: AccessModel.root)))
         let body = ScrubRequest(now: true).encoded
         node.store!.request(
-            session: World.watchman, stream: 1, method: UInt32(Wire::Method.scrub.rawValue),
+            connection: World.watchman, stream: 1, method: UInt32(Wire::Method.scrub.rawValue),
             deadline: nil, body: body.span, at: node.clock.instant(at: now))
         step(node, .closed(World.watchman))
     }
@@ -251,25 +255,25 @@ extension World {
         guard let node = awake(index, life, .scrubDone(node: index, life: life)),
             let job = node.scrubbing.take()
         else { return }
-        let (found, end) = readError.strike() ? (ScrubFound(), .failed) : node.scrub(job)
+        let (found, end) = readError.strike() ? (ScrubResult(), .failed) : node.scrub(job)
         trace.note(.state, now, (UInt64(index), UInt64(found.damaged))) {
-            "> scrub \(index + 1) \(found.damaged == 0 ? "finds nothing" : found.words)"
+            "> scrub \(index + 1) \(found.damaged == 0 ? "finds nothing" : found.message)"
         }
-        tally.scrubFinds += found.damaged
+        statistics.scrubFinds += found.damaged
         step(node, .scrubbed(found, end))
     }
 }
 
 extension Node {
     /// Looks whether a part of the disk is what was written, as `SegmentScrub` and `Engine` do.
-    func scrub(_ job: ScrubJob) -> (ScrubFound, ScrubEnd) {
+    func scrub(_ job: ScrubJob) -> (ScrubResult, ScrubEnd) {
         switch job {
         case .log(let segment, let place, let last, let limit):
             return scrub(segment, from: place, through: last, limit: limit)
         case .state:
             let damage = engine.isRotten ? 1 : 0
             return (
-                ScrubFound(
+                ScrubResult(
                     bytes: 1_000, checked: 10, damaged: damage, words: "a record is damaged"),
                 .state(next: [])
             )
@@ -278,12 +282,12 @@ extension Node {
 
     private func scrub(
         _ segment: UInt64, from place: SegmentPlace?, through last: UInt64, limit: Int
-    ) -> (ScrubFound, ScrubEnd) {
-        var found = ScrubFound()
+    ) -> (ScrubResult, ScrubEnd) {
+        var found = ScrubResult()
         let bytes = log.contents(of: segment)
         guard !bytes.isEmpty else { return (found, .log(next: nil)) }
         var check = SegmentCheck(
-            identity: journalIdentity, segment: segment, through: last, from: place)
+            identity: walIdentity, segment: segment, through: last, from: place)
         while found.bytes < limit || check.isInside, case .read(let range) = check.wants {
             found.bytes += range.count
             check.take(bytes[range.clamped(to: bytes.indices)].span)
@@ -291,7 +295,7 @@ extension Node {
         found.checked = check.groups
         if case .damaged(let offset) = check.wants {
             found.damaged = 1
-            found.words = "log segment \(segment) is damaged at byte \(offset)"
+            found.message = "log segment \(segment) is damaged at byte \(offset)"
         }
         return (found, .log(next: check.place))
     }

@@ -24,7 +24,7 @@ extension World {
         crash(victim)
         victim.isRetired = true
         victim.isLost = true
-        tally.replacements += 1
+        statistics.replacements += 1
         let new = member(nodes.count)
         let request = MemberReplaceRequest(
             oldID: victim.identity.member.rawValue, name: new.name, peerAddress: new.peerAddress,
@@ -106,7 +106,7 @@ extension World {
     /// It found what it does not know: the newer program is installed again.
     func takeBack(_ node: Node, _ words: String) {
         trace.note(.fault, now, (UInt64(node.index), 2)) { "  \(node.index + 1): \(words)" }
-        tally.refusedDowngrades += 1
+        statistics.refusedDowngrades += 1
         crash(node)
         node.settings.supportedVersion = .newest
         schedule.add(

@@ -52,7 +52,7 @@ extension World {
     func unfollow(_ caller: Caller) {
         let places = caller.followings.indices.filter { caller.followings[$0]?.isWanted == true }
         guard !places.isEmpty else { return }
-        let place = caller.craft.pick(places)
+        let place = caller.scenarioGenerator.pick(places)
         guard let stream = caller.followings[place]!.stream else { return }
         caller.followings[place]!.isWanted = false
         send(.cancel(stream: stream), caller.session!)
@@ -67,7 +67,7 @@ extension World {
         } catch {
             throw Violation("client \(caller.index), following \(place): \(error.text)")
         }
-        tally.watchEvents += 1
+        statistics.watchEvents += 1
         if isLast { caller.followings[place] = nil }
     }
 

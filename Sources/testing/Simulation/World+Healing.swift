@@ -53,7 +53,7 @@ extension World {
         leaveStrangers()
         if plan.isBeyondRepair, now.since(probe.healed) >= Limits.lastWords { return sumUp() }
         if probe.isCommitted, !plan.isBeyondRepair {
-            try ledger.leases.checkPunctual(
+            try ledger.leases.checkTimelyExpiry(
                 since: probe.committed, at: now, allowing: punctuality)
         }
         guard let reason = unrest else { return try finish() }
@@ -77,8 +77,8 @@ extension World {
 
     /// Some worlds go on until the short leases have ended, to see that they do.
     private var lingers: Bool {
-        var chance = Chance(seed: seed, name: "linger")
-        return chance.once(in: 4)
+        var generator = SeededGenerator(seed: seed, name: "linger")
+        return generator.once(in: 4)
     }
 
     /// Nobody can be helped by a machine that was removed and has not heard of it.
@@ -161,7 +161,7 @@ extension World {
                 return "\(node.identity.name) has more to apply"
             }
         }
-        if lingers, ledger.leases.living(ttl: 6) > 0 { return "short leases have not expired" }
+        if lingers, ledger.leases.liveCount(ttl: 6) > 0 { return "short leases have not expired" }
         for caller in callers {
             for stream in caller.open {
                 if case .operation(let id, _)? = caller[stream] {
@@ -213,10 +213,10 @@ extension World {
 
     /// Some worlds end with a backup that is restored.
     private func restore() throws(Violation) {
-        var chance = Chance(seed: seed, name: "backup")
+        var generator = SeededGenerator(seed: seed, name: "backup")
         let ids = (leaderMembers ?? []).filter { !isLost($0) }
-        guard chance.once(in: 4), !ids.isEmpty else { return }
-        let node = nodes[Int(chance.pick(ids).rawValue) - 1]
+        guard generator.once(in: 4), !ids.isEmpty else { return }
+        let node = nodes[Int(generator.pick(ids).rawValue) - 1]
         // A damaged state is not backed up; that is told instead.
         guard !node.engine.isRotten else { return }
         try restoreElsewhere(from: node)
@@ -241,20 +241,20 @@ extension World {
 
     /// What a member answers from what it has.
     private func ask(_ node: Node, alone request: Request) throws(Violation) -> Reply {
-        let session = SessionID(rawValue: .max)
+        let session = ClientConnectionID(rawValue: .max)
         if plan.hasAccess {
             step(node, .opened(session, streamCredit: 1 << 20, connectionCredit: 1 << 20))
             step(node, .identified(session, .certificate(name: AccessModel.root)))
         }
         node.store!.request(
-            session: session, stream: 1, method: UInt32(request.method.rawValue),
+            connection: session, stream: 1, method: UInt32(request.method.rawValue),
             deadline: nil, body: request.tagged(0).span, at: node.clock.instant(at: now))
         node.store!.endTurn(at: node.clock.instant(at: now))
         var effects = Effects()
         swap(&effects, &node.store!.effects)
         for job in effects.log { _ = node.queue(job) }
         for job in effects.state { _ = node.queue(job) }
-        guard let frame = effects.frames.first(where: { $0.session == session }),
+        guard let frame = effects.frames.first(where: { $0.connection == session }),
             frame.type == .response,
             let reply = Reply(request.method, Array(effects.bytes[frame.body]).span)
         else { throw Violation("\(node.identity.name) does not answer at the end") }
@@ -263,11 +263,11 @@ extension World {
 
     private func sumUp() {
         isOver = true
-        tally.entries = ledger.count
-        tally.reigns = reigns.count
-        tally.leasesExpired = ledger.leases.expired
-        tally.locksHeld = ledger.locks.count
-        tally.treeChanges = ledger.tree.index - TreeModel.first
-        for node in nodes where node.isUp { tally.logSyncs += node.log.syncs }
+        statistics.entries = ledger.count
+        statistics.leadersElected = electionChecker.count
+        statistics.leasesExpired = ledger.leases.expired
+        statistics.locksHeld = ledger.locks.count
+        statistics.treeChanges = ledger.tree.index - TreeModel.first
+        for node in nodes where node.isUp { statistics.logSyncs += node.log.syncs }
     }
 }

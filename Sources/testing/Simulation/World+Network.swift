@@ -12,7 +12,7 @@ extension World {
         if bytes.count < World.smallMessage, bytes.contains(World.voteResponse),
             let small = try? PeerMessage(decoding: bytes.span)
         {
-            try reigns.sends(small, durable: node.slots.value?.hardState)
+            try electionChecker.checkVote(small, durable: node.slots.value?.hardState)
         }
         let to = Int(message.to.rawValue) - 1
         guard nodes.indices.contains(to) else { return }
@@ -37,11 +37,11 @@ extension World {
 
     func deliver(_ bytes: [UInt8], _ connection: UInt32, from: Int, to: Int) {
         guard nodes[to].isUp, network.delivers(connection, from: from, to: to) else { return }
-        let happening = Happening.message(
+        let scheduled = SimulationEvent.message(
             from: from, to: to, connection: connection, bytes: bytes)
-        guard let node = awake(to, nodes[to].life, happening) else { return }
+        guard let node = awake(to, nodes[to].life, scheduled) else { return }
         trace.note(.message, now, (UInt64(from << 8 | to), Hash64.of(bytes))) {
-            Narration.mail(bytes)
+            TraceFormatter.mail(bytes)
         }
         node.store!.receive(bytes.span, at: node.clock.instant(at: now))
         planTurn(node)
@@ -53,8 +53,8 @@ extension World {
             "  \(from + 1): its connection to \(to + 1) has ended"
         }
         network.connect(from: from, to: to)
-        let happening = Happening.disconnect(from: from, to: to)
-        guard let node = awake(from, nodes[from].life, happening) else { return }
+        let scheduled = SimulationEvent.disconnect(from: from, to: to)
+        guard let node = awake(from, nodes[from].life, scheduled) else { return }
         step(node, .peerLost(nodes[to].identity.member))
     }
 
@@ -102,12 +102,13 @@ extension World {
         guard before !== node else { return }
         let time = now + .milliseconds(nodeChance.draw(1...60))
         schedule.add(.stop(node: node.index, life: node.life), at: time)
-        schedule.add(.mend(pairs: ways(of: before)), at: time)
+        schedule.add(.reconnect(pairs: ways(of: before)), at: time)
     }
 
     private func cut(_ pairs: [(from: Int, to: Int)]) {
         for pair in pairs { network.cut(from: pair.from, to: pair.to) }
-        schedule.add(.mend(pairs: pairs), at: now + faultChance.around(plan.faults.partitionTime))
+        schedule.add(
+            .reconnect(pairs: pairs), at: now + faultChance.around(plan.faults.partitionTime))
     }
 
     func mend(_ pairs: [(from: Int, to: Int)]) {
@@ -146,6 +147,7 @@ extension World {
     func slowLink() {
         guard let pair = pair() else { return }
         network.slow(from: pair.from, to: pair.to, by: faultChance.draw(1_000...200_000))
-        schedule.add(.mend(pairs: [pair]), at: now + faultChance.around(plan.faults.partitionTime))
+        schedule.add(
+            .reconnect(pairs: [pair]), at: now + faultChance.around(plan.faults.partitionTime))
     }
 }

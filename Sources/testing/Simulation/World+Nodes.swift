@@ -24,7 +24,7 @@ extension World {
         let node = nodes[index]
         do throws(Node.Refusal) {
             if !isHealed, readError.strike() { throw .unreadable }
-            try node.start(at: now, trouble(of: node), &nodeChance)
+            try node.start(at: now, startupFaults(of: node), &nodeChance)
         } catch {
             return try staysDown(node, error)
         }
@@ -38,11 +38,11 @@ extension World {
     }
 
     /// The node if it is in this life and awake; frozen ones get the event later.
-    func awake(_ index: Int, _ life: UInt64, _ happening: Happening) -> Node? {
+    func awake(_ index: Int, _ life: UInt64, _ scheduled: SimulationEvent) -> Node? {
         let node = nodes[index]
         guard node.isUp, node.life == life else { return nil }
         guard node.isFrozen else { return node }
-        node.postponed.append(happening)
+        node.postponed.append(scheduled)
         return nil
     }
 
@@ -82,7 +82,7 @@ extension World {
         node.store!.endTurn(at: node.clock.instant(at: now))
         var effects = Effects()
         swap(&effects, &node.store!.effects)
-        let seen = node.store!.glance()
+        let seen = node.store!.turnSummary()
         try check(node, seen, effects)
         try perform(effects, node)
         let heldUp = heldUp(by: effects)
@@ -96,28 +96,28 @@ extension World {
     }
 
     /// Connections that take nothing more until the client has paid for what it was sent.
-    private func heldUp(by effects: Effects) -> [SessionID] {
+    private func heldUp(by effects: Effects) -> [ClientConnectionID] {
         effects.frames.filter { frame in
-            frame.type == .stream && frame.session.rawValue <= UInt64(links.count)
+            frame.type == .stream && frame.connection.rawValue <= UInt64(links.count)
                 && frame.body.count % 5 == 0
-        }.map(\.session)
+        }.map(\.connection)
     }
 
     private func check(
-        _ node: Node, _ seen: Store.Glance, _ effects: Effects
+        _ node: Node, _ seen: Store.TurnSummary, _ effects: Effects
     ) throws(Violation) {
         for entry in effects.applied {
             try ledger.applied(entry, by: node.identity.name, &history, at: now)
             trace.note(.apply, now, (UInt64(node.index), entry.index.rawValue)) {
-                "  \(node.index + 1): commits \(Narration.entry(entry))"
+                "  \(node.index + 1): commits \(TraceFormatter.entry(entry))"
             }
         }
-        try progress[node.index].stands(
+        try progress[node.index].check(
             commit: seen.commit, applied: seen.applied, node.identity.name)
         try ledger.stands(
             at: seen.applied.rawValue, digest: seen.digest, member: node.identity.member)
         if seen.role == .leader,
-            try reigns.leads(node.identity.member, life: node.life, term: seen.term)
+            try electionChecker.recordLeader(node.identity.member, life: node.life, term: seen.term)
         {
             trace.note(.lead, now, (UInt64(node.index), seen.term.rawValue)) {
                 "  \(node.index + 1): leads term \(seen.term.rawValue)"
@@ -132,11 +132,11 @@ extension World {
         for message in effects.messages where reaches(node) {
             try send(message, effects.bytes, from: node)
         }
-        for frame in effects.frames where frame.session != World.watchman && reaches(node) {
+        for frame in effects.frames where frame.connection != World.watchman && reaches(node) {
             send(frame, effects.bytes)
         }
         for job in effects.scrub { scrub(job, node) }
-        for dismissal in effects.dismissals { dismiss(dismissal) }
+        for dismissal in effects.peerRejections { dismiss(dismissal) }
         guard node.isUp else { return }
         if let words = effects.halted { return takeBack(node, words) }
         if effects.removed { retire(node) }
@@ -169,10 +169,10 @@ extension World {
 
     func crash(_ node: Node) {
         guard node.isUp else { return }
-        tally.crashes += 1
+        statistics.crashes += 1
         trace.note(.crash, now, (UInt64(node.index), node.life)) { "> crash \(node.index + 1)" }
         dropSessions(of: node)
-        tally.logSyncs += node.log.syncs
+        statistics.logSyncs += node.log.syncs
         let losses = node.log.losses
         node.crash(forgets: node.log.mayForget && mayHurt(node), &diskChance)
         if node.log.losses > losses { hurt(node) }
@@ -194,7 +194,7 @@ extension World {
     }
 
     /// Who lost its data is told that it must not come back, and stays away.
-    private func dismiss(_ dismissal: Dismissal) {
+    private func dismiss(_ dismissal: PeerRejection) {
         let node = nodes[Int(dismissal.member.rawValue) - 1]
         if dismissal.code == .identityLost, node.isUp, node.isLost { retire(node) }
     }

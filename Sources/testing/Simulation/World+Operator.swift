@@ -97,7 +97,7 @@ extension World {
             "operator: \(task) \(error.map { "\($0)" } ?? "without an answer")"
         }
         let isDone = error?.code == WireError().code
-        if isDone { tally.membershipChanges += 1 }
+        if isDone { statistics.membershipChanges += 1 }
         if task.movesSeats, error?.code.leavesOutcomeOpen ?? true { operation.isUncertain = true }
         guard case .add(let index) = task, index == nodes.count else { return }
         if isDone || error?.code.leavesOutcomeOpen ?? true { join(index) }

@@ -4,7 +4,7 @@ import Store
 import Wire
 
 /// A scheduled simulation event.
-enum Happening {
+enum SimulationEvent {
     case tick(node: Int, life: UInt64, number: UInt64)
     case turn(node: Int, life: UInt64)
     case logDone(node: Int, life: UInt64, work: UInt64)
@@ -26,7 +26,7 @@ enum Happening {
     case stop(node: Int, life: UInt64)
     /// Resumes a frozen member.
     case thaw(node: Int, life: UInt64)
-    case mend(pairs: [(from: Int, to: Int)])
+    case reconnect(pairs: [(from: Int, to: Int)])
     /// Stops injecting faults and repairs everything.
     case heal
     /// Checks whether the healed cluster has converged.
@@ -41,7 +41,7 @@ final class World {
     let plan: Plan
     let seed: UInt64
     var now = Moment.zero
-    var schedule: Schedule<Happening>
+    var schedule: Schedule<SimulationEvent>
     var trace: Trace
 
     var nodes: [Node] = []
@@ -57,19 +57,19 @@ final class World {
 
     var history = History()
     var ledger = Ledger()
-    var reigns = Reigns()
-    var tally = Tally()
+    var electionChecker = ElectionChecker()
+    var statistics = RunStatistics()
 
-    var diskChance: Chance
+    var diskChance: SeededGenerator
     var stall: Odds
     var badMoment: Odds
     var failingSync: Odds
     var readError: Odds
     var misdirectedRead: Odds
-    var nodeChance: Chance
-    var linkChance: Chance
+    var nodeChance: SeededGenerator
+    var linkChance: SeededGenerator
     /// One for each fault, and the last for what is none.
-    private var faultChances: [Chance]
+    private var faultChances: [SeededGenerator]
     /// Whose turn it is to draw.
     var striking = Fault.allCases.count
     /// How many operations clients ask for at most.
@@ -89,12 +89,12 @@ final class World {
         operations = options.operations ?? .max
         crashAt = options.crashAt ?? 0
         planted = options.planted
-        schedule = Schedule(chance: Chance(seed: seed, name: "schedule"))
+        schedule = Schedule(generator: SeededGenerator(seed: seed, name: "schedule"))
         trace = Trace(seed: seed, write: options.trace)
         network = Network(plan.network, odds: plan.faults.odds, seed: seed)
-        var work = Chance(seed: seed, name: "workload")
-        workload = Workload(plan.work, chance: &work)
-        diskChance = Chance(seed: seed, name: "disk")
+        var work = SeededGenerator(seed: seed, name: "workload")
+        workload = Workload(plan.work, generator: &work)
+        diskChance = SeededGenerator(seed: seed, name: "disk")
         let faults = plan.faults
         func odds(_ fault: Fault) -> Odds {
             Odds(fault, perMillion: faults.odds(of: fault), seed: options.seed)
@@ -104,28 +104,29 @@ final class World {
         failingSync = odds(.failingSync)
         readError = odds(.readError)
         misdirectedRead = odds(.misdirectedRead)
-        nodeChance = Chance(seed: seed, name: "nodes")
+        nodeChance = SeededGenerator(seed: seed, name: "nodes")
         let seed = seed
-        faultChances = Fault.allCases.map { Chance(seed: seed, name: "\($0)") }
-        faultChances.append(Chance(seed: seed, name: "faults"))
-        linkChance = Chance(seed: seed, name: "links")
+        faultChances = Fault.allCases.map { SeededGenerator(seed: seed, name: "\($0)") }
+        faultChances.append(SeededGenerator(seed: seed, name: "faults"))
+        linkChance = SeededGenerator(seed: seed, name: "links")
     }
 
     /// Of the fault that strikes, or of what is done about faults.
-    var faultChance: Chance {
+    var faultChance: SeededGenerator {
         get { faultChances[striking] }
         set { faultChances[striking] = newValue }
     }
 
     func run() throws(Violation) {
         try begin()
-        while !isOver, let (time, happening) = schedule.next() {
+        while !isOver, let (time, scheduled) = schedule.next() {
             now = time
-            tally.events += 1
-            guard tally.events < Limits.events else {
-                throw Violation("the simulation is livelocked: \(tally.events) events by \(now)")
+            statistics.events += 1
+            guard statistics.events < Limits.events else {
+                throw Violation(
+                    "the simulation is livelocked: \(statistics.events) events by \(now)")
             }
-            try happen(happening)
+            try handle(scheduled)
             if let planted { try look(for: planted) }
         }
         try history.checkOrder()
@@ -133,7 +134,8 @@ final class World {
     }
 
     private func look(for planted: Simulation.Planted) throws(Violation) {
-        guard tally.operations >= planted.operations, tally.crashes >= planted.crashes else {
+        guard statistics.operations >= planted.operations, statistics.crashes >= planted.crashes
+        else {
             return
         }
         throw Violation("planted")
@@ -151,8 +153,8 @@ final class World {
         schedule.add(.heal, at: now + plan.duration)
     }
 
-    func happen(_ happening: Happening) throws(Violation) {
-        switch happening {
+    func handle(_ scheduled: SimulationEvent) throws(Violation) {
+        switch scheduled {
         case .tick(let node, let life, let number): try tick(node, life, number)
         case .turn(let node, let life): try turn(node, life)
         case .logDone(let node, let life, let work): logDone(node, life, work)
@@ -172,7 +174,7 @@ final class World {
         case .restart(let node): try restart(node)
         case .stop(let node, let life): stop(node, life)
         case .thaw(let node, let life): try thaw(node, life)
-        case .mend(let pairs): mend(pairs)
+        case .reconnect(let pairs): mend(pairs)
         case .heal: try heal()
         case .inspect: try inspect()
         }
@@ -186,12 +188,12 @@ final class World {
 }
 
 /// Counters of one run, for reports and for tests that check that rare events occur.
-package struct Tally: Equatable, Sendable {
+package struct RunStatistics: Equatable, Sendable {
     package var events: UInt64 = 0
     package var entries = 0
     package var operations = 0
     package var answered = 0
-    package var reigns = 0
+    package var leadersElected = 0
     package var crashes = 0
     package var snapshots = 0
     package var checkpoints = 0
@@ -219,12 +221,12 @@ package struct Tally: Equatable, Sendable {
     package init() {}
 
     /// Adds the counters of another run.
-    package static func += (left: inout Tally, right: Tally) {
+    package static func += (left: inout RunStatistics, right: RunStatistics) {
         left.events += right.events
         left.entries += right.entries
         left.operations += right.operations
         left.answered += right.answered
-        left.reigns += right.reigns
+        left.leadersElected += right.leadersElected
         left.crashes += right.crashes
         left.snapshots += right.snapshots
         left.checkpoints += right.checkpoints

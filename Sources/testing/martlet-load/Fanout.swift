@@ -7,14 +7,14 @@ import EventLoop
 final class Fanout {
     private let plan: Plan
     private let loop: Loop
-    private var listeners: [any Speaker] = []
-    private var writer: (any Speaker)?
+    private var listeners: [any LoadClient] = []
+    private var writer: (any LoadClient)?
     private var created = 0
     private var asked = 0
     private var puts = 0
     private var acknowledged = 0
     private var isPutting = false
-    private var pace: Metronome?
+    private var pace: RateTimer?
     private(set) var received = 0
     private(set) var latencies = Histogram()
     private(set) var firstError: String?
@@ -45,20 +45,20 @@ final class Fanout {
         writer?.close()
     }
 
-    private func use(_ speaker: any Speaker) {
-        speaker.onReady = { self.greeted() }
-        speaker.onLost = { reason in
+    private func use(_ client: any LoadClient) {
+        client.onReady = { self.greeted() }
+        client.onLost = { reason in
             if !self.isOver { self.fail("connection lost: \(reason)") }
         }
-        speaker.onAnswer = { _, fault in
+        client.onResponse = { _, fault in
             if let fault { return self.fail("request failed: \(fault)") }
             self.acknowledged += 1
             self.finishIfDone()
         }
-        speaker.onWatching = { [unowned speaker] in self.watching(on: speaker) }
-        speaker.onEvent = { self.told($0) }
-        if writer == nil { writer = speaker } else { listeners.append(speaker) }
-        if speaker.isReady { greeted() }
+        client.onWatchCreated = { [unowned client] in self.watching(on: client) }
+        client.onEvent = { self.told($0) }
+        if writer == nil { writer = client } else { listeners.append(client) }
+        if client.isReady { greeted() }
     }
 
     private func fail(_ words: String) {
@@ -74,15 +74,15 @@ final class Fanout {
         for listener in listeners { for _ in 0..<256 { watch(on: listener) } }
     }
 
-    private func watch(on speaker: any Speaker) {
+    private func watch(on client: any LoadClient) {
         guard asked < plan.watchers else { return }
         asked += 1
-        if !speaker.watch(Fanout.key) { fail("cannot create a watch") }
+        if !client.watch(Fanout.key) { fail("cannot create a watch") }
     }
 
-    private func watching(on speaker: any Speaker) {
+    private func watching(on client: any LoadClient) {
         created += 1
-        watch(on: speaker)
+        watch(on: client)
         if created == plan.watchers { measure() }
     }
 
@@ -122,15 +122,15 @@ final class Fanout {
         }
         end.start(after: plan.length)
         guard let rate = plan.rate else { return keepUp() }
-        pace = Metronome(on: loop, rate: rate) { self.put(due: $0) }
-        if pace == nil { fail(Metronome.lack) }
+        pace = RateTimer(on: loop, rate: rate) { self.put(due: $0) }
+        if pace == nil { fail(RateTimer.failureMessage) }
     }
 
     private func put(due: Instant) {
         var value: [UInt8] = []
         value.append(little: due.nanoseconds)
         value += [UInt8](repeating: 0x76, count: max(0, plan.valueSize - 8))
-        guard writer?.ask(.put(key: Fanout.key, value: value)) != nil else {
+        guard writer?.send(.put(key: Fanout.key, value: value)) != nil else {
             return fail("cannot send a put")
         }
         puts += 1

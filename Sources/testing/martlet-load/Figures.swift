@@ -56,7 +56,7 @@ struct Figures {
         rate = Double(count) * 1e9 / Double(time)
         let each = Double(max(1, count))
         let plan = load.plan
-        let shape = "\(plan.language) \(plan.shape.rawValue) \(plan.connections)x\(plan.depth)"
+        let shape = "\(plan.codec) \(plan.shape.rawValue) \(plan.connections)x\(plan.depth)"
         let foreign = usage.foreignCores(in: load.ended.since(load.began))
         let gap = Double(load.longestGap.nanoseconds) / 1e6
         let points = [0.5, 0.99, 0.999].map { Double(load.latencies.percentile($0)) / 1e6 }
@@ -67,7 +67,7 @@ struct Figures {
         let syncsWords = synced.map { ", \($0) fsyncs per 1,000 ops" } ?? ""
         (p50, p99) = (points[0], points[1])
         json =
-            "{\"codec\":\"\(plan.language)\",\"shape\":\"\(plan.shape.rawValue)\",\"connections\":\(plan.connections),"
+            "{\"codec\":\"\(plan.codec)\",\"shape\":\"\(plan.shape.rawValue)\",\"connections\":\(plan.connections),"
             + "\"depth\":\(plan.depth),\"ops\":\(count),\"errors\":\(load.errors),"
             + "\"answered\":\(load.answered),\(syncsField)"
             + "\"seconds\":\(round3(Double(time) / 1e9)),\"rate\":\(round3(rate)),"

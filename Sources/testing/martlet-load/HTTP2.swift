@@ -18,7 +18,7 @@ final class HTTP2 {
     }
 
     /// A message that is waiting for the flow-control window.
-    private struct Parcel {
+    private struct PendingMessage {
         let stream: UInt32
         let bytes: [UInt8]
         var from = 0
@@ -39,13 +39,13 @@ final class HTTP2 {
     private static let largestWindow = Int(Int32.max)
 
     private let stream: Stream
-    private let line: Line?
+    private let line: TLSLayer?
     private var exchanges: [UInt32: Exchange] = [:]
     private var next: UInt32 = 1
     private var room = window
     private var firstRoom = window
     private var received = 0
-    private var waiting: [Parcel] = []
+    private var waiting: [PendingMessage] = []
     private(set) var isReady = false
 
     var onReady: () -> Void = {}
@@ -57,7 +57,7 @@ final class HTTP2 {
 
     init(_ stream: Stream, _ security: Security?) {
         self.stream = stream
-        line = security.map { Line(stream, .caller, $0) }
+        line = security.map { TLSLayer(stream, .caller, $0) }
         stream.onRead = { [unowned self] in receive($0) }
         stream.onEnd = { [unowned self] _ in onLost("the server closed the connection") }
         stream.send { out in
@@ -93,7 +93,7 @@ final class HTTP2 {
         bytes.reserveCapacity(5 + message.count)
         HTTP2.append(UInt32(message.count), to: &bytes)
         bytes += message
-        waiting.append(Parcel(stream: number, bytes: bytes, isLast: isLast))
+        waiting.append(PendingMessage(stream: number, bytes: bytes, isLast: isLast))
         if waiting.count == 1 { sendWaiting() }
     }
 
@@ -104,7 +104,7 @@ final class HTTP2 {
     }
 
     /// False when there is no room for all of it.
-    private func sendAll(_ parcel: inout Parcel) -> Bool {
+    private func sendAll(_ parcel: inout PendingMessage) -> Bool {
         while parcel.from < parcel.bytes.count {
             guard let own = exchanges[parcel.stream]?.room else { return true }
             let left = parcel.bytes.count - parcel.from
@@ -130,7 +130,7 @@ final class HTTP2 {
     private func receive(_ bytes: Bytes) -> Int {
         guard let line else { return read(bytes) }
         line.receive(bytes)
-        line.show(read)
+        line.deliver(read)
         if case .failed(let failure) = line.state { onLost("\(failure)") }
         return bytes.count
     }

@@ -5,7 +5,7 @@ import TLS
 import Wire
 
 /// The kind of load to generate.
-enum Shape: String, CaseIterable {
+enum LoadWorkload: String, CaseIterable {
     case put
     case get
     case getSerializable = "get-serializable"
@@ -31,14 +31,14 @@ enum Shape: String, CaseIterable {
     case lease
 }
 
-extension Shape {
+extension LoadWorkload {
     /// Whether the run ends after one request per key or lease.
     var isEachOnce: Bool { self == .fill || self == .leaseGrant }
 }
 
 struct Plan {
-    var shape = Shape.put
-    var language = Language.martlet
+    var shape = LoadWorkload.put
+    var codec = LoadCodec.martlet
     var addresses: [Address] = []
     var connections = 1
     /// Calls under way on each connection.
@@ -67,14 +67,14 @@ final class Load {
     let loop: Loop
     private var workers: [Worker] = []
     private var lastHeard: ObjectIdentifier?
-    private var chance: Chance
+    private var generator: SeededGenerator
     private let value: [UInt8]
     private var nextKey = 0
     /// The last key, whose memory serves the next one, and the most digits that any had.
     private var digits: [UInt8]
     private var longest = 0
     private var made = 0
-    private var pace: Metronome?
+    private var pace: RateTimer?
     /// Transactions, made before they are needed: making them is not what is measured.
     private lazy var plans = (0..<max(1, plan.keys / Load.planLength)).map { transaction($0) }
     static let planLength = 4_096
@@ -93,19 +93,19 @@ final class Load {
     var onMeasure: () -> Void = {}
 
     private final class Worker {
-        let speaker: any Speaker
+        let client: any LoadClient
         /// When each open call was due.
-        var due = Table<Instant>()
+        var due = CallTable<Instant>()
 
-        init(_ speaker: any Speaker) { self.speaker = speaker }
+        init(_ client: any LoadClient) { self.client = client }
     }
 
     init(_ plan: Plan, on loop: Loop) {
         self.plan = plan
         self.loop = loop
         digits = [UInt8](repeating: 0x30, count: plan.keySize)
-        chance = Chance(seed: plan.seed, name: "load")
-        var bytes = Chance(seed: plan.seed, name: "value")
+        generator = SeededGenerator(seed: plan.seed, name: "load")
+        var bytes = SeededGenerator(seed: plan.seed, name: "value")
         value = (0..<plan.valueSize).map { _ in UInt8(truncatingIfNeeded: bytes.next()) }
     }
 
@@ -118,13 +118,13 @@ final class Load {
         pace = nil
     }
 
-    private func use(_ speaker: any Speaker) {
-        let worker = Worker(speaker)
+    private func use(_ client: any LoadClient) {
+        let worker = Worker(client)
         workers.append(worker)
-        speaker.onReady = { self.greeted() }
-        speaker.onAnswer = { self.answered(worker, $0, $1) }
-        speaker.onLost = { self.lost(worker, $0) }
-        if speaker.isReady { greeted() }
+        client.onReady = { self.greeted() }
+        client.onResponse = { self.answered(worker, $0, $1) }
+        client.onLost = { self.lost(worker, $0) }
+        if client.isReady { greeted() }
     }
 
     private func lost(_ worker: Worker, _ reason: String) {
@@ -134,7 +134,7 @@ final class Load {
     }
 
     private func greeted() {
-        guard workers.count == plan.connections, workers.allSatisfy(\.speaker.isReady) else {
+        guard workers.count == plan.connections, workers.allSatisfy(\.client.isReady) else {
             return
         }
         if let rate = plan.rate {
@@ -155,12 +155,12 @@ final class Load {
 
     /// Makes each call that is due, in turns on all connections.
     private func keepPace(_ rate: Int) {
-        pace = Metronome(on: loop, rate: rate) { due in
+        pace = RateTimer(on: loop, rate: rate) { due in
             guard !self.isOver else { return }
             self.ask(self.workers[self.made % self.workers.count], due: due)
             self.made += 1
         }
-        if pace == nil { fail(Metronome.lack, fatal: true) }
+        if pace == nil { fail(RateTimer.failureMessage, fatal: true) }
     }
 
     private func measure() {
@@ -181,7 +181,7 @@ final class Load {
         ended = loop.now
         if isMeasuring { longestGap = max(longestGap, ended.since(lastAnswer)) }
         isOver = true
-        for worker in workers { worker.speaker.close() }
+        for worker in workers { worker.client.close() }
     }
 
     private func fail(_ words: String, fatal: Bool) {
@@ -193,30 +193,30 @@ final class Load {
     // MARK: Calls
 
     private func ask(_ worker: Worker, due: Instant) {
-        guard let question = question() else { return }
-        guard let number = worker.speaker.ask(question) else {
+        guard let request = nextRequest() else { return }
+        guard let number = worker.client.send(request) else {
             return fail("cannot send a request", fatal: true)
         }
         worker.due.insert(number, due)
     }
 
     /// Nil when all was asked for.
-    private func question() -> Question? {
-        let any = Int(chance.below(UInt64(plan.keys)))
+    private func nextRequest() -> LoadRequest? {
+        let any = Int(generator.below(UInt64(plan.keys)))
         switch plan.shape {
         case .put, .failover: return .put(key: key(any), value: value)
         case .get: return .get(key: key(any), isSerializable: false)
         case .getSerializable: return .get(key: key(any), isSerializable: true)
         case .range:
-            let from = Int(chance.below(UInt64(max(1, plan.keys - 1000))))
+            let from = Int(generator.below(UInt64(max(1, plan.keys - 1000))))
             return .range(from: key(from), below: key(from + 1000))
         case .txn: return .txn(key: key(any), value: value)
         case .mixed:
-            return chance.below(10) == 0
+            return generator.below(10) == 0
                 ? .put(key: key(any), value: value) : .get(key: key(any), isSerializable: false)
         case .plan: return .plan(plans[any % plans.count])
         case .leaseKeepAlive:
-            return .keepAlive(lease: 1 + Int64(chance.below(UInt64(plan.leases))))
+            return .keepAlive(lease: 1 + Int64(generator.below(UInt64(plan.leases))))
         case .fill:
             guard let next = nextOfAll(plan.keys) else { return nil }
             return .put(key: key(next), value: value)
@@ -236,11 +236,11 @@ final class Load {
     private func transaction(_ number: Int) -> [UInt8] {
         let operations = (0..<Load.planLength).map { place in
             let unit = key(number * Load.planLength + place)
-            let key = SystemKeys.work + Array("m\(place % 100)/".utf8) + unit
+            let key = SystemKeys.assignments + Array("m\(place % 100)/".utf8) + unit
             return Operation(operation: .put(PutRequest(key: key, value: value)))
         }
         let machines = (0..<100).map { machine in
-            Compare(target: .mod, key: SystemKeys.marks + Array("m\(machine)".utf8))
+            Compare(target: .mod, key: SystemKeys.machineMarks + Array("m\(machine)".utf8))
         }
         return TxnRequest(compare: machines, success: operations).encoded
     }

@@ -1,7 +1,7 @@
 /// A load generator for the store and for etcd.
 ///
 /// It measures throughput, latency and CPU time per operation. `Load` runs the request workloads,
-/// `Fanout` the watch workload and `Expiry` the lease workload. Each connection is a `Speaker`, for
+/// `Fanout` the watch workload and `Expiry` the lease workload. Each connection is a `LoadClient`, for
 /// the native protocol or for etcd's gRPC API.
 ///
 /// Imports: `RPC`, `Wire`, `TLS`, `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never:
@@ -128,14 +128,14 @@ struct MartletLoad: ParsableCommand {
     var json = false
 
     func validate() throws {
-        guard let kind = Shape(rawValue: shape) else {
-            let known = Shape.allCases.map(\.rawValue).joined(separator: ", ")
+        guard let kind = LoadWorkload(rawValue: shape) else {
+            let known = LoadWorkload.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("unknown workload '\(shape)'; valid workloads: \(known)")
         }
-        guard let language = Language(rawValue: codec) else {
+        guard let codec = LoadCodec(rawValue: codec) else {
             throw ValidationError("unknown codec '\(codec)'; use 'martlet' or 'etcd'")
         }
-        guard (language == .martlet && otherHosts.isEmpty) || (kind != .plan && kind != .lease)
+        guard (codec == .martlet && otherHosts.isEmpty) || (kind != .plan && kind != .lease)
         else {
             throw ValidationError("the 'plan' and 'lease' workloads are not available for etcd")
         }
@@ -167,8 +167,8 @@ struct MartletLoad: ParsableCommand {
 
     func run() throws {
         var plan = Plan()
-        plan.shape = Shape(rawValue: shape)!
-        plan.language = Language(rawValue: codec)!
+        plan.shape = LoadWorkload(rawValue: shape)!
+        plan.codec = LoadCodec(rawValue: codec)!
         plan.addresses = try addresses(host)
         plan.connections = connections
         plan.depth = depth
@@ -181,7 +181,7 @@ struct MartletLoad: ParsableCommand {
         plan.leases = leases
         plan.ttl = ttl
         plan.rate = rate ?? (plan.shape == .failover ? 1_000 : nil)
-        plan.keyring = try keyring(for: plan.language)
+        plan.keyring = try keyring(for: plan.codec)
         let members = (processes ?? "").split(separator: ",").compactMap { Int32($0) }
         switch plan.shape {
         case .watch: return try fanOut(plan, members)
@@ -193,9 +193,9 @@ struct MartletLoad: ParsableCommand {
             _ = try measure(ours)
             return
         }
-        plan.language = plan.language == .etcd ? .martlet : .etcd
+        plan.codec = plan.codec == .etcd ? .martlet : .etcd
         plan.addresses = try addresses(otherHosts)
-        plan.keyring = try keyring(for: plan.language)
+        plan.keyring = try keyring(for: plan.codec)
         try draw(plan.addresses.isEmpty ? [ours] : [ours, Subject(plan: plan)], into: plot)
     }
 
@@ -231,7 +231,7 @@ struct MartletLoad: ParsableCommand {
     private func draw(_ subjects: [Subject], into path: String) throws {
         // Before the runs, which take a while; what is there stays until they are over.
         try write("", to: path, mode: "a")
-        var curves = subjects.map { Plot.Curve(name: $0.plan.language.rawValue) }
+        var curves = subjects.map { Plot.Curve(name: $0.plan.codec.rawValue) }
         let most = connections * depth
         for calls in sequence(first: 1, next: { $0 < most ? min(2 * $0, most) : nil }) {
             for (place, var subject) in subjects.enumerated() {
@@ -320,24 +320,24 @@ struct MartletLoad: ParsableCommand {
         "\(round3(Double(microseconds) / Double(max(1, count))))"
     }
 
-    private func keyring(for language: Language) throws -> Keyring? {
+    private func keyring(for codec: LoadCodec) throws -> Keyring? {
         guard let ca else {
             guard cert == nil, key == nil else {
                 throw ValidationError("--cert and --key need --ca")
             }
             return nil
         }
-        do throws(PaperFault) {
-            var papers: Papers?
+        do throws(CertificateError) {
+            var papers: CertifiedKey?
             if let cert, let key {
-                papers = try Papers(
+                papers = try CertifiedKey(
                     chain: Certificate.all(pem: read(cert).span),
                     key: PrivateKey(pem: read(key).span))
             }
             return Keyring(
-                try Context(
-                    papers: papers, authorities: Certificate.all(pem: read(ca).span),
-                    offering: language == .etcd ? "h2" : ALPN.name))
+                try TLSContext(
+                    certifiedKey: papers, authorities: Certificate.all(pem: read(ca).span),
+                    offering: codec == .etcd ? "h2" : ALPN.name))
         } catch {
             throw ValidationError("cannot use the certificates: \(error)")
         }

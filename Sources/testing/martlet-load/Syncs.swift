@@ -4,7 +4,7 @@ import EventLoop
 /// How often members have made their logs durable, by their own metrics. Ours and etcd's have one name for it.
 enum Syncs {
     private static let metric = "etcd_disk_wal_fsync_duration_seconds_count"
-    private static let patience = Instant.Span.seconds(10)
+    private static let timeout = Instant.Span.seconds(10)
 
     static func count(at addresses: [Address]) throws(Failure) -> Int {
         var total = 0
@@ -40,7 +40,7 @@ enum Syncs {
             stream.send { $0 += "GET /metrics HTTP/1.0\r\nHost: \(address)\r\n\r\n".utf8 }
             stream.resumeReading()
         }
-        _ = loop.run(for: patience) { isOver }
+        _ = loop.run(for: timeout) { isOver }
         loop.stop()
         loop.run()
         return page

@@ -7,7 +7,7 @@ extension Simulate {
     func checkHistories() throws {
         var isWell = true
         for path in history {
-            Tombstone.prepare("martlet-simulate --history '\(path)'")
+            CrashReporter.setReplayCommand("martlet-simulate --history '\(path)'")
             let verdict: Recorded
             do throws(RecordedFault) {
                 verdict = try Recorded.check(try text(of: path))

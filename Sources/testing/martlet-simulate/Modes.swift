@@ -53,7 +53,7 @@ extension Simulate {
         let begun = processorTime()
         for seed in 1...worlds {
             let report = Simulation.run(options(seed))
-            events += report.tally.events
+            events += report.statistics.events
             milliseconds += report.simulated.nanoseconds / 1_000_000
         }
         print("\(name): \(speed(events, milliseconds, processorTime() - begun))")

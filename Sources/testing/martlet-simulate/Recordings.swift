@@ -9,12 +9,12 @@ extension Simulate {
         var isWell = true
         var all: [(path: String, recording: Recording)] = []
         for path in recording {
-            Tombstone.prepare("martlet-simulate --recording '\(path)'")
+            CrashReporter.setReplayCommand("martlet-simulate --recording '\(path)'")
             let read = try load(path)
             if trace { print("recording '\(path)':") }
             let report = Replay.run(read, trace: trace ? { print($0) } : nil)
             print("'\(path)': \(report.text)")
-            isWell = isWell && report.isWell
+            isWell = isWell && report.passed
             for other in all {
                 guard let index = Replay.difference(other.recording, read) else { continue }
                 print("'\(other.path)' and '\(path)' have different states at index \(index)")

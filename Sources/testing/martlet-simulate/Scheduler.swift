@@ -39,14 +39,14 @@ struct SchedulerFlags: ParsableArguments {
 
 extension Simulate {
     func runClusters() throws {
-        var total = ClusterSimulation.Tally()
+        var total = ClusterSimulation.Counters()
         var simulated: UInt64 = 0
         var broken = 0
         for seed in seed...(seed + (seeds - 1)) {
             let options = clusterOptions(seed)
-            Tombstone.prepare(options.line)
+            CrashReporter.setReplayCommand(options.line)
             let report = ClusterSimulation.run(options)
-            total += report.tally
+            total += report.counters
             simulated += report.simulated.nanoseconds / 1_000_000_000
             if hash {
                 print("\(seed) \(Hex.id(report.hash))")
@@ -80,8 +80,8 @@ extension Simulate {
     private func tell(_ report: ClusterSimulation.Report) {
         print(
             "seed \(report.seed): trace \(Hex.id(report.hash)), \(report.machines) machines, "
-                + "\(report.simulated) s, converged after \(report.tally.rest.nanoseconds / 1_000_000_000)"
-                + " s, \(report.tally.words)")
+                + "\(report.simulated) s, converged after \(report.counters.convergenceTime.nanoseconds / 1_000_000_000)"
+                + " s, \(report.counters.words)")
         fflush(nil)
     }
 
@@ -91,9 +91,9 @@ extension Simulate {
     }
 }
 
-extension ClusterSimulation.Tally {
+extension ClusterSimulation.Counters {
     fileprivate var words: String {
-        "\(events) events, \(accidents) faults, \(wishes) spec changes, \(reigns) leaders elected, \(plans) plans, "
+        "\(events) events, \(faults) faults, \(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "
             + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops"
     }
 }

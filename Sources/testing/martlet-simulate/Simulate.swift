@@ -164,7 +164,7 @@ struct Simulate: ParsableCommand {
         guard !countsCoverage || seeds > 1 || budget != nil else {
             throw ValidationError("--coverage requires a limit: --budget or --seeds")
         }
-        let faults = cluster.scheduler ? ClusterSimulation.accidents : Simulation.faults
+        let faults = cluster.scheduler ? ClusterSimulation.faults : Simulation.faults
         let isKnown = cluster.scheduler ? faults.contains : Simulation.isFault
         for fault in without where !isKnown(fault) {
             throw ValidationError(
@@ -191,7 +191,7 @@ struct Simulate: ParsableCommand {
         if let crashEvery { return try crashEverywhere(crashEvery) }
         if shrink { return try makeSmall() }
         if countsCoverage { return try countMarks() }
-        var total = Tally()
+        var total = RunStatistics()
         var simulated: UInt64 = 0
         var broken = 0
         var worlds: UInt64 = 0
@@ -199,10 +199,10 @@ struct Simulate: ParsableCommand {
         let deadline = budget.map { begun + Double($0) } ?? .infinity
         let enough = Double(hours ?? .max)
         for seed in seed...(seed + (seeds - 1)) {
-            Tombstone.prepare(options(seed).line)
+            CrashReporter.setReplayCommand(options(seed).line)
             let report = Simulation.run(options(seed))
             worlds += 1
-            total += report.tally
+            total += report.statistics
             simulated += report.simulated.nanoseconds / 1_000_000
             if report.violation != nil { broken += 1 }
             tell(report)
@@ -233,10 +233,10 @@ struct Simulate: ParsableCommand {
             print("\(report.seed) \(hex(report.hash))")
         } else if verbose || (seeds == 1 && !countsCoverage) {
             print(
-                "seed \(report.seed): trace \(hex(report.hash)), \(report.weather), "
+                "seed \(report.seed): trace \(hex(report.hash)), \(report.severity), "
                     + "\(report.pace), \(report.simulated) s, healed in \(report.elections) "
                     + "election timeouts, converged after \(report.rest.nanoseconds / 1_000_000) ms, "
-                    + "\(report.tally)")
+                    + "\(report.statistics)")
         }
         // Flush, so that the output is complete if the next run crashes the process.
         defer { fflush(nil) }
@@ -251,12 +251,13 @@ struct Simulate: ParsableCommand {
     }
 
     private func summary(
-        _ worlds: UInt64, _ total: Tally, _ milliseconds: UInt64, _ broken: Int, _ seconds: Double
+        _ worlds: UInt64, _ total: RunStatistics, _ milliseconds: UInt64, _ broken: Int,
+        _ seconds: Double
     ) -> String {
         "\(counted(worlds, "run")) from seed \(seed), \(milliseconds / 1000) simulated seconds, "
             + "\(total.events) events, "
             + "\(total.entries) entries, \(total.operations) operations, \(total.crashes) crashes, "
-            + "\(total.reigns) leaders elected, \(total.snapshots) snapshots, "
+            + "\(total.leadersElected) leaders elected, \(total.snapshots) snapshots, "
             + "\(speed(total.events, milliseconds, seconds)): "
             + (broken == 0 ? "all checks passed" : "\(broken) failed")
     }

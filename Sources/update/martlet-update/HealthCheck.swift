@@ -11,7 +11,7 @@ struct HealthCheck: ExpressibleByArgument {
 
     /// The other daemons of this machine, at their default metrics ports.
     static var defaults: [HealthCheck] {
-        let store = FileMark(of: Paths.workerMarker) == nil ? ["martlet-store=127.0.0.1:4403"] : []
+        let store = FileStamp(of: Paths.workerMarker) == nil ? ["martlet-store=127.0.0.1:4403"] : []
         let others = [
             "martlet-discovery=127.0.0.1:4404", "martlet-scheduler=127.0.0.1:4405",
             "martlet-provision=127.0.0.1:4407",

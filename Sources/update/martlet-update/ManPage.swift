@@ -4,8 +4,8 @@ import Roff
 
 /// martlet-update(8). The options come from the flags.
 enum ManPage {
-    static var page: Page {
-        Page(
+    static var page: RoffPage {
+        RoffPage(
             daemon: MartletUpdate._dumpHelp(), version: DaemonMain.version, [trial, access, files],
             seeAlso: [
                 ("martlet", 1), ("martlet-update", 1), ("martlet-release", 1), ("systemd-boot", 7),
@@ -13,7 +13,7 @@ enum ManPage {
         )
     }
 
-    private static let trial = Chapter(
+    private static let trial = ManPageSection(
         "Trial boots",
         [
             "A new release has three tries. Its boot is confirmed when the Martlet daemons of this "
@@ -24,14 +24,14 @@ enum ManPage {
                 + "martlet-update-fallback.service reboots the machine, which uses up one try.",
         ])
 
-    private static let access = Chapter(
+    private static let access = ManPageSection(
         "Access",
         [
             "On port \(Limits.port), any certificate of the cluster's CA may read the status. "
                 + "Installing, rebooting and rolling back need the common name 'root'."
         ])
 
-    private static let files = Chapter(
+    private static let files = ManPageSection(
         "Files",
         terms: [
             ("/etc/martlet/update.conf", "Settings, with the names of the flags."),

@@ -46,7 +46,7 @@ struct MartletUpdate: DaemonCommand {
 
     var configName: String { "update" }
     var metricsPort: UInt16? { 4406 }
-    static var manPage: Page { ManPage.page }
+    static var manPage: RoffPage { ManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
         guard let deadline = Quantity.span(bootDeadline), deadline.nanoseconds > 0 else {

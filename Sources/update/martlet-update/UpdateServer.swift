@@ -32,7 +32,7 @@ final class UpdateServer: Service {
     /// A failure is not fatal: the health gate and the unix socket must work without the port.
     func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) {
         do {
-            let use = PaperFiles.Use.clients(wantsCertificate: true)
+            let use = TLSFiles.Use.clients(wantsCertificate: true)
             guard let keyring = try context.keyring(try store.settings(), for: use) else { return }
             server.security = Security(keyring, expecting: .user)
             try server.listen(on: address)

@@ -20,10 +20,10 @@ package struct UpdateInstallVerb: Verb {
 
     @Argument(help: "The local path of the release bundle.") package var file: String
     @OptionGroup package var target: UpdateTargetFlags
-    @OptionGroup package var reach: Reach
+    @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
-    package func perform(_ session: Session) throws(Complaint) {
+    package func perform(_ session: CommandContext) throws(CommandError) {
         let descriptor = try Descriptor.openToRead(file)
         defer { Descriptor.close(descriptor) }
         guard let size = Descriptor.size(of: descriptor) else {
@@ -38,30 +38,30 @@ package struct UpdateInstallVerb: Verb {
     }
 
     private func upload(
-        _ descriptor: Int32, size: Int64, to target: UpdateTarget, _ session: Session
-    ) throws(Complaint) -> UpdateStatusResponse {
+        _ descriptor: Int32, size: Int64, to target: UpdateTarget, _ session: CommandContext
+    ) throws(CommandError) -> UpdateStatusResponse {
         let line = try target.connect(session)
         defer { line.close() }
         var sent: Int64 = 0
-        let progress = Progress(session, "installing", unit: .bytes) { (sent, size, 0) }
+        let progress = ProgressReporter(session, "installing", unit: .bytes) { (sent, size, 0) }
         defer { progress.end() }
-        let timeout = reach.timeout?.span ?? UpdateLimits.installPart
+        let timeout = globalOptions.timeout?.span ?? UpdateLimits.installPart
         while true {
             let bytes = try read(descriptor, remaining: size - sent)
             let part = UpdateInstallRequest(offset: UInt64(sent), bytes: bytes, size: UInt64(size))
             let status = try session.awaitUpdate { line.install(part, within: timeout, then: $0) }
-                .mapError { target.complaint("install '\(file)' on \(target.name)", $0) }.get()
+                .mapError { target.commandError("install '\(file)' on \(target.name)", $0) }.get()
             sent += Int64(bytes.count)
             if sent == size { return status }
         }
     }
 
-    private func read(_ descriptor: Int32, remaining: Int64) throws(Complaint) -> [UInt8] {
+    private func read(_ descriptor: Int32, remaining: Int64) throws(CommandError) -> [UInt8] {
         guard remaining > 0 else { return [] }
         let bytes = try Descriptor.read(
             from: descriptor, limit: min(UpdateLimits.part, Int(remaining))
         )
-        .mapError { Complaint.failed("cannot read '\(file)': \($0.message)") }.get()
+        .mapError { CommandError.failed("cannot read '\(file)': \($0.message)") }.get()
         guard !bytes.isEmpty else {
             throw .failed("cannot install '\(file)': it shrank while it was read")
         }

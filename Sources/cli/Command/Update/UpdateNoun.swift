@@ -14,7 +14,7 @@ package struct UpdateNoun: ParsableCommand {
                 UpdateRollbackVerb.self,
             ])
     }
-    @OptionGroup package var reach: Reach
+    @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 }
 
@@ -31,10 +31,10 @@ package struct UpdateStatusVerb: Verb {
 
     @Flag(help: "Show every machine of the cluster.") package var all = false
     @OptionGroup package var target: UpdateTargetFlags
-    @OptionGroup package var reach: Reach
+    @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
-    package func perform(_ session: Session) throws(Complaint) {
+    package func perform(_ session: CommandContext) throws(CommandError) {
         if all { return try showAll(session) }
         let target = try target.resolve(session)
         let status = try session.callUpdate(target, "read the slots of \(target.name)") {
@@ -43,11 +43,11 @@ package struct UpdateStatusVerb: Verb {
         session.print(status.json, or: status.text)
     }
 
-    private func showAll(_ session: Session) throws(Complaint) {
+    private func showAll(_ session: CommandContext) throws(CommandError) {
         guard target.machine == nil, target.address == nil else {
-            throw .misused("--all cannot be combined with --machine or --address")
+            throw .usage("--all cannot be combined with --machine or --address")
         }
-        let book = try session.unitBook(ofAll: true)
+        let book = try session.clusterSnapshot(allNamespaces: true)
         let results = try query(book.machines, session)
         var table = Table(UpdateStatusResponse.columns)
         var rows: [JSON] = []
@@ -74,11 +74,11 @@ package struct UpdateStatusVerb: Verb {
 
     /// Asks all machines at once.
     private func query(
-        _ machines: [String: MachineRecord], _ session: Session
-    ) throws(Complaint) -> [String: Result<UpdateStatusResponse, Complaint>] {
-        let timeout = reach.timeout?.span ?? UpdateLimits.request
-        var results: [String: Result<UpdateStatusResponse, Complaint>] = [:]
-        var lines: [MachineLine] = []
+        _ machines: [String: MachineRecord], _ session: CommandContext
+    ) throws(CommandError) -> [String: Result<UpdateStatusResponse, CommandError>] {
+        let timeout = globalOptions.timeout?.span ?? UpdateLimits.request
+        var results: [String: Result<UpdateStatusResponse, CommandError>] = [:]
+        var lines: [MachineConnection] = []
         defer { for line in lines { line.close() } }
         for (name, record) in machines {
             let target = UpdateTarget(name, record)
@@ -111,10 +111,10 @@ package struct UpdateRollbackVerb: Verb {
     }
 
     @OptionGroup package var target: UpdateTargetFlags
-    @OptionGroup package var reach: Reach
+    @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
-    package func perform(_ session: Session) throws(Complaint) {
+    package func perform(_ session: CommandContext) throws(CommandError) {
         let target = try target.resolve(session)
         let status = try session.callUpdate(target, "roll back \(target.name)") { $0.rollback }
         let next = status.nextSlot?.title ?? "the other slot"

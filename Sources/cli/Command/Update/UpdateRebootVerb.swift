@@ -24,13 +24,13 @@ package struct UpdateRebootVerb: Verb {
         false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var target: UpdateTargetFlags
-    @OptionGroup package var reach: Reach
+    @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
-    package func perform(_ session: Session) throws(Complaint) {
+    package func perform(_ session: CommandContext) throws(CommandError) {
         let target = try target.resolve(session)
         guard !wait || !target.isLocal else {
-            throw .misused("--wait must run on another machine, with --machine or --address")
+            throw .usage("--wait must run on another machine, with --machine or --address")
         }
         try session.confirm(yes, "reboot \(target.name)")
         let before = try session.callUpdate(target, "reboot \(target.name)") { $0.reboot }
@@ -42,12 +42,13 @@ package struct UpdateRebootVerb: Verb {
     }
 
     private func follow(
-        _ target: UpdateTarget, from before: UpdateStatusResponse, _ session: Session
-    ) throws(Complaint) {
-        let deadline = session.loop.now + (reach.timeout?.span ?? UpdateLimits.reboot)
+        _ target: UpdateTarget, from before: UpdateStatusResponse, _ session: CommandContext
+    ) throws(CommandError) {
+        let deadline = session.loop.now + (globalOptions.timeout?.span ?? UpdateLimits.reboot)
         while true {
             let line = try target.connect(session)
-            let timeout = min(UpdateLimits.pollTimeout, reach.timeout?.span ?? UpdateLimits.reboot)
+            let timeout = min(
+                UpdateLimits.pollTimeout, globalOptions.timeout?.span ?? UpdateLimits.reboot)
             let result = session.awaitUpdate { line.updateStatus(within: timeout, then: $0) }
             line.close()
             let status = try? result.get()

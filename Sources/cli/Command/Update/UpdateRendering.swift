@@ -3,7 +3,7 @@ internal import Wire
 
 extension String {
     /// Text from another machine, with control characters escaped.
-    var printable: String { Spelling.line(Array(utf8)) }
+    var printable: String { Formatting.line(Array(utf8)) }
 }
 
 extension SlotStatus {

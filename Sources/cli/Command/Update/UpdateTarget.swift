@@ -43,21 +43,21 @@ package struct UpdateTargetFlags: ParsableArguments {
         machine.map { " --machine \($0)" } ?? address.map { " --address \($0)" } ?? ""
     }
 
-    func resolve(_ session: Session) throws(Complaint) -> UpdateTarget {
+    func resolve(_ session: CommandContext) throws(CommandError) -> UpdateTarget {
         switch (machine, address) {
         case (nil, nil):
             return UpdateTarget(name: "this machine", address: .unix(UpdateLimits.socket))
-        case (_?, _?): throw .misused("specify --machine or --address, not both")
+        case (_?, _?): throw .usage("specify --machine or --address, not both")
         case (nil, let text?):
             do {
                 let address = try Address(text, defaultPort: UpdateLimits.port)
                 return UpdateTarget(name: "'\(text)'", address: address)
             } catch {
-                throw .misused("invalid --address '\(text)': \(error)")
+                throw .usage("invalid --address '\(text)': \(error)")
             }
         case (let name?, nil):
-            let book = try session.unitBook(ofAll: true)
-            let known = try session.knownMachine(name, book)
+            let book = try session.clusterSnapshot(allNamespaces: true)
+            let known = try session.resolveMachine(name, book)
             guard let record = book.machines[known] else {
                 throw .failed(
                     "machine '\(known)' is offline. To connect to it directly, use --address")
@@ -76,7 +76,7 @@ struct UpdateTarget {
     var isLocal: Bool { if case .unix = address { true } else { false } }
 
     /// The unix socket needs no certificates, so it works even if they cannot be loaded.
-    func connect(_ session: Session) throws(Complaint) -> MachineLine {
+    func connect(_ session: CommandContext) throws(CommandError) -> MachineConnection {
         guard isLocal else { return try session.client().machine(at: address) }
         let client = Client(on: session.loop, [address], software: "martlet/\(Command.version)")
         defer { client.close() }
@@ -84,7 +84,7 @@ struct UpdateTarget {
     }
 
     /// `what` follows "cannot".
-    func complaint(_ what: String, _ failure: ClientFailure) -> Complaint {
+    func commandError(_ what: String, _ failure: ClientFailure) -> CommandError {
         .failed("cannot \(what): \(reason(failure))")
     }
 
@@ -127,7 +127,7 @@ extension ClientFailure.Unreached {
 
 typealias UpdateResult = Result<UpdateStatusResponse, ClientFailure>
 
-extension Session {
+extension CommandContext {
     /// Runs the loop until the call, which has a timeout of its own, has ended.
     func awaitUpdate(_ call: (@escaping (UpdateResult) -> Void) -> Void) -> UpdateResult {
         var result: UpdateResult?
@@ -141,12 +141,14 @@ extension Session {
     /// One call on a connection of its own.
     func callUpdate(
         _ target: UpdateTarget, _ what: String,
-        _ call: (MachineLine) -> (Instant.Span, @escaping (UpdateResult) -> Void) -> Void
-    ) throws(Complaint) -> UpdateStatusResponse {
+        _ call: (MachineConnection) -> (Instant.Span, @escaping (UpdateResult) -> Void) -> Void
+    ) throws(CommandError) -> UpdateStatusResponse {
         let line = try target.connect(self)
         defer { line.close() }
-        let timeout = reach.timeout?.span ?? UpdateLimits.request
-        return try awaitUpdate { call(line)(timeout, $0) }.mapError { target.complaint(what, $0) }
-            .get()
+        let timeout = globalOptions.timeout?.span ?? UpdateLimits.request
+        return try awaitUpdate { call(line)(timeout, $0) }.mapError {
+            target.commandError(what, $0)
+        }
+        .get()
     }
 }

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/access.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum PermissionMode: RawRepresentable, Hashable, Sendable {
     case read

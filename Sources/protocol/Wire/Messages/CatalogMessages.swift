@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/catalog.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     case tcp

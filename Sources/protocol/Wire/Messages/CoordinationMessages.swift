@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/coordination.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 /// Opens a session. Errors: INVALID_ARGUMENT for a ttl out of range; OVERLOADED if there are
 /// 100,000 sessions.

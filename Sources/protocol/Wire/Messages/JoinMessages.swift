@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/join.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum JoinRole: RawRepresentable, Hashable, Sendable {
     case roleWorker

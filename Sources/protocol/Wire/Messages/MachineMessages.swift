@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/machine.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 package struct CallTicket: WireMessage {
     /// 32 random bytes.

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/raft.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum EntryKind: RawRepresentable, Hashable, Sendable {
     /// the first entry of a leader's term (section 3.6.2)

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/scheduler.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 /// A unit's desired state; fleet's "target state".
 public enum UnitTarget: RawRepresentable, Hashable, Sendable {

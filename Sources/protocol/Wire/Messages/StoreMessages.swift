@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/store.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum SortOrder: RawRepresentable, Hashable, Sendable {
     case unsorted

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/tree.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum TreeAction: RawRepresentable, Hashable, Sendable {
     case get

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/update.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum SlotState: RawRepresentable, Hashable, Sendable {
     /// no boot entry

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/upkeep.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum SlowCause: RawRepresentable, Hashable, Sendable {
     case none

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/wire.proto. Do not edit.
 
-internal import CProtobuf
 package import Base
+internal import CProtobuf
 
 public enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     /// body: Hello

@@ -1,13 +1,13 @@
 /// The directory tree behind the v2 API: nodes by path, its own index, and its recent events.
 ///
 /// Nodes are ordered by depth and then by full path. The children of a directory are therefore one
-/// contiguous range, and a node is found without visiting its ancestors. One record (`Book`) holds
+/// contiguous range, and a node is found without visiting its ancestors. One record (`Metadata`) holds
 /// the current index and the oldest retained one. Events (`.treeEvents`) are ordered by index, and
 /// the oldest are dropped at a limit. An expiry index orders nodes with a TTL by time.
 ///
 /// Layout of the table `.tree` (numbers are big-endian, so that they sort numerically):
 ///
-///     00                               metadata: see `Book`
+///     00                               metadata: see `Metadata`
 ///     01 depth:2 path                  a node: see `Tree.Entry`; the root is not stored
 ///     02 time:8 depth:2 path           a node that expires at this cluster time
 ///
@@ -36,13 +36,13 @@
 /// - Updating a directory shows the new index in the event, but the directory keeps its old one.
 ///
 /// Invariants: every ancestor of a node is a directory; every node with a TTL is in the expiry
-/// index exactly once; events lie between `Book.oldest` and `Book.index`; a failed command changes
+/// index exactly once; events lie between `Metadata.oldest` and `Metadata.index`; a failed command changes
 /// only its counter.
 package enum Tree {}
 
 extension Tree {
     /// The tree's index, event history bounds and statistics, stored as one record.
-    package struct Book: Equatable, Sendable {
+    package struct Metadata: Equatable, Sendable {
         static let size = 32 + 8 * Statistics.count
 
         /// The index of the newest event.

@@ -121,7 +121,7 @@ extension Tree.Command {
         let isValue = previousValue.isEmpty || previousValue == entry.value
         let isIndex = previousIndex == 0 || previousIndex == entry.modified
         if isValue && isIndex { return }
-        Rare.treeCompareFailed.mark()
+        CoverageMark.treeCompareFailed.mark()
         let values = comparison(previousValue, entry.value)
         let indexes = comparison(
             Array("\(previousIndex)".utf8), Array("\(entry.modified)".utf8))

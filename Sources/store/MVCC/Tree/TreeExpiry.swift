@@ -17,12 +17,12 @@ extension MVCC {
         for (time, path) in dueNodes(limit) {
             // It may have gone with its directory.
             guard let entry = knownEntry(path), entry.expiry == time else {
-                Rare.treeNodeGoneBefore.mark()
+                CoverageMark.treeNodeGoneBefore.mark()
                 continue
             }
-            Rare.treeNodeExpired.mark()
+            CoverageMark.treeNodeExpired.mark()
             remember(remove(path, entry, as: .expire))
-            treeBook.statistics.count(.expire, succeeded: true)
+            treeMetadata.statistics.count(.expire, succeeded: true)
             count += 1
         }
         if count > 0 { saveTreeBook() }

@@ -26,47 +26,47 @@ extension MVCC {
 
     /// Why a watch cannot begin at `index`; nil when it can.
     package func treeHistoryCleared(_ index: UInt64) -> Tree.Failure? {
-        guard index < treeBook.oldest else { return nil }
-        let words = "the requested history has been cleared [\(treeBook.oldest)/\(index)]"
-        return Tree.Failure(.historyCleared, Array(words.utf8), index: treeBook.index)
+        guard index < treeMetadata.oldest else { return nil }
+        let words = "the requested history has been cleared [\(treeMetadata.oldest)/\(index)]"
+        return Tree.Failure(.historyCleared, Array(words.utf8), index: treeMetadata.index)
     }
 
     /// Takes the event's index, and forgets what is too old.
     mutating func remember(_ event: Tree.Event) {
-        precondition(event.index == treeBook.index + 1, "each event takes the next index")
-        treeBook.index = event.index
+        precondition(event.index == treeMetadata.index + 1, "each event takes the next index")
+        treeMetadata.index = event.index
         write(event.index, 0, event.encoded)
         if let previous = event.previous {
             var record: [UInt8] = []
             previous.append(to: &record)
             write(event.index, 1, record)
         }
-        treeBook.eventCount += 1
+        treeMetadata.eventCount += 1
         while isHistoryFull { forgetOldest() }
     }
 
     private mutating func write(_ index: UInt64, _ part: UInt8, _ record: [UInt8]) {
         let key = TreeLayout.event(index, part)
         setRecord(.treeEvents, key.span, record)
-        treeBook.eventBytes += UInt64(record.count)
+        treeMetadata.eventBytes += UInt64(record.count)
     }
 
     private var isHistoryFull: Bool {
-        if treeBook.eventCount > Limits.treeEvents { return true }
-        return treeBook.eventCount > Limits.treeEventsLeast
-            && treeBook.eventBytes > Limits.treeEventBytes
+        if treeMetadata.eventCount > Limits.treeEvents { return true }
+        return treeMetadata.eventCount > Limits.treeEventsLeast
+            && treeMetadata.eventBytes > Limits.treeEventBytes
     }
 
     private mutating func forgetOldest() {
-        let index = treeBook.oldest
-        Rare.treeHistoryForgotten.mark()
-        treeBook.oldest += 1
+        let index = treeMetadata.oldest
+        CoverageMark.treeHistoryForgotten.mark()
+        treeMetadata.oldest += 1
         for part: UInt8 in 0...1 {
             let key = TreeLayout.event(index, part)
             guard let record = record(.treeEvents, key.span) else { continue }
             setRecord(.treeEvents, key.span, nil)
-            treeBook.eventBytes -= UInt64(record.count)
-            if part == 0 { treeBook.eventCount -= 1 }
+            treeMetadata.eventBytes -= UInt64(record.count)
+            if part == 0 { treeMetadata.eventCount -= 1 }
         }
     }
 }

@@ -57,7 +57,7 @@ enum TreeLayout {
             return false
         }
         return switch key[0] {
-        case book[0]: key.count == 1 && value.count == Tree.Book.size
+        case book[0]: key.count == 1 && value.count == Tree.Metadata.size
         case floor: isPlace(key, at: 1) && Tree.Entry.isWellFormed(value)
         case calendar[0]: isPlace(key, at: 9) && value.isEmpty
         default: false
@@ -99,7 +99,7 @@ enum TreeLayout {
     }
 }
 
-extension Tree.Book {
+extension Tree.Metadata {
     init(_ record: Bytes) {
         precondition(record.count == Self.size, "the tree's record is of an unknown format")
         let words = (0..<(Self.size / 8)).map { record.little(UInt64.self, at: 8 * $0) }
@@ -122,11 +122,11 @@ extension Tree.Book {
         return bytes
     }
 
-    static func read(from tables: any Tables) -> Tree.Book {
+    static func read(from tables: any Tables) -> Tree.Metadata {
         let key = TreeLayout.book
         return tables.get(.tree, key.span) { record in
-            guard let record else { return Tree.Book() }
-            return Tree.Book(record)
+            guard let record else { return Tree.Metadata() }
+            return Tree.Metadata(record)
         }
     }
 }

@@ -13,7 +13,7 @@ extension Tree {
         let ends: [Int]
 
         /// A path in its one canonical spelling; others are refused, as nothing here corrects them.
-        package init(_ bytes: [UInt8]) throws(Unfit) {
+        package init(_ bytes: [UInt8]) throws(PathError) {
             guard bytes.first == Path.slash else { throw .notAbsolute }
             guard bytes.count <= Limits.treePath else { throw .tooLong(limit: Limits.treePath) }
             self.init(unchecked: bytes)
@@ -36,7 +36,7 @@ extension Tree {
 
         /// Why a path is invalid. Like those of `Failure`, the descriptions can end up in the
         /// replicated state and must not change.
-        package enum Unfit: Swift.Error, Equatable {
+        package enum PathError: Swift.Error, Equatable {
             case notAbsolute, emptyName, dots
             case tooLong(limit: Int)
             case tooDeep(limit: Int)
@@ -79,7 +79,7 @@ extension Tree.Path {
     }
 }
 
-extension Tree.Path.Unfit: CustomStringConvertible {
+extension Tree.Path.PathError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .notAbsolute: "a path begins with '/'"

@@ -3,10 +3,10 @@ package import Base
 /// Looking.
 extension MVCC {
     /// Of the newest event; where the next waits from is one above.
-    package var treeIndex: UInt64 { treeBook.index }
+    package var treeIndex: UInt64 { treeMetadata.index }
     /// Watches can begin here at the earliest.
-    package var treeOldest: UInt64 { treeBook.oldest }
-    package var treeStatistics: Tree.Statistics { treeBook.statistics }
+    package var treeOldest: UInt64 { treeMetadata.oldest }
+    package var treeStatistics: Tree.Statistics { treeMetadata.statistics }
 
     /// Shows a node, and of a directory what is in it: `visit` gets the children in order of their
     /// names, each directory before what is in it when `recursive`, until it returns false. Hidden
@@ -30,7 +30,7 @@ extension MVCC {
         scanRecords(.tree, from: range.from.span, to: range.to.span) { key, record in
             let child = TreeLayout.path(node: key)
             guard !child.isHidden else {
-                Rare.treeNodeHidden.mark()
+                CoverageMark.treeNodeHidden.mark()
                 return true
             }
             let entry = Tree.Entry(record)
@@ -63,7 +63,7 @@ extension MVCC {
     /// Of the root nothing is said, but that it is read only.
     func treeFailure(_ code: Tree.Failure.Code, _ path: Tree.Path) -> Tree.Failure {
         let isNamed = !path.isRoot || code == .rootReadOnly
-        return Tree.Failure(code, isNamed ? path.bytes : [], index: treeBook.index)
+        return Tree.Failure(code, isNamed ? path.bytes : [], index: treeMetadata.index)
     }
 
     func hasChildren(_ path: Tree.Path) -> Bool {

@@ -73,7 +73,7 @@ extension Tree.Watchers {
             where depth == place.depth || table[id]?.recursive == true { found.append(id) }
         }
         if event.endsDirectory {
-            Rare.treeWatchersOfTheGone.mark()
+            CoverageMark.treeWatchersOfTheGone.mark()
             let from = place.below
             let to = place.bytes + [Tree.Path.slash + 1]
             places.scanUp(from: from.span, to: to.span) { _, ids in

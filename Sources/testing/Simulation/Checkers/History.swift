@@ -187,7 +187,7 @@ extension History {
         guard case .success(var due) = expected else {
             throw Violation("\(name(operation.id)) answered \(reply), expected \(expected)")
         }
-        // Who waited is answered later; `LockBook` knows whether rightly.
+        // Who waited is answered later; `LockChecker` knows whether rightly.
         if operation.request.takesPlace, reply.revision >= due.revision {
             due.stamp(ResponseHeader(revision: reply.revision))
         }

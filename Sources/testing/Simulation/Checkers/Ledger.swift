@@ -5,9 +5,9 @@ import Wire
 /// The one log that all members must agree on, as it is seen being applied, and what follows from it.
 struct Ledger {
     private(set) var model = Model()
-    private(set) var leases = LeaseBook()
-    private(set) var sessions = SessionBook()
-    private(set) var locks = LockBook()
+    private(set) var leases = LeaseChecker()
+    private(set) var sessions = SessionModel()
+    private(set) var locks = LockChecker()
     private(set) var tree = TreeModel()
     private(set) var access = AccessModel()
     private(set) var quotas = QuotaModel()
@@ -17,7 +17,7 @@ struct Ledger {
     private var revisions: [Int] = []
     private var indexes: [Int] = []
     /// Who gives the command that is carried out, and by which rights he was let in.
-    private var speaker: Speaker?
+    private var speaker: Principal?
     /// How each lease was kept alive, or was not, and when that was first seen.
     private var renewals: [Int64: [(at: Moment, outcome: Model.Outcome)]] = [:]
     /// Of every committed entry, index 1 first.
@@ -128,7 +128,7 @@ struct Ledger {
         speaker = nil
         if number == Ledger.onBehalf {
             let start = 14 + Int(body.little(UInt16.self, at: 12))
-            speaker = Speaker(body.extracting(14..<start), revision: body.little(at: 0))
+            speaker = Principal(body.extracting(14..<start), revision: body.little(at: 0))
             try perform(body.little(at: 8), body.extracting(start...), &history, at: now)
         } else {
             try perform(number, body, &history, at: now)
@@ -202,7 +202,7 @@ struct Ledger {
         while rest.count >= 14 {
             let name = 10 + Int(rest.little(UInt16.self, at: 8))
             let end = name + 4 + 8 * Int(rest.little(UInt32.self, at: name))
-            speaker = Speaker(rest.extracting(10..<name), revision: rest.little(at: 0))
+            speaker = Principal(rest.extracting(10..<name), revision: rest.little(at: 0))
             // An empty name is nobody here, and not the member.
             if speaker?.user == "" { speaker = nil }
             renew(Ledger.ids(rest.extracting(name + 4..<end)), at: now)
@@ -225,12 +225,12 @@ struct Ledger {
         }
         let asked = operation.invoked
         switch (operation.request, reply) {
-        case (.keepAlive(let request), _): leases.kept(request.id, asked: asked, at: now)
+        case (.keepAlive(let request), _): leases.keptAlive(request.id, asked: asked, at: now)
         case (.keepAliveMany(let request), .keepAliveMany(let response)):
             for (id, ttl) in zip(request.ids, response.ttls) where ttl > 0 {
-                leases.kept(id, asked: asked, at: now)
+                leases.keptAlive(id, asked: asked, at: now)
             }
-        case (.once(let once), _): sessions.told(once.session, asked: asked, at: now)
+        case (.once(let once), _): sessions.confirmed(once.session, asked: asked, at: now)
         default: break
         }
         if operation.request.takesPlace { try held(operation.request.core, reply) }
@@ -281,7 +281,7 @@ struct Ledger {
         guard case .once(let once) = operation.request else {
             return measured(operation.request, operation, at: now)
         }
-        if let (outcome, repeated) = sessions.recall(once, at: model.clusterTime) {
+        if let (outcome, repeated) = sessions.lookUp(once, at: model.clusterTime) {
             return outcome.map { tell($0, repeated: repeated) }
         }
         guard let request = once.request else { return .success(tell(nil, repeated: false)) }
@@ -291,7 +291,7 @@ struct Ledger {
     }
 
     private func tell(_ answer: Reply?, repeated: Bool) -> Reply {
-        .once(Reply.Told(header: model.header, answer: answer, repeated: repeated))
+        .once(Reply.OnceResult(header: model.header, answer: answer, repeated: repeated))
     }
 
     /// Unless it would end above a quota.
@@ -381,7 +381,7 @@ struct Ledger {
 
 /// The user who issued a command, and the auth revision at which it was admitted. An empty name
 /// means a member.
-private struct Speaker {
+private struct Principal {
     var user: String
     var revision: Int64
 
@@ -424,7 +424,7 @@ extension Entry {
             var bytes: [UInt8] = [membership.isJoint ? 1 : 0]
             for member in membership.members {
                 bytes.append(little: member.id.rawValue)
-                bytes.append(member.seat.rawValue)
+                bytes.append(member.suffrage.rawValue)
                 bytes.append(member.outgoing ? 1 : 0)
                 bytes.append(contentsOf: member.context)
             }

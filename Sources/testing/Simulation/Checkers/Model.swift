@@ -15,7 +15,7 @@ struct Model: Equatable {
     }
 
     /// Every version of one key.
-    private struct Shelf: Equatable {
+    private struct KeyHistory: Equatable {
         var key: [UInt8]
         var versions: [Version]
 
@@ -36,7 +36,7 @@ struct Model: Equatable {
     private(set) var compacted: Int64 = 0
     private(set) var clusterTime: UInt64 = 0
     /// Of every key that ever was, in order.
-    private var shelves: [Shelf] = []
+    private var keyHistories: [KeyHistory] = []
     private(set) var leases: [Int64: Lease] = [:]
     /// What happened at revision 2, 3, …
     private var happened: [[Wire::Event]] = []
@@ -57,41 +57,41 @@ struct Model: Equatable {
     /// The index of the first key that is not less than this one.
     private func place(of key: [UInt8]) -> Int {
         var low = 0
-        var high = shelves.count
+        var high = keyHistories.count
         while low < high {
             let middle = (low + high) / 2
-            if shelves[middle].key.isBelow(key) { low = middle + 1 } else { high = middle }
+            if keyHistories[middle].key.isBelow(key) { low = middle + 1 } else { high = middle }
         }
         return low
     }
 
     private func places(in range: Interval) -> Range<Int> {
         let from = place(of: range.key)
-        if range.end == [0] { return from..<shelves.count }
+        if range.end == [0] { return from..<keyHistories.count }
         guard range.end.isEmpty else { return from..<max(from, place(of: range.end)) }
-        let isThere = from < shelves.count && shelves[from].key == range.key
+        let isThere = from < keyHistories.count && keyHistories[from].key == range.key
         return from..<from + (isThere ? 1 : 0)
     }
 
     /// The pair as of a revision.
     func pair(_ key: [UInt8], at revision: Int64) -> KeyValue? {
         let place = place(of: key)
-        guard place < shelves.count, shelves[place].key == key else { return nil }
-        return shelves[place].pair(at: revision)
+        guard place < keyHistories.count, keyHistories[place].key == key else { return nil }
+        return keyHistories[place].pair(at: revision)
     }
 
     /// Every pair of the range as of a revision.
     func pairs(_ range: Interval, at revision: Int64) -> [KeyValue] {
-        places(in: range).compactMap { shelves[$0].pair(at: revision) }
+        places(in: range).compactMap { keyHistories[$0].pair(at: revision) }
     }
 
     func keys(of lease: Int64, at revision: Int64) -> [[UInt8]] {
-        shelves.compactMap { $0.pair(at: revision)?.lease == lease ? $0.key : nil }
+        keyHistories.compactMap { $0.pair(at: revision)?.lease == lease ? $0.key : nil }
     }
 
     /// Every pair that a key ever was, nil where it was deleted.
     func history(of key: [UInt8]) -> [KeyValue?] {
-        places(in: Interval(key, [])).flatMap { shelves[$0].versions.map(\.pair) }
+        places(in: Interval(key, [])).flatMap { keyHistories[$0].versions.map(\.pair) }
     }
 
     /// What happened at a revision, nothing if it has not come yet.
@@ -224,10 +224,10 @@ struct Model: Equatable {
         for key in draft.written {
             let version = Version(revision: revision, pair: draft.pending[key]!)
             let place = place(of: key)
-            if place < shelves.count, shelves[place].key == key {
-                shelves[place].versions.append(version)
+            if place < keyHistories.count, keyHistories[place].key == key {
+                keyHistories[place].versions.append(version)
             } else {
-                shelves.insert(Shelf(key: key, versions: [version]), at: place)
+                keyHistories.insert(KeyHistory(key: key, versions: [version]), at: place)
             }
         }
     }

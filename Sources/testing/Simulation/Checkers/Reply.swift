@@ -17,7 +17,7 @@ enum Reply: Equatable {
     case keepAliveMany(LeaseKeepAliveManyResponse)
     case openSession(SessionOpenResponse)
     case closeSession(SessionCloseResponse)
-    indirect case once(Told)
+    indirect case once(OnceResult)
     case lock(LockResponse)
     case unlock(UnlockResponse)
     case campaign(CampaignResponse)
@@ -28,7 +28,7 @@ enum Reply: Equatable {
     case access(AccessAnswer)
 
     /// The response to an exactly-once write, with the original response inside.
-    struct Told: Equatable {
+    struct OnceResult: Equatable {
         var header: ResponseHeader?
         var answer: Reply?
         var repeated = false
@@ -45,7 +45,7 @@ enum Reply: Equatable {
         let answer = once.request.flatMap { Reply(to: $0, bytes.span) }
         guard (answer == nil) == bytes.isEmpty else { return nil }
         self = .once(
-            Told(
+            OnceResult(
                 header: ResponseHeader(revision: response.header?.revision ?? 0), answer: answer,
                 repeated: response.repeated))
     }

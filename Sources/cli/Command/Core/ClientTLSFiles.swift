@@ -1,0 +1,57 @@
+internal import TLS
+
+/// The paths of the CA certificate, client certificate and key for TLS: from `--ca`, `--cert` and
+/// `--key`, then the environment, then the config file.
+struct ClientTLSFiles: Equatable {
+    var caCertificate: String
+    var certificate: String?
+    var key: String?
+
+    /// Nil if no CA certificate is configured, which means no TLS.
+    init?(_ reach: GlobalOptions, _ environment: [String: String], _ config: ClientConfig? = nil)
+        throws(CommandError)
+    {
+        func setting(_ option: String?, _ variable: String) -> String? {
+            if let option { return option }
+            return environment[variable].flatMap { $0.isEmpty ? nil : $0 }
+        }
+        certificate = setting(reach.cert, "MARTLET_CERT")
+        key = setting(reach.key, "MARTLET_KEY")
+        if certificate == nil, key == nil, let config {
+            (certificate, key) = (config.certificate, config.key)
+            guard (certificate == nil) == (key == nil) else {
+                throw .usage("\(config.path): 'cert-file' and 'key-file' must be set together")
+            }
+        }
+        guard (certificate == nil) == (key == nil) else {
+            throw .usage("--cert and --key (MARTLET_CERT, MARTLET_KEY) must be set together")
+        }
+        guard let authority = setting(reach.ca, "MARTLET_CA") ?? config?.ca else {
+            guard certificate == nil else {
+                throw .usage(
+                    "--cert and --key also need --ca (MARTLET_CA) to verify the server")
+            }
+            return nil
+        }
+        self.caCertificate = authority
+    }
+
+    func keyring() throws(CommandError) -> Keyring {
+        let authorities = try CADirectory.certificates(caCertificate)
+        var papers: CertifiedKey?
+        if let certificate, let key {
+            let chain = try CADirectory.certificates(certificate)
+            let text = try Descriptor.readAll(path: key)
+            do throws(CertificateError) {
+                papers = try CertifiedKey(chain: chain, key: try PrivateKey(pem: text.span))
+            } catch {
+                throw .failed("cannot use key '\(key)' with certificate '\(certificate)': \(error)")
+            }
+        }
+        do throws(CertificateError) {
+            return Keyring(try TLSContext(certifiedKey: papers, authorities: authorities))
+        } catch {
+            throw .failed("cannot use certificate '\(certificate ?? caCertificate)': \(error)")
+        }
+    }
+}

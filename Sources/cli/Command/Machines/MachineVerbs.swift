@@ -1,0 +1,191 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import Fleet
+internal import Wire
+
+package struct MachineNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "machine", "Manage the machines that run units.",
+            [
+                MachineListVerb.self, MachineShowVerb.self, MachineWhyVerb.self,
+                MachineLabelVerb.self,
+                MachineCordonVerb.self, MachineUncordonVerb.self, MachineDrainVerb.self,
+                MachineShellVerb.self,
+            ])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct MachineListVerb: Verb {
+    package static let examples = [Example("List all machines", "martlet machine list")]
+    package static var configuration: CommandConfiguration {
+        entry("list", "List machines with their state, unit count and labels.", aliases: ["ls"])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let names = book.machineNames
+        session.print(
+            .array(names.map { Rendering.json(machine: $0, book) }),
+            or: Rendering.plainText(machinesOf: book))
+    }
+}
+
+extension CommandContext {
+    /// Finds a machine by name, id or id prefix; fleetctl shows the first eight characters of an id.
+    func resolveMachine(_ name: String, _ book: SchedulerState) throws(CommandError) -> String {
+        guard !book.machineNames.contains(name) else { return name }
+        let alike = book.machines.keys.sorted().filter {
+            name.utf8.count >= Limits.shortID && book.machines[$0]!.id.hasPrefix(name)
+        }
+        if alike.count == 1 { return alike[0] }
+        guard alike.isEmpty else {
+            throw .usage(
+                "machine id '\(name)' is ambiguous: it matches \(alike.joined(separator: ", ")). "
+                    + "Use a longer prefix or the name")
+        }
+        let near = Suggestion.nearest(to: name, among: book.machineNames)
+        throw .failed(
+            "machine '\(name)' not found. "
+                + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet machine list'"))
+    }
+
+    func updateMachines(
+        _ names: [String], _ done: String, _ body: (inout MachineMark) -> Void
+    ) throws(CommandError) {
+        guard !names.isEmpty else { throw .usage("specify at least one machine") }
+        let book = try clusterSnapshot(allNamespaces: true)
+        var known: [String] = []
+        for name in names { known.append(try resolveMachine(name, book)) }
+        for name in known {
+            var mark = book.marks[name] ?? MachineMark()
+            body(&mark)
+            let key = SystemKeys.machineMarks + Array(name.utf8)
+            let _: PutResponse = try call("update machine '\(name)'") {
+                $0.put(PutRequest(key: key, value: mark.encoded), retryPolicy, then: $1)
+            }
+        }
+        print(
+            .array(known.map { .string($0) }),
+            or: known.map { "'\($0)' \(done)" }.joined(separator: "\n"))
+    }
+}
+
+package struct MachineShowVerb: Verb {
+    package static let examples = [Example("Show one machine", "martlet machine show m1")]
+    package static var configuration: CommandConfiguration {
+        entry("show", "Show a machine's state, capacity and units.")
+    }
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let machine = try session.resolveMachine(machine, book)
+        session.print(
+            Rendering.json(machine: machine, book), or: Rendering.plainText(machine: machine, book))
+    }
+}
+
+package struct MachineWhyVerb: Verb {
+    package static let examples = [
+        Example("Find out why a machine runs few units", "martlet machine why m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("why", "Explain why units are not scheduled on a machine.")
+    }
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let machine = try session.resolveMachine(machine, book)
+        let words = PlacementExplainer(book).lines(machine: machine)
+        session.print(
+            Rendering.object([
+                ("machine", .string(machine)), ("reasons", .array(words.map { .string($0) })),
+            ]),
+            or: ([Rendering.plainText(machine: machine, book)] + words).joined(separator: "\n"))
+    }
+}
+
+package struct MachineLabelVerb: Verb {
+    package static let examples = [
+        Example("Set a label", "martlet machine label m1 disk=ssd"),
+        Example("Remove a label", "martlet machine label m1 disk="),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "label", "Set or remove the labels of a machine.",
+            more: "Units select machines by label with MachineMetadata=. These labels override "
+                + "those set with 'martlet-scheduler --label'.")
+    }
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @Argument(help: "Labels as KEY=VALUE. KEY= removes a label.") package var labels: [String]
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        guard labels.count <= Limits.labels else {
+            throw .usage("a machine can have at most \(Limits.labels) labels")
+        }
+        var changes: [(name: String, value: String)] = []
+        for text in labels {
+            let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            guard halves.count == 2, !halves[0].isEmpty else {
+                throw .usage(
+                    "invalid label '\(text)': use KEY=VALUE, or KEY= to remove a label")
+            }
+            changes.append((String(halves[0]), String(halves[1])))
+        }
+        try session.updateMachines([machine], "labeled") { mark in
+            for change in changes {
+                mark.labels.removeAll { $0.name == change.name }
+                mark.labels.append(MachineLabel(name: change.name, value: change.value))
+            }
+        }
+    }
+}
+
+package struct MachineCordonVerb: Verb {
+    package static let examples = [
+        Example("Stop scheduling new units on a machine", "martlet machine cordon m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("cordon", "Mark machines as unschedulable; their units keep running.")
+    }
+    @Argument(help: "The names of the machines.") package var machines: [String] = []
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try session.updateMachines(machines, "cordoned") { $0.cordoned = true }
+    }
+}
+
+package struct MachineUncordonVerb: Verb {
+    package static let examples = [
+        Example("Return a machine to service after maintenance", "martlet machine uncordon m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("uncordon", "Mark machines as schedulable again after 'cordon' or 'drain'.")
+    }
+    @Argument(help: "The names of the machines.") package var machines: [String] = []
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try session.updateMachines(machines, "uncordoned") {
+            $0.cordoned = false
+            $0.draining = false
+            $0.deadline = 0
+        }
+    }
+}

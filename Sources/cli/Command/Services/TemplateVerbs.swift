@@ -1,0 +1,131 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import EventLoop
+internal import TemplateFiles
+internal import Templates
+
+package struct TemplateNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "template",
+            abstract: "Render configuration files from templates and cluster data.",
+            discussion: """
+                'martlet-discovery --templates /etc/martlet/templates' keeps the rendered files \
+                up to date. Each is described by a file NAME.conf in that directory, with 'key = \
+                value' lines:
+
+                template = FILE: the template, as an absolute path or relative to the .conf file.
+
+                target = FILE: the file to write. It is replaced atomically, and left unchanged \
+                on any error.
+
+                keys = PATH: a key or directory of 'martlet keys' that the template may read. A \
+                change to it renders the template again. May be repeated.
+
+                store-keys = PREFIX: the same for the keys of 'martlet store' with this prefix.
+
+                prefix = TEXT: prepended to all of these keys, and hidden from the template.
+
+                check = COMMAND: validates the new file before it replaces the target; {{.src}} \
+                is its temporary path.
+
+                reload = COMMAND: runs after the target has changed. It is retried until it \
+                succeeds, even across a restart.
+
+                owner = USER:GROUP, mode = 0644: the target's owner and mode. Default: those of \
+                the existing file, or the daemon's user and 0644.
+
+                timeout = 30s: the time limit for each command.
+
+                Templates use confd's syntax: {{getv "/key"}}, {{getv "/key" "default"}}, {{range \
+                gets "/dir/*"}}{{.Key}} {{.Value}}{{end}}, {{if exists "/key"}} … {{else}} … \
+                {{end}}, {{with}}, {{$name := …}}, {{a | b}}, {{/* comments */}}, and {{- -}} to \
+                trim whitespace.
+
+                {{range service "web"}}{{.Address}}:{{.Port}}{{end}} iterates over the healthy \
+                instances of a service; each has .Name, .Address, .Port, .Machine, .Unit, .Zone, \
+                .Weight, .Tags and .Meta. {{range services}} iterates over the service names.
+
+                Functions: getv get gets getvs exists ls lsdir service services base dir split \
+                join toUpper toLower contains replace trimSuffix base64Encode base64Decode json \
+                atoi add sub mul div mod seq len index reverse and or not eq ne lt le gt ge. A \
+                missing key is an error, never an empty string.
+
+                Limits: \(Templates::Limits.template >> 20) MiB per template, \
+                \(Templates::Limits.output >> 20) MiB of output and \(Templates::Limits.steps) \
+                evaluation steps. Each loop iteration, each value and each item that a function \
+                produces costs one step; long strings and searches over many keys cost more.
+                """, subcommands: [TemplateRenderVerb.self])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct TemplateRenderVerb: Verb {
+    package static let examples = [
+        Example(
+            "Print the rendered file", "martlet template render /etc/martlet/templates/web.conf"),
+        Example(
+            "Show how the target would change",
+            "martlet template render /etc/martlet/templates/web.conf --diff"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "render", "Render a template to standard output.",
+            more: "Does not write the target, and runs neither the check nor the reload command.")
+    }
+
+    @Argument(help: "The template's .conf file.") package var file: String
+    @Flag(help: "Print a diff against the current target instead.") package var diff = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let order: TemplateResource
+        do {
+            order = try TemplateResource(loading: file)
+        } catch {
+            throw .failed(error.lines.joined(separator: "\nmartlet: "))
+        }
+        do {
+            let template = try order.readTemplate()
+            let new = try filled(template, order, session)
+            let old = try order.current()
+            let names = (order.target, "\(order.target) (new)")
+            let text = diff ? Difference.unified(old, new, names: names) : new
+            guard !session.isJSON else {
+                return session.print(
+                    Rendering.object([
+                        ("target", .string(order.target)), ("changed", .bool(old != new)),
+                        Rendering.bytes(diff ? "diff" : "text", text),
+                    ]))
+            }
+            session.terminal.print(text)
+        } catch {
+            throw .failed(error.message)
+        }
+    }
+
+    private func filled(
+        _ template: Template, _ order: TemplateResource, _ session: CommandContext
+    ) throws(TemplateResourceError) -> [UInt8] {
+        let client: Client
+        do throws(CommandError) { client = try session.client() } catch {
+            throw TemplateResourceError(message: error.message)
+        }
+        let gathering = TemplateDataSource(client, order, services: template.asksForServices) {}
+        defer { gathering.cancel() }
+        let patience = session.retryPolicy.timeout ?? Limits.timeout
+        guard session.loop.run(for: patience, until: { gathering.isLoaded }) else {
+            throw TemplateResourceError(
+                message: "cannot read the template's data: "
+                    + (gathering.staleness ?? "timed out"))
+        }
+        do throws(TemplateFault) {
+            return try template.render(with: gathering.data)
+        } catch {
+            throw TemplateResourceError(message: error.description)
+        }
+    }
+}

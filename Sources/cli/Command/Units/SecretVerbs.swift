@@ -1,0 +1,127 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import UnitFiles
+internal import Wire
+
+package struct SecretNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "secret", "Manage secrets that are passed to units as credentials.",
+            [SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+extension CommandContext {
+    /// The store key of `[NAMESPACE:]NAME`. Throws unless `Secret=` would accept each part.
+    fileprivate func key(ofSecret name: String) throws(CommandError) -> [UInt8] {
+        let words = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        for word in words {
+            var faults: [UnitFault] = []
+            let wish = UnitFile("[X-Martlet]\nSecret=\(word)")
+            guard let unit = try? UnitName("any"),
+                UnitSpec(wish, of: unit, &faults).secrets == [String(word)]
+            else {
+                throw .usage(
+                    "invalid secret name '\(name)': use letters, digits and '-', "
+                        + "optionally after 'NAMESPACE:'")
+            }
+        }
+        return SystemKeys.secrets + Array(name.utf8)
+    }
+}
+
+package struct SecretPutVerb: Verb {
+    package static let examples = [
+        Example("Read a secret from a file", "martlet secret put db-password password.txt"),
+        Example(
+            "Read a secret from standard input", "pwgen -s 32 1 | martlet secret put db-password"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "put", "Create or replace a secret.",
+            more: """
+                A unit with 'Secret=NAME' in its [X-Martlet] section reads the exact bytes from \
+                the file $CREDENTIALS_DIRECTORY/NAME. A running unit gets a new value when it is \
+                next started. Each namespace has its own secrets: 'shop:web.service' uses \
+                'shop:db-password'.
+                """)
+    }
+    @Argument(help: "The name of the secret, such as 'db-password' or 'shop:db-password'.")
+    package var name: String
+    @Argument(help: "The file with the value. Default: standard input.") package var file: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let key = try session.key(ofSecret: name)
+        let value: [UInt8]
+        if let file {
+            value = try Descriptor.readAll(path: file)
+        } else {
+            value = try Descriptor.readAll(from: 0, name: "standard input")
+        }
+        guard (1...Limits.secret).contains(value.count) else {
+            throw .failed(
+                "cannot store secret '\(name)': its size must be 1 to \(Limits.secret) bytes, "
+                    + "not \(value.count)")
+        }
+        let _: PutResponse = try session.call("store secret '\(name)'") {
+            $0.put(PutRequest(key: key, value: value), session.retryPolicy, then: $1)
+        }
+        session.print(.string(name), or: "stored secret '\(name)'")
+    }
+}
+
+package struct SecretListVerb: Verb {
+    package static let examples = [Example("List all secrets", "martlet secret list")]
+    package static var configuration: CommandConfiguration {
+        entry("list", "List the names of all secrets.", aliases: ["ls"])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let prefix = SystemKeys.secrets
+        let request = RangeRequest(
+            key: prefix, rangeEnd: SystemKeys.end(of: prefix), keysOnly: true)
+        let answer: RangeResponse = try session.call("list secrets") {
+            $0.range(request, session.retryPolicy, then: $1)
+        }
+        let names = answer.kvs.map {
+            String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
+        }
+        session.print(
+            .array(names.map { .string($0) }),
+            or: names.isEmpty ? "no secrets found" : names.joined(separator: "\n"))
+    }
+}
+
+package struct SecretRemoveVerb: Verb {
+    package static let examples = [
+        Example(
+            "Delete a secret; running units keep their copy",
+            "martlet secret remove db-password --yes")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("remove", "Delete a secret.", aliases: ["rm"])
+    }
+    @Argument(help: "The name of the secret.") package var name: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let key = try session.key(ofSecret: name)
+        try session.confirm(yes, "delete secret '\(name)'")
+        let answer: DeleteRangeResponse = try session.call("delete secret '\(name)'") {
+            $0.delete(DeleteRangeRequest(key: key), session.retryPolicy, then: $1)
+        }
+        guard answer.deleted > 0 else {
+            throw .failed("secret '\(name)' not found. Try 'martlet secret list'")
+        }
+        session.print(.string(name), or: "deleted secret '\(name)'")
+    }
+}

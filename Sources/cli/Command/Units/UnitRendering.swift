@@ -1,0 +1,174 @@
+internal import Base
+internal import Fleet
+internal import UnitFiles
+internal import Wire
+
+/// Text and JSON output for units and machines.
+extension SchedulerState {
+    var machineNames: [String] {
+        Set(machines.keys).union(marks.keys).union(locations.values.joined().map(\.machine))
+            .sorted()
+    }
+
+    func units(on machine: String) -> [String] {
+        units.filter { currentLocations($0).contains { $0.machine == machine } }
+    }
+
+    /// The units that a drain must move: all on the machine except global ones.
+    func toMove(from machine: String) -> [String] {
+        units(on: machine).filter { unit in
+            guard let name = try? UnitName(unit), let wish = desiredState(of: unit) else {
+                return false
+            }
+            var faults: [UnitFault] = []
+            return !UnitSpec(UnitFile(wish.text), of: name, &faults).isGlobal
+        }
+    }
+}
+
+extension Rendering {
+    /// The first seven hex digits of the hash, as in fleetctl.
+    static func hash(_ text: String) -> String {
+        let digits = String(Hash64.of(Array(text.utf8)), radix: 16)
+        return String((String(repeating: "0", count: 16 - digits.utf8.count) + digits).prefix(7))
+    }
+
+    static func json(_ unit: String, _ book: SchedulerState, saying lines: [String]? = nil) -> JSON
+    {
+        let log = lines.map { [("log", JSON.array($0.map { .string($0) }))] } ?? []
+        return object(
+            [
+                ("unit", .string(unit)), ("waits", .string(book.pendingReasons[unit] ?? "")),
+                (
+                    "machines",
+                    .array(
+                        book.currentLocations(unit).map { place in
+                            object([
+                                ("machine", .string(place.machine)),
+                                ("active", .string(place.report?.active ?? "")),
+                                ("sub", .string(place.report?.sub ?? "")),
+                                ("trouble", .string(place.report?.trouble ?? "")),
+                            ])
+                        })
+                ),
+            ] + log)
+    }
+
+    static func plainText(_ units: [String], _ book: SchedulerState) -> String {
+        guard !units.isEmpty else {
+            return book.units.isEmpty ? "no units found" : "no units match"
+        }
+        var table = Table(["UNIT", "MACHINE", "ACTIVE", "SUB"])
+        for unit in units {
+            let places = book.currentLocations(unit)
+            for place in places {
+                table.add([
+                    unit, place.machine, place.report?.active ?? "-", place.report?.sub ?? "-",
+                ])
+            }
+            if places.isEmpty {
+                table.add([unit, "-", "pending", book.pendingReasons[unit] ?? "-"])
+            }
+        }
+        return table.text
+    }
+
+    static func plainText(_ unit: String, _ book: SchedulerState) -> String {
+        var lines = [unit]
+        for place in book.currentLocations(unit) {
+            let report = place.report
+            let since = report.map { " since \(UTC.text(Instant(nanoseconds: $0.since)))" } ?? ""
+            let state = report.map { "\($0.active) (\($0.sub))" } ?? "no status reported yet"
+            lines.append("  on \(place.machine): \(state)\(since)")
+            if let trouble = report?.trouble, !trouble.isEmpty { lines.append("  \(trouble)") }
+        }
+        if let reason = book.pendingReasons[unit] { lines.append("  pending: \(reason)") }
+        if lines.count == 1 { lines.append("  not assigned to a machine") }
+        return lines.joined(separator: "\n")
+    }
+
+    static func reason(_ unit: String, _ book: SchedulerState) -> String {
+        if let reason = book.pendingReasons[unit] { return "'\(unit)' is pending: \(reason)" }
+        let places = book.currentLocations(unit)
+        guard let wish = book.desiredState(of: unit) else {
+            return places.isEmpty
+                ? "'\(unit)' has no unit file in the cluster"
+                : "'\(unit)' runs on '\(places[0].machine)' but has no unit file in the cluster. "
+                    + "To stop it, submit it and then run 'martlet unit stop'"
+        }
+        if wish.target == .inactive { return "'\(unit)' is submitted but not started" }
+        if let name = try? UnitName(unit), name.isTemplate {
+            return "'\(unit)' is a template: specify an instance, such as '\(name.instance(1))'"
+        }
+        guard let place = places.first else {
+            return "'\(unit)' is not scheduled yet. Check that martlet-scheduler is running"
+        }
+        if let trouble = place.report?.trouble, !trouble.isEmpty {
+            return "'\(unit)' is assigned to '\(place.machine)' but is not running: \(trouble)"
+        }
+        let machines =
+            places.count == 1 ? "'\(place.machine)'" : Formatting.count(places.count, "machine")
+        return "'\(unit)' is assigned to \(machines)"
+    }
+
+    static func json(machine name: String, _ book: SchedulerState) -> JSON {
+        let record = book.machines[name]
+        let mark = book.marks[name]
+        let labels = (record ?? MachineRecord()).labels(marked: mark)
+        return object([
+            ("machine", .string(name)), ("there", .bool(record != nil)),
+            ("address", .string(record?.address ?? "")),
+            ("labels", .array(labels.map { .string("\($0.name)=\($0.value)") })),
+            ("cpu", .integer(Int64(record?.cpu ?? 0))),
+            ("memory", .integer(Int64(clamping: record?.memory ?? 0))),
+            ("cordoned", .bool(mark?.cordoned ?? false)),
+            ("draining", .bool(mark?.draining ?? false)),
+            ("units", .array(book.units(on: name).map { .string($0) })),
+        ])
+    }
+
+    /// A machine's state in text output.
+    static func stateLabel(_ name: String, _ book: SchedulerState) -> String {
+        guard book.machines[name] != nil else { return "offline" }
+        let mark = book.marks[name]
+        if mark?.draining == true {
+            return book.toMove(from: name).isEmpty ? "drained" : "draining"
+        }
+        return mark?.cordoned == true ? "cordoned" : "ready"
+    }
+
+    /// A machine's state in JSON.
+    static func state(_ name: String, _ book: SchedulerState) -> String {
+        guard book.machines[name] != nil else { return "gone" }
+        let mark = book.marks[name]
+        return mark?.draining == true ? "drained" : mark?.cordoned == true ? "cordoned" : "there"
+    }
+
+    static func plainText(machinesOf book: SchedulerState) -> String {
+        guard !book.machineNames.isEmpty else { return "no machines have joined yet" }
+        var table = Table(["MACHINE", "ADDRESS", "STATE", "UNITS", "LABELS"], right: [3])
+        for name in book.machineNames {
+            let record = book.machines[name]
+            let labels = (record ?? MachineRecord()).labels(marked: book.marks[name])
+            table.add([
+                name, record?.address ?? "-", stateLabel(name, book),
+                Formatting.count(book.units(on: name).count),
+                labels.isEmpty
+                    ? "-" : labels.map { "\($0.name)=\($0.value)" }.joined(separator: ","),
+            ])
+        }
+        return table.text
+    }
+
+    static func plainText(machine name: String, _ book: SchedulerState) -> String {
+        let record = book.machines[name]
+        var lines = ["\(name): \(stateLabel(name, book))"]
+        if let record {
+            lines.append("  address  \(record.address)")
+            lines.append("  cpu      \(record.cpu) millicores")
+            lines.append("  memory   \(record.memory >> 20) MiB")
+        }
+        for unit in book.units(on: name) { lines.append("  unit     \(unit)") }
+        return lines.joined(separator: "\n")
+    }
+}

@@ -1,0 +1,177 @@
+internal import Base
+package import Client
+package import Daemon
+internal import EventLoop
+internal import Templates
+
+/// Keeps one file up to date: renders its template, checks the result, replaces the file and runs
+/// the reload command.
+///
+/// It does blocking file IO on the loop, so it belongs in a process with little other work.
+package final class FileUpdater {
+    package let resource: TemplateResource
+    private let client: Client
+    private let log: Log
+    private let targetFile: TargetFile
+    private var schedule = RenderSchedule()
+    private var timer: Timer?
+    private var source: TemplateDataSource?
+    private var followsServices = false
+    private var runningCommand: ShellCommand?
+    /// The last error logged, to avoid repeating it.
+    private var lastError: String?
+
+    private struct Failure: Error { var message: String }
+    private typealias FileError = TargetFile.Fault
+
+    package init(_ client: Client, _ order: TemplateResource, _ log: Log) {
+        self.client = client
+        self.resource = order
+        self.log = log
+        targetFile = TargetFile(order)
+        timer = Timer(on: client.loop) { [weak self] _ in self?.renderIfDue() }
+        changed()
+    }
+
+    /// Cancels work in progress. A pending reload is run by the next updater of this file.
+    package func close() {
+        timer?.close()
+        source?.cancel()
+        runningCommand?.cancel()
+        targetFile.removeTemporary()
+    }
+
+    private func changed() {
+        schedule.changed(at: client.loop.now)
+        arm()
+    }
+
+    private func arm() {
+        if let next = schedule.next { timer?.start(at: next) }
+    }
+
+    private func renderIfDue() {
+        guard schedule.isDue(at: client.loop.now) else { return arm() }
+        do throws(Failure) {
+            try render()
+        } catch {
+            ended(error.message)
+        }
+    }
+
+    private func ended(_ failure: String? = nil) {
+        runningCommand = nil
+        if let failure, failure != lastError { log.warning(failure) }
+        if failure == nil, lastError != nil {
+            log.notice("'\(resource.target)' is up to date again")
+        }
+        lastError = failure
+        schedule.ended(succeeded: failure == nil, at: client.loop.now)
+        arm()
+    }
+
+    // MARK: Rendering
+
+    private func render() throws(Failure) {
+        let template = try readTemplate()
+        guard let loaded = source, followsServices || !template.asksForServices else {
+            watchData(template)
+            return ended()
+        }
+        guard loaded.isLoaded else { return ended() }
+        let bytes: [UInt8]
+        do throws(TemplateFault) {
+            bytes = try template.render(with: loaded.data)
+        } catch {
+            throw Failure(message: "\(error); '\(resource.target)' is unchanged")
+        }
+        try withTargetFile { () throws(TargetFile.Fault) in
+            guard try !targetFile.isUpToDate(bytes) else {
+                return resource.reload != nil && targetFile.isReloadPending ? reload() : ended()
+            }
+            try targetFile.prepare(bytes)
+            check()
+        }
+    }
+
+    private func readTemplate() throws(Failure) -> Template {
+        do {
+            return try resource.readTemplate()
+        } catch {
+            throw Failure(message: "\(error.message); '\(resource.target)' is unchanged")
+        }
+    }
+
+    private func watchData(_ template: Template) {
+        source?.cancel()
+        followsServices = template.asksForServices
+        source = TemplateDataSource(client, resource, services: followsServices) { [weak self] in
+            self?.changed()
+        } onDoubt: { [weak self] why in
+            self?.reportStaleness(why)
+        }
+        // A template without data sources can be rendered at once.
+        if source?.isLoaded == true { changed() }
+    }
+
+    private func reportStaleness(_ why: String?) {
+        if let why {
+            log.warning("not updating '\(resource.target)' until the store is available: \(why)")
+        } else {
+            log.notice("the store is available; resuming updates of '\(resource.target)'")
+        }
+    }
+
+    private func withTargetFile(_ body: () throws(FileError) -> Void) throws(Failure) {
+        do {
+            try body()
+        } catch {
+            targetFile.removeTemporary()
+            throw Failure(message: "\(resource.file): \(error.message); the file is unchanged")
+        }
+    }
+
+    // MARK: Commands
+
+    private func check() {
+        guard let check = resource.check else { return replace() }
+        let command = check.replacing("{{.src}}", with: targetFile.temporaryPath)
+        runningCommand = ShellCommand(on: client.loop, command, timeout: resource.timeout) {
+            [weak self] why in
+            guard let self else { return }
+            guard let why else { return replace() }
+            targetFile.removeTemporary()
+            ended(
+                "\(resource.file): check command '\(check)' rejected the new '\(resource.target)': "
+                    + "\(why); keeping the old file")
+        }
+    }
+
+    private func replace() {
+        do throws(Failure) {
+            try withTargetFile { () throws(TargetFile.Fault) in
+                if resource.reload != nil { try targetFile.markReloadPending() }
+                try targetFile.replace()
+            }
+        } catch {
+            return ended(error.message)
+        }
+        log.info("updated '\(resource.target)'")
+        reload()
+    }
+
+    private func reload() {
+        guard let reload = resource.reload else { return ended() }
+        runningCommand = ShellCommand(on: client.loop, reload, timeout: resource.timeout) {
+            [weak self] why in
+            guard let self else { return }
+            guard let why else {
+                targetFile.clearReloadPending()
+                return ended()
+            }
+            ended(
+                "\(resource.file): updated '\(resource.target)', but reload command '\(reload)' "
+                    + "failed: \(why); retrying")
+        }
+    }
+}

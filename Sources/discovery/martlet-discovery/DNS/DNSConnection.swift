@@ -1,0 +1,61 @@
+import Base
+import DNS
+import EventLoop
+
+/// One DNS client connection over TCP (RFC 7766).
+final class DNSConnection {
+    /// The maximum number of concurrent connections; further ones are closed.
+    static let maxConnections = 1_000
+    /// A connection without a query for this long is closed.
+    private static let idleTimeout = Instant.Span.seconds(30)
+    /// Bytes of unsent responses at which reading pauses until the client catches up.
+    private static let maxUnsentBytes = 1 << 20
+
+    private let stream: Stream
+    private let timer: Timer
+    var onEnd: (() -> Void)?
+
+    init(_ stream: Stream, _ take: @escaping (Bytes, @escaping ([UInt8]) -> Void) -> Void) {
+        self.stream = stream
+        var end: (() -> Void)?
+        timer = Timer(on: stream.loop) { _ in end?() }
+        end = { [weak self] in self?.close() }
+        timer.start(after: DNSConnection.idleTimeout)
+        stream.onEnd = { _ in end?() }
+        stream.onRead = { [weak self] bytes in self?.read(bytes, take) ?? bytes.count }
+        stream.resumeReading()
+    }
+
+    private func read(
+        _ bytes: Bytes, _ take: (Bytes, @escaping ([UInt8]) -> Void) -> Void
+    ) -> Int {
+        var used = 0
+        while bytes.count - used >= 2, stream.buffered < DNSConnection.maxUnsentBytes {
+            let size = Int(bytes[used]) << 8 | Int(bytes[used + 1])
+            guard bytes.count - used >= 2 + size else { break }
+            take(bytes.extracting(used + 2..<used + 2 + size)) { [weak stream] answer in
+                stream?.send {
+                    $0 += [UInt8(answer.count >> 8), UInt8(answer.count & 255)] + answer
+                }
+            }
+            used += 2 + size
+        }
+        if used > 0 { timer.start(after: DNSConnection.idleTimeout) }
+        if stream.buffered >= DNSConnection.maxUnsentBytes { pauseUntilFlushed() }
+        return used
+    }
+
+    private func pauseUntilFlushed() {
+        stream.pauseReading()
+        stream.whenBuffered(atMost: DNSConnection.maxUnsentBytes / 2) { [weak stream] in
+            stream?.resumeReading()
+        }
+    }
+
+    func close() {
+        timer.close()
+        stream.finish()
+        onEnd?()
+        onEnd = nil
+    }
+}

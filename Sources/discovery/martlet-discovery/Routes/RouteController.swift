@@ -1,0 +1,166 @@
+import Balance
+import Base
+import Catalog
+import Daemon
+import EventLoop
+import Relay
+import Wire
+
+/// Listens on a local address for each route, and proxies its connections to the instances of the
+/// route's service.
+final class RouteController {
+    private let poller: RelayPoller
+    private let feed: CatalogFeed
+    private let log: Log
+    private let machine: String
+    /// Whether a service's Route label opens a route.
+    private let hasLabelRoutes: Bool
+    private let kernelRoutes: KernelRouteController?
+    private var routes: [OpenRoute] = []
+
+    init(
+        on loop: Loop, _ feed: CatalogFeed, _ frontends: [Frontend], hasLabelRoutes: Bool,
+        machine: String, _ kernelRoutes: KernelRouteController?, _ log: Log
+    ) throws(LoopFailure) {
+        self.kernelRoutes = kernelRoutes
+        poller = try RelayPoller(on: loop)
+        self.feed = feed
+        self.log = log
+        self.machine = machine
+        self.hasLabelRoutes = hasLabelRoutes
+        for frontend in frontends { open(frontend, isFromLabel: false) }
+        feed.onChange { [weak self] in self?.changed($0) }
+    }
+
+    private func changed(_ service: String) {
+        let instances = feed.catalog[service].instances
+        if hasLabelRoutes { applyLabel(LabelRoute.of(service, instances), of: service) }
+        for route in routes where route.frontend.service == service { updateBackends(route) }
+    }
+
+    private func updateBackends(_ route: OpenRoute) {
+        if route.frontend.isZoneFirst { route.balancer.zone = zone }
+        let backends = feed.catalog[route.frontend.service].routable.map(Backend.init)
+            .filter { SocketAddress(literal: $0.address, port: $0.port) != nil }
+        let left = route.balancer.setBackends(backends)
+        if route.listener != nil, let kernelRoutes {
+            let present = feed.catalog[route.frontend.service].instances
+                .filter { $0.condition != .failing }
+            kernelRoutes.set(
+                route.frontend, KernelRoute(route.frontend, backends, zone: route.balancer.zone),
+                present: backends + present.map(Backend.init))
+        }
+        guard let drain = route.frontend.drain else { return }
+        for seat in left { route.listener?.end(seat, after: drain) }
+    }
+
+    private var zone: String? {
+        feed.catalog.nodes.first { $0.name == machine }.flatMap { $0.zone.isEmpty ? nil : $0.zone }
+    }
+
+    // MARK: Routes from labels
+
+    private func applyLabel(_ wish: LabelRoute?, of service: String) {
+        let old = routes.first { $0.isFromLabel && $0.frontend.service == service }
+        switch wish {
+        case .route(let frontend)?:
+            guard old?.frontend != frontend else { return }
+            close(old)
+            open(frontend, isFromLabel: true)
+        case .refused(let why)?:
+            close(old)
+            log.warning("ignoring the Route label of service '\(service)': \(why)")
+        case nil: close(old)
+        }
+    }
+
+    private func close(_ route: OpenRoute?) {
+        guard let route else { return }
+        if route.listener != nil { kernelRoutes?.set(route.frontend, nil, present: []) }
+        route.listener?.close()
+        route.listener = nil
+        routes.removeAll { $0 === route }
+    }
+
+    // MARK: Opening
+
+    /// A failure to listen is logged and does not affect other routes.
+    private func open(_ frontend: Frontend, isFromLabel: Bool) {
+        let route = OpenRoute(frontend, isFromLabel)
+        do throws(LoopFailure) {
+            let listener = try makeListener(route)
+            route.listener = listener
+            log.info("opened a route to '\(frontend.service)' on \(listener.address)")
+        } catch {
+            log.warning(
+                "cannot open a route to '\(frontend.service)' on \(frontend.address): \(error)")
+        }
+        routes.append(route)
+        updateBackends(route)
+    }
+
+    private func makeListener(_ route: OpenRoute) throws(LoopFailure) -> any ProxyListener {
+        let terms = proxyOptions(route)
+        guard let address = try? Address(route.frontend.address),
+            case .host(let host, let port) = address
+        else { throw LoopFailure(.unknownHost, "listen on", route.frontend.address) }
+        guard route.frontend.transport == .udp else {
+            return try TCPProxy(on: poller, address, terms)
+        }
+        guard let literal = SocketAddress(literal: host, port: port) else {
+            throw LoopFailure(.unknownHost, "listen on", route.frontend.address)
+        }
+        return try UDPProxy(on: poller, literal, terms)
+    }
+
+    private func proxyOptions(_ route: OpenRoute) -> ProxyOptions {
+        let loop = poller.loop
+        var terms = ProxyOptions(
+            choose: { caller, tried in route.choose(caller, tried, at: loop.now) },
+            report: { seat, outcome in route.record(outcome, of: seat, at: loop.now) })
+        terms.connections = route.frontend.connections
+        terms.connectTimeout = route.frontend.connectTimeout
+        terms.idle = route.frontend.idle
+        terms.responseTimeout = route.frontend.responseTimeout
+        if route.frontend.sendsProxyHeader {
+            terms.preface = { caller, called in
+                ProxyHeader.bytes(
+                    from: (caller.octets, caller.port), to: (called.octets, called.port))
+            }
+        }
+        return terms
+    }
+}
+
+/// A route's listener and balancer. It stays alive until its last connection closes.
+private final class OpenRoute {
+    let frontend: Frontend
+    let isFromLabel: Bool
+    var balancer: Balancer
+    var listener: (any ProxyListener)?
+
+    init(_ frontend: Frontend, _ isFromLabel: Bool) {
+        self.frontend = frontend
+        self.isFromLabel = isFromLabel
+        balancer = Balancer(frontend.policy, perInstance: frontend.perInstance)
+    }
+
+    func choose(_ caller: SocketAddress, _ tried: [Int], at now: Instant) -> Choice {
+        guard !balancer.isEmpty else { return .hangUp }
+        // Hash only the client's IP address: its port changes with every connection.
+        let number = Hash64.of(caller.octets)
+        guard let choice = balancer.choose(for: number, besides: tried, at: now),
+            let address = SocketAddress(
+                literal: choice.backend.address, port: choice.backend.port)
+        else { return .wait }
+        return .connect(ProxyTarget(backendID: choice.backendID, address: address))
+    }
+
+    func record(_ outcome: Outcome, of seat: Int, at now: Instant) {
+        switch outcome {
+        case .answered: balancer.answered(seat)
+        case .failed: balancer.failed(seat, at: now)
+        case .ended: balancer.ended(seat)
+        }
+    }
+}

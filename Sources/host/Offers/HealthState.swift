@@ -1,0 +1,75 @@
+package import Base
+package import Wire
+
+/// The interval, timeout and thresholds of a health check.
+package struct ProbeSettings: Equatable, Sendable {
+    package var interval = Limits.interval
+    package var timeout = Limits.timeout
+    /// Consecutive successes after which a failing instance is healthy.
+    package var rise = 2
+    /// Consecutive failures after which a healthy instance is failing.
+    package var fall = 3
+
+    package init() {}
+}
+
+/// The health of one instance, derived from its probe results.
+package struct HealthState: Equatable, Sendable {
+    /// `.starting` → `.healthy` on the first success, however late; then → `.failing` after `fall`
+    /// failures, and back after `rise` successes.
+    package private(set) var condition: ServiceCondition
+    package private(set) var reason = ""
+    /// When the next probe is due; `.never` while one is running.
+    package private(set) var due: Instant
+    /// Consecutive results that contradict `condition`.
+    private var contraryResults = 0
+    private var probeCount = 0
+
+    package init(_ condition: ServiceCondition, at now: Instant) {
+        self.condition = condition
+        due = now
+    }
+
+    package mutating func beginProbe() { due = .never }
+
+    /// Skips the starting phase for an instance that was healthy before the daemon restarted.
+    mutating func assumeHealthy() {
+        if condition == .starting { condition = .healthy }
+    }
+
+    mutating func wait(until due: Instant) { self.due = due }
+
+    /// Records a probe result: nil for success, otherwise the reason for the failure.
+    package mutating func record(
+        _ complaint: String?, _ probeSettings: ProbeSettings, at now: Instant,
+        _ generator: inout SeededGenerator
+    ) {
+        probeCount += 1
+        due = now + delay(probeSettings, &generator)
+        let isWell = complaint == nil
+        guard isWell != (condition == .healthy) else {
+            contraryResults = 0
+            if let complaint { reason = complaint }
+            return
+        }
+        contraryResults += 1
+        let needed =
+            condition == .starting && isWell ? 1 : isWell ? probeSettings.rise : probeSettings.fall
+        guard contraryResults >= needed else { return }
+        contraryResults = 0
+        condition = isWell ? .healthy : .failing
+        reason = complaint ?? ""
+    }
+
+    /// The delay until the next probe, with 10% jitter. A starting instance is probed sooner, with
+    /// exponential backoff.
+    private func delay(_ probeSettings: ProbeSettings, _ generator: inout SeededGenerator)
+        -> Instant.Span
+    {
+        var span = probeSettings.interval.nanoseconds
+        if condition == .starting {
+            span = min(span, Limits.firstPause.nanoseconds << UInt64(min(probeCount, 10)))
+        }
+        return Instant.Span(nanoseconds: span - span / 10 + generator.below(span / 5 + 1))
+    }
+}

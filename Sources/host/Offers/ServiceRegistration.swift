@@ -1,0 +1,46 @@
+package import Base
+package import Wire
+
+/// One service, as declared by an `[X-Service]` section.
+package struct ServiceRegistration: Equatable, Sendable {
+    package var name: String
+    package var port: UInt16 = 0
+    package var transport = ServiceTransport.tcp
+    /// If empty, the machine's address is used.
+    package var address = ""
+    package var tags: [String] = []
+    package var weight: UInt32 = 100
+    package var priority: UInt32 = 0
+    package var zone = ""
+    package var labels: [ServiceLabel] = []
+    package var check = Check.tcp
+    package var probeSettings = ProbeSettings()
+    package var drain = Limits.drain
+
+    package init(name: String) { self.name = name }
+
+    /// Whether `text` is usable as a DNS label, as service names, tags and zones must be.
+    package static func isName(_ text: String) -> Bool {
+        let bytes = Array(text.utf8)
+        guard let first = bytes.first, let last = bytes.last, bytes.count <= Limits.name else {
+            return false
+        }
+        let dash = UInt8(ascii: "-")
+        return first != dash && last != dash
+            && bytes.allSatisfy { byte in
+                switch byte {
+                case 0x30...0x39, 0x41...0x5A, 0x61...0x7A, dash, UInt8(ascii: "_"): true
+                default: false
+                }
+            }
+    }
+
+    static func isAddress(_ text: String) -> Bool {
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        if parts.count == 4, parts.allSatisfy({ UInt8($0) != nil }) { return true }
+        return text.contains(":")
+            && text.utf8.allSatisfy {
+                Hex.value($0) != nil || $0 == UInt8(ascii: ":") || $0 == 0x2E
+            }
+    }
+}

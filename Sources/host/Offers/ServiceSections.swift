@@ -1,0 +1,103 @@
+internal import UnitFiles
+internal import Wire
+
+/// Parses the `[X-Service]` sections of a unit's files, in systemd's syntax.
+///
+///     [X-Service]
+///     Port=8080
+///     Check=http:/health
+///
+///     [X-Service admin]      # a second service of the same unit
+///     Port=9090
+///
+/// A drop-in overrides individual options of the section with the same title. `%n %N %p %i %%`
+/// expand as in systemd. `Name=` defaults to the unit's name without instance and suffix.
+package struct ServiceSections {
+    /// An error that disables a section.
+    package struct Fault: Equatable, Sendable, CustomStringConvertible {
+        package var file: String
+        package var line: Int
+        package var message: String
+        package var description: String { "\(file):\(line): \(message)" }
+    }
+
+    package private(set) var services: [ServiceRegistration] = []
+    package private(set) var faults: [Fault] = []
+
+    /// The maximum size of a file in bytes; a larger one is ignored.
+    package static let limit = Limits.text
+
+    private struct Section {
+        var title: String
+        var service: ServiceRegistration
+        var place: (file: String, line: Int)
+        var isBroken = false
+        var hasCheck = false
+    }
+    private var sections: [Section] = []
+    private let unit: String
+
+    /// Reads the files of `unit` in systemd's order: the fragment, then its drop-ins.
+    package init(_ files: [(path: String, text: [UInt8])], unit: String) {
+        self.unit = unit
+        for file in files { read(file.path, file.text) }
+        for section in sections where !section.isBroken { finish(section) }
+        sections = []
+    }
+
+    private mutating func finish(_ section: Section) {
+        var offer = section.service
+        if !section.hasCheck, offer.transport == .udp { offer.check = .none }
+        let why: String?
+        if offer.port == 0 {
+            why = "[\(section.title)] has no Port="
+        } else if !ServiceRegistration.isName(offer.name) {
+            why = "'\(offer.name)' is not a valid service name; set Name="
+        } else if services.contains(where: { $0.name == offer.name && $0.port == offer.port }) {
+            why = "service '\(offer.name)' is already declared on port \(offer.port)"
+        } else {
+            why =
+                services.count < Limits.offers
+                ? nil : "a unit can declare at most \(Limits.offers) services"
+        }
+        guard let why else { return services.append(offer) }
+        faults.append(Fault(file: section.place.file, line: section.place.line, message: why))
+    }
+
+    // MARK: Lines
+
+    private mutating func read(_ file: String, _ text: [UInt8]) {
+        guard text.count <= Limits.text else { return }
+        var current: Int?
+        for line in UnitLines(String(decoding: text, as: UTF8.self)).all {
+            if line.text.hasPrefix("[") {
+                current = open(line.text, (file, line.number))
+            } else if let current {
+                set(line.text, of: current, (file, line.number))
+            }
+        }
+    }
+
+    private mutating func open(_ line: String, _ place: (file: String, line: Int)) -> Int? {
+        let title = String(line.dropFirst().prefix { $0 != "]" })
+        guard title == "X-Service" || title.hasPrefix("X-Service ") else { return nil }
+        if let known = sections.firstIndex(where: { $0.title == title }) { return known }
+        let plain = unit.prefix { $0 != "@" && $0 != "." }
+        sections.append(
+            Section(title: title, service: ServiceRegistration(name: String(plain)), place: place))
+        return sections.count - 1
+    }
+
+    private mutating func set(
+        _ line: String, of index: Int, _ place: (file: String, line: Int)
+    ) {
+        var complaint: String? = "expected 'Option=value'"
+        if let (key, value) = UnitLines.assignment(line) {
+            complaint = sections[index].service.set(key, UnitName.expand(value, of: unit))
+            if key == "Check" { sections[index].hasCheck = true }
+        }
+        guard let complaint else { return }
+        sections[index].isBroken = true
+        faults.append(Fault(file: place.file, line: place.line, message: complaint))
+    }
+}

@@ -1,6 +1,0 @@
-package import Wire
-
-extension SystemKeys {
-    /// Manual registrations and drain requests, by machine; see proto/catalog.proto.
-    package static let wishes = key("wishes/")
-}

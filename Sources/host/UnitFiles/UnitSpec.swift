@@ -1,0 +1,288 @@
+package import Base
+
+/// The parsed `[X-Fleet]` and `[X-Martlet]` sections of a unit file. `SchedulingOption.all`
+/// documents each option.
+///
+/// `[X-Fleet]` options mean what they did in fleet, with three differences: an unknown option is an
+/// error, so is a label requirement without exactly one operator, and `Conflicts=` applies in both
+/// directions.
+package struct UnitSpec: Equatable, Sendable {
+    /// A machine's name, its ID, or the first 8 characters of its ID.
+    package var machine: String?
+    /// Units that must be on the same machine.
+    package var machineOf: [UnitName] = []
+    package var metadata: [Requirement] = []
+    /// Patterns of unit names that must not be on the same machine. Applies in both directions.
+    package var conflicts: [Glob] = []
+    /// Like `conflicts`, but the matching units are moved away.
+    package var replaces: [Glob] = []
+    /// Runs on every eligible machine.
+    package var isGlobal = false
+    /// Requests, in millicores and in bytes.
+    package var cpu = 0
+    package var memory = 0
+    /// Host ports. Two units with the same port never share a machine.
+    package var ports: [UInt16] = []
+    /// The number of instances of a template.
+    package var count: Int?
+    /// The machine label to spread instances over, as far as possible.
+    package var spread: String?
+    /// Prefers the fullest machine with enough capacity, so that other machines stay empty.
+    package var packs = false
+    package var prefer: [Requirement] = []
+    package var avoid: [Requirement] = []
+    package var update = UpdatePolicy()
+    package var retry = RetryPolicy()
+    package var health: HealthPolicy?
+    /// A pending unit with a higher priority is placed first, and may preempt one with a lower
+    /// priority.
+    package var priority = 0
+    /// Never runs on two machines at once.
+    package var isExclusive = false
+    /// How long to wait for a lost machine before rescheduling. A sticky unit is also never
+    /// preempted or rebalanced. Nil: not sticky.
+    package var sticky: Instant.Span?
+    /// How many instances of a template may be down at once for drains and preemption.
+    package var drain = 1
+    /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
+    package var secrets: [String] = []
+    /// The unit's namespace, which is the prefix of its name: "shop:web.service".
+    package var namespace: String?
+    /// Runs to completion and is not started again after it succeeds.
+    package var isJob = false
+    /// When a job starts, in the syntax of `OnCalendar=` and in UTC; systemd.time(7).
+    package var schedule: Calendar?
+
+    package init() {}
+
+    /// Parses the options of the unit `name`, and appends every error to `faults`.
+    package init(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
+        faults += file.faults
+        for setting in file.settings {
+            let isOurs = setting.section == "X-Martlet"
+            guard isOurs || setting.section == "X-Fleet" else { continue }
+            let key = SchedulingOption.currentNames[setting.key] ?? setting.key
+            do throws(UnitFault) {
+                let known = isOurs ? SchedulingOption.martletNames : SchedulingOption.fleetNames
+                guard known.contains(key) else {
+                    throw UnitFault(
+                        "unknown option '\(setting.key)' in [\(setting.section)]"
+                            + Suggestion.question(setting.key, among: known))
+                }
+                try set(key, name.expand(setting.value), name.namespace.map(String.init))
+            } catch {
+                faults.append(UnitFault(error.message, line: setting.line))
+            }
+        }
+        faults += conflictingOptions(name).map { UnitFault($0) }
+        faults = Array(faults.prefix(Limits.faults))
+    }
+
+    private mutating func set(
+        _ key: String, _ value: String, _ owner: String?
+    ) throws(UnitFault) {
+        switch key {
+        case "MachineID": machine = machine ?? (value.isEmpty ? nil : value)
+        case "MachineOf":
+            for word in UnitSpec.splitList(value) {
+                machineOf.append(try UnitName(word, of: owner))
+            }
+        case "MachineMetadata":
+            for word in UnitSpec.splitList(value) { add(try Requirement(word)) }
+        case "Conflicts": conflicts += try UnitSpec.patterns(value, of: owner)
+        case "Replaces": replaces += try UnitSpec.patterns(value, of: owner)
+        case "Global": isGlobal = ["true", "yes", "1", "on", "t"].contains(value.lowercased())
+        case "CPU": cpu = try UnitSpec.parseCPU(value)
+        case "Memory": memory = try UnitSpec.parseMemory(value)
+        case "Ports":
+            for word in UnitSpec.splitList(value) { ports.append(try UnitSpec.port(word)) }
+        case "Count":
+            count = try UnitSpec.number(value, 0...Limits.count, "instance count")
+        case "Spread": spread = value.isEmpty ? nil : value
+        case "Pack": packs = try Policy.flag(value)
+        case "Prefer":
+            for word in UnitSpec.splitList(value) { prefer.append(try Requirement(word)) }
+        case "Avoid": for word in UnitSpec.splitList(value) { avoid.append(try Requirement(word)) }
+        case "Update": update = try UpdatePolicy(value)
+        case "Retry": retry = try RetryPolicy(value)
+        case "Health": health = try HealthPolicy(value)
+        case "Exclusive": isExclusive = try Policy.flag(value)
+        case "Sticky":
+            let isFlag = Quantity.flag(value.lowercased())
+            sticky = isFlag == false ? nil : isFlag == true ? .forever : try Policy.span(value)
+        case "Drain": drain = try Policy.number(value, 0...Limits.count)
+        case "Secret":
+            for word in UnitSpec.splitList(value) { secrets.append(try UnitSpec.parseName(word)) }
+        case "Namespace": namespace = value.isEmpty ? nil : try UnitSpec.parseName(value)
+        case "Job": isJob = try Policy.flag(value)
+        case "Schedule":
+            schedule = value.isEmpty ? nil : try Calendar(value)
+            if !value.isEmpty { isJob = true }
+        case "Priority": priority = try UnitSpec.number(value, 0...Limits.priority, "priority")
+        default: preconditionFailure("the option '\(key)' is in the table but has no parser")
+        }
+        let longest = max(
+            machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
+        guard max(longest, prefer.count, avoid.count, secrets.count) <= Limits.list else {
+            throw UnitFault("too many values: a list option can have at most \(Limits.list)")
+        }
+    }
+
+    /// Several values for one label are alternatives.
+    private mutating func add(_ requirement: Requirement) {
+        let place = metadata.firstIndex {
+            $0.label == requirement.label && $0.comparison == requirement.comparison
+                && (requirement.comparison == .equal || requirement.comparison == .unequal)
+        }
+        guard let place else { return metadata.append(requirement) }
+        metadata[place].values += requirement.values
+    }
+
+    private func conflictingOptions(_ name: UnitName) -> [String] {
+        var found: [String] = []
+        if machine != nil, !machineOf.isEmpty || !conflicts.isEmpty || isGlobal || !replaces.isEmpty
+        {
+            found.append(
+                "MachineID= cannot be combined with MachineOf=, Conflicts=, Replaces= or Global=")
+        }
+        if isGlobal, !machineOf.isEmpty || !replaces.isEmpty || count != nil {
+            found.append("Global= cannot be combined with MachineOf=, Replaces= or Count=")
+        }
+        if !conflicts.isEmpty, !replaces.isEmpty {
+            found.append("Conflicts= cannot be combined with Replaces=")
+        }
+        for other in machineOf where (conflicts + replaces).contains(where: { $0.matches(other) }) {
+            found.append("'\(other)' is in MachineOf= but also matches Conflicts= or Replaces=")
+        }
+        if let namespace, namespace != name.namespace ?? "" {
+            let rest = name.description.dropFirst(name.namespace.map { $0.count + 1 } ?? 0)
+            found.append("Namespace=\(namespace) requires the unit name '\(namespace):\(rest)'")
+        }
+        if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
+        if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
+        if count != nil, !name.isTemplate {
+            found.append("Count= requires a template: name the unit '\(name.prefix)@.\(name.kind)'")
+        }
+        return found
+    }
+
+    // MARK: Values
+
+    /// Splits at white space. Double quotes keep a value with spaces together.
+    private static func splitList(_ text: String) -> [String] {
+        var words: [String] = []
+        var word = ""
+        var isQuoted = false
+        for character in text {
+            if character == "\"" {
+                isQuoted.toggle()
+            } else if character.isWhitespace, !isQuoted {
+                if !word.isEmpty { words.append(word) }
+                word = ""
+            } else {
+                word.append(character)
+            }
+        }
+        return word.isEmpty ? words : words + [word]
+    }
+
+    /// A pattern without a colon matches units of the same namespace.
+    private static func patterns(
+        _ text: String, of owner: String?
+    ) throws(UnitFault) -> [Glob] {
+        var patterns: [Glob] = []
+        for word in splitList(text) {
+            let word = owner == nil || word.contains(":") ? word : "\(owner!):\(word)"
+            do throws(Glob.Fault) {
+                patterns.append(try Glob(Array(word.utf8)))
+            } catch {
+                throw UnitFault("invalid pattern '\(word)': \(error)")
+            }
+        }
+        return patterns
+    }
+
+    /// Parses "2", "0.25" or "250m" into millicores.
+    package static func parseCPU(_ text: String) throws(UnitFault) -> Int {
+        let thousandths: Int?
+        if text.contains("-") {
+            thousandths = nil
+        } else if text.hasSuffix("m") {
+            thousandths = Int(text.dropLast())
+        } else {
+            let halves = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+            let rest = halves.count == 2 ? String(halves[1]) : ""
+            let digits = rest + String(repeating: "0", count: max(0, 3 - rest.utf8.count))
+            let whole = Int(halves[0])
+            let part = Int(digits)
+            thousandths = whole.flatMap { whole in
+                digits.utf8.count == 3 && whole <= Limits.cpu
+                    ? part.map { whole * 1_000 + $0 } : nil
+            }
+        }
+        guard let thousandths, (0...Limits.cpu).contains(thousandths) else {
+            throw UnitFault(
+                "invalid CPU amount '\(text)': expected cores or millicores, such as '2', "
+                    + "'0.25' or '250m'")
+        }
+        return thousandths
+    }
+
+    /// Parses "512M" or "2GiB" into bytes. As in systemd, suffixes are powers of 1024.
+    package static func parseMemory(_ text: String) throws(UnitFault) -> Int {
+        let powers = ["K": 10, "M": 20, "G": 30, "T": 40]
+        let digits = text.prefix { $0.isASCII && $0.isNumber }
+        let unit = String(text.dropFirst(digits.count).prefix(1)).uppercased()
+        let rest = text.dropFirst(digits.count + 1)
+        let power = unit.isEmpty ? 0 : powers[unit]
+        guard let number = Int(digits), let power, ["", "iB", "B"].contains(String(rest)),
+            number <= Limits.memory >> power
+        else {
+            throw UnitFault("invalid memory size '\(text)': expected a size such as '512M' or '2G'")
+        }
+        return number << power
+    }
+
+    /// Validates a name made of letters, digits and '-'.
+    private static func parseName(_ text: String) throws(UnitFault) -> String {
+        let isPlain = text.utf8.allSatisfy { byte in
+            switch byte {
+            case 0x30...0x39, 0x41...0x5A, 0x61...0x7A, UInt8(ascii: "-"): true
+            default: false
+            }
+        }
+        guard isPlain, (1...Limits.word).contains(text.utf8.count) else {
+            throw UnitFault(
+                "invalid name '\(text)': expected 1 to \(Limits.word) letters, digits or '-'"
+            )
+        }
+        return text
+    }
+
+    private static func port(_ text: String) throws(UnitFault) -> UInt16 {
+        guard let port = UInt16(text), port > 0 else {
+            throw UnitFault("invalid port '\(text)': expected a number from 1 to 65535")
+        }
+        return port
+    }
+
+    private static func number(
+        _ text: String, _ range: ClosedRange<Int>, _ what: String
+    ) throws(UnitFault) -> Int {
+        guard let number = Int(text), range.contains(number) else {
+            throw UnitFault(
+                "invalid \(what) '\(text)': expected a number from \(range.lowerBound) to "
+                    + "\(range.upperBound)")
+        }
+        return number
+    }
+}
+
+extension Glob {
+    package func matches(_ name: UnitName) -> Bool {
+        let bytes = Array(name.description.utf8)
+        let colon = UInt8(ascii: ":")
+        // Units of other owners are meant only where one is named.
+        return (has(colon) || !bytes.contains(colon)) && matches(bytes.span)
+    }
+}

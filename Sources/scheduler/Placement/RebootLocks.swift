@@ -1,0 +1,95 @@
+/// Grants reboot locks: one machine at a time in each zone.
+///
+/// A machine requests the lock, is drained once it holds it, and may reboot when it is empty.
+/// Deleting the request releases the lock.
+package struct RebootLocks: Equatable, Sendable {
+    package struct Request: Equatable, Sendable {
+        /// Both in nanoseconds since 1970; 0: not yet.
+        package var asked: UInt64
+        package var granted: UInt64
+        package var reason: String
+
+        package init(asked: UInt64, granted: UInt64 = 0, reason: String = "") {
+            self.asked = asked
+            self.granted = granted
+            self.reason = reason
+        }
+    }
+
+    private struct Waiter: Equatable {
+        var machine: String
+        var note: Request
+        var holdsLock = false
+
+        /// Machines that are already allowed to reboot come first, then the oldest request.
+        var rank: (Int, UInt64, String) { (note.granted == 0 ? 1 : 0, note.asked, machine) }
+    }
+
+    private var queue: [Waiter] = []
+    /// The zone of every machine seen so far; "" for a machine without a zone label.
+    private var zones: [String: String] = [:]
+
+    package init() {}
+
+    /// Records the zone of a present machine. A lost machine keeps its last zone.
+    package mutating func set(_ machine: String, zone: String?) { zones[machine] = zone ?? "" }
+
+    package func holdsLock(_ machine: String) -> Bool {
+        queue.contains { $0.machine == machine && $0.holdsLock }
+    }
+
+    /// Applies a machine's request from the store. Returns true if this releases its lock.
+    package mutating func set(_ note: Request?, of machine: String) -> Bool {
+        let place = queue.firstIndex { $0.machine == machine }
+        let old = place.map { queue.remove(at: $0) }
+        guard let note else { return old?.holdsLock == true }
+        let waiter = Waiter(machine: machine, note: note, holdsLock: old?.holdsLock == true)
+        queue.insert(waiter, at: queue.firstIndex { $0.rank > waiter.rank } ?? queue.count)
+        return false
+    }
+
+    /// Hands out locks and returns the new holders. A machine that is already allowed to reboot
+    /// always gets one.
+    package mutating func grantLocks() -> [String] {
+        var begun: [String] = []
+        for place in queue.indices where !queue[place].holdsLock {
+            guard queue[place].note.granted != 0 || isFree(zones[queue[place].machine]) else {
+                continue
+            }
+            queue[place].holdsLock = true
+            begun.append(queue[place].machine)
+        }
+        return begun
+    }
+
+    /// Nil means that the machine has not been seen yet. A holder that has been down since before
+    /// this leader started may be in any zone.
+    private func isFree(_ zone: String?) -> Bool {
+        guard let zone else { return false }
+        return !queue.contains { $0.holdsLock && (zones[$0.machine] ?? zone) == zone }
+    }
+
+    /// The machines that hold the lock but are not drained yet.
+    package var draining: [String] {
+        queue.filter { $0.holdsLock && $0.note.granted == 0 }.map(\.machine)
+    }
+
+    /// Updates the request of a draining machine, which still runs `count` units including `left`.
+    /// Returns nil if nothing changed.
+    package mutating func updateDrain(
+        _ machine: String, left: String?, count: Int, clock: UInt64
+    ) -> Request? {
+        guard let place = queue.firstIndex(where: { $0.machine == machine }) else { return nil }
+        var note = queue[place].note
+        if let left {
+            note.reason =
+                "still running '\(left)'" + (count > 1 ? " and \(count - 1) more" : "")
+        } else {
+            note.reason = ""
+            note.granted = clock * 1_000_000_000
+        }
+        guard note != queue[place].note else { return nil }
+        queue[place].note = note
+        return note
+    }
+}

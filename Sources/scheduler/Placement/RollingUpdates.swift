@@ -1,0 +1,317 @@
+internal import Base
+internal import UnitFiles
+
+/// The state of a rolling update that is kept in the store, for the CLI and the next leader.
+package struct RolloutStatus: Equatable, Sendable {
+    package enum Phase: Equatable, Sendable {
+        case spreading
+        case asking
+        case paused
+        case stopped
+        case reverted
+        case done
+    }
+
+    /// The previous unit file, and the hash of the new one.
+    package var before: String
+    package var hash: UInt64
+    package var phase: Phase
+    /// Why the update stopped or was rolled back.
+    package var reason: String
+
+    package init(before: String, hash: UInt64, phase: Phase, reason: String = "") {
+        self.before = before
+        self.hash = hash
+        self.phase = phase
+        self.reason = reason
+    }
+}
+
+extension Controller {
+    /// A rolling update in progress, with the unit and the version that it deploys.
+    struct ActiveRollout: Equatable, Sendable {
+        var rollout: Rollout
+        let name: UnitName
+        let unitSpec: UnitSpec
+        let edition: Edition
+        /// The unit file that most instances ran before.
+        let before: String
+        var surplus: Int
+    }
+
+    // MARK: The beginning
+
+    /// Whoever runs by another text keeps it until its turn comes; all others get what is wanted at once.
+    mutating func startRollout(
+        _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, from old: Edition?,
+        at now: Instant
+    ) {
+        let id = name.description
+        guard desired.target == .running else {
+            return place(name, Controller.desiredState(unitSpec, desired.edition, desired.target))
+        }
+        var left: [String] = []
+        // They may run there still, and come back all at once.
+        var unseen: [String] = []
+        var begun: [String] = []
+        var before: String?
+        for member in members(of: name, unitSpec.count) {
+            noteStrays(member, desired.edition, old)
+            for assignment in assignments(of: member, isGlobal: unitSpec.isGlobal, old) {
+                let label = unitSpec.isGlobal ? assignment.machine : member.description
+                let its = running(member, assignment, old)
+                guard its != desired.edition, let its,
+                    assignment.isSteady(by: its) || !assignment.isMachinePresent
+                else {
+                    begun.append(label)
+                    // It has that until it is assigned the new one.
+                    strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
+                    if its != nil, its != desired.edition { before = before ?? its!.text }
+                    continue
+                }
+                before = before ?? its.text
+                assignment.isMachinePresent ? left.append(label) : unseen.append(label)
+                strays["\(assignment.machine)/\(member)"] = its
+                if !unitSpec.isGlobal { keep(member, its) }
+            }
+        }
+        guard before != nil || isUnfinished(id, desired) else {
+            return place(name, Controller.desiredState(unitSpec, desired.edition, .running))
+        }
+        begin(name, desired, unitSpec, left + unseen, begun, before: before, at: now)
+    }
+
+    /// The leader before this one was not done with it.
+    private func isUnfinished(_ id: String, _ desired: DesiredState) -> Bool {
+        guard let note = rolloutStatuses[id], note.hash == desired.edition.hash else {
+            return false
+        }
+        return note.phase != .done && note.phase != .reverted
+    }
+
+    private mutating func begin(
+        _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, _ left: [String],
+        _ begun: [String],
+        before: String?, at now: Instant
+    ) {
+        let id = name.description
+        let note = rolloutStatuses[id]
+        let isSame = note?.hash == desired.edition.hash
+        let isWayBack = isSame && note?.phase == .reverted
+        // What was being spread when this came was never known to be good.
+        let isGood = note == nil || note!.phase == .done || note!.phase == .reverted
+        let good = isSame || !isGood ? note!.before : before ?? ""
+        var policy = unitSpec.update
+        if good == desired.edition.text { policy.canary = 0 }
+        let count = unitSpec.count ?? 0
+        let surplus = name.isTemplate && !left.isEmpty && !isWayBack ? policy.surge : 0
+        if surplus == 0 { policy.surge = 0 }
+        var rollout = Rollout(
+            policy, left: left,
+            begun: begun + (0..<surplus).map { name.instance(count + 1 + $0).description },
+            isWayBack: isWayBack, at: now)
+        rollout.say(desired)
+        if isSame, let note, note.phase == .stopped { rollout.stop(note.reason) }
+        rollouts[id] = ActiveRollout(
+            rollout: rollout, name: name, unitSpec: unitSpec, edition: desired.edition,
+            before: good,
+            surplus: surplus)
+        rolloutNames.append(id)
+        placeAll(id)
+    }
+
+    /// The unit as it is to be; while a surplus runs, with more instances.
+    private mutating func placeAll(_ id: String) {
+        guard let active = rollouts[id], holdings[id] == nil else { return }
+        var unitSpec = active.unitSpec
+        if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
+        if unitSpec.isGlobal {
+            // Where it runs as before, it takes the room that it took.
+            var faults: [UnitFault] = []
+            let old = UnitSpec(UnitFile(active.before), of: active.name, &faults)
+            unitSpec.cpu = max(unitSpec.cpu, old.cpu)
+            unitSpec.memory = max(unitSpec.memory, old.memory)
+        }
+        place(active.name, Controller.desiredState(unitSpec, active.edition, .running))
+    }
+
+    /// Wherever it is by another text than the new one, that is known until it has gone there.
+    private mutating func noteStrays(_ unit: UnitName, _ new: Edition, _ old: Edition?) {
+        for assignment in placement.statuses(of: unit) where assignment.assigned?.target == .running
+        {
+            let its = running(unit, assignment, old)
+            strays["\(assignment.machine)/\(unit)"] = its == new ? nil : its
+        }
+    }
+
+    /// A unit that moves has two places. The one counts where it runs by the new text, then the one where it
+    /// runs, and then the one where it is about to.
+    private func assignments(
+        of unit: UnitName, isGlobal: Bool, _ old: Edition?
+    ) -> [Placement.AssignmentStatus] {
+        let all = placement.statuses(of: unit).filter { $0.assigned?.target == .running }
+        guard isGlobal else {
+            guard all.count > 1 else { return all }
+            let new = desiredState(of: unit.description)?.edition.revision(.running)
+            let steady = all.filter { running(unit, $0, old).map($0.isSteady) ?? false }
+            let begun = all.filter { $0.isMachinePresent && $0.assigned?.revision == new }
+            let place =
+                steady.first { $0.assigned?.revision == new } ?? steady.first ?? begun.first
+                ?? all.first { $0.isRunning } ?? all.first { $0.isMachinePresent } ?? all[0]
+            return [place]
+        }
+        return all.sorted {
+            ($0.machine.utf8.count, $0.machine) < ($1.machine.utf8.count, $1.machine)
+        }
+    }
+
+    private func running(
+        _ unit: UnitName, _ assignment: Placement.AssignmentStatus, _ old: Edition?
+    ) -> Edition? {
+        if let stray = strays["\(assignment.machine)/\(unit)"] { return stray }
+        let revision = assignment.assigned?.revision
+        if let old, old.revision(.running) == revision { return old }
+        return desiredState(of: unit.description).map(\.edition).flatMap {
+            $0.revision(.running) == revision ? $0 : nil
+        }
+    }
+
+    private mutating func keep(_ unit: UnitName, _ edition: Edition) {
+        var faults: [UnitFault] = []
+        let unitSpec = UnitSpec(UnitFile(edition.text), of: unit, &faults)
+        holdings[unit.description] = edition
+        place(unit, Controller.desiredState(unitSpec, edition, .running))
+    }
+
+    /// A global unit's new text is held back, machine by machine.
+    func isKept(_ unit: String, on machine: String) -> Bool {
+        guard let active = rollouts[unit], active.unitSpec.isGlobal else { return false }
+        return active.rollout.isLeft(machine)
+    }
+
+    // MARK: Its course
+
+    mutating func advance(_ id: String, at now: Instant, _ decisions: inout [Decision]) {
+        guard var active = rollouts[id] else { return }
+        for label in active.rollout.watched {
+            active.rollout.see(label, instanceState(label, active), at: now)
+        }
+        let absent = placement.countDisruptions(
+            of: active.name, besides: active.rollout.watched, at: now)
+        let ready = active.rollout.step(at: now, absent: absent)
+        rollouts[id] = active
+        for label in ready { change(label, active, &decisions) }
+        wake(at: active.rollout.due)
+        note(id, active, at: now, &decisions)
+        if active.rollout.phase == .done {
+            endRollout(id)
+            place(active.name, Controller.desiredState(active.unitSpec, active.edition, .running))
+        }
+    }
+
+    private func instanceState(_ label: String, _ active: ActiveRollout) -> Rollout.InstanceState {
+        let unit = active.unitSpec.isGlobal ? active.name : try? UnitName(label)
+        guard let unit else { return .gone }
+        let revision = active.edition.revision(.running)
+        let assignments = placement.statuses(of: unit).filter {
+            active.unitSpec.isGlobal ? $0.machine == label : $0.assigned?.revision == revision
+        }
+        if active.unitSpec.isGlobal, assignments.first?.isMachinePresent != true { return .gone }
+        if let assignment = assignments.first(where: {
+            $0.condition == .hopeless && $0.version == active.edition.version
+        }) {
+            return .failed("keeps failing on '\(assignment.machine)'")
+        }
+        let isGood = assignments.contains {
+            $0.condition == .up && $0.assigned?.revision == revision
+                && $0.version == active.edition.version
+        }
+        return isGood ? .good : .coming
+    }
+
+    private mutating func change(
+        _ label: String, _ active: ActiveRollout, _ decisions: inout [Decision]
+    ) {
+        guard !active.unitSpec.isGlobal else {
+            strays["\(label)/\(active.name)"] = nil
+            take(active.name, on: label, active.edition)
+            return decisions.append(
+                .assign(active.name.description, to: label, active.edition, .running))
+        }
+        holdings[label] = nil
+        guard let unit = try? UnitName(label), unit != active.name else {
+            return placeAll(active.name.description)
+        }
+        place(unit, nil)
+    }
+
+    /// Everybody gets what is wanted now.
+    mutating func endRollout(_ id: String) {
+        guard let active = rollouts.removeValue(forKey: id) else { return }
+        rolloutNames.removeAll { $0 == id }
+        guard !active.unitSpec.isGlobal else { return }
+        for member in members(of: active.name, active.unitSpec.count) {
+            guard holdings.removeValue(forKey: member.description) != nil else { continue }
+            if member != active.name { place(member, nil) }
+        }
+    }
+
+    private mutating func note(
+        _ id: String, _ active: ActiveRollout, at now: Instant, _ decisions: inout [Decision]
+    ) {
+        var note = RolloutStatus(
+            before: active.before, hash: active.edition.hash, phase: .spreading)
+        switch active.rollout.phase {
+        case .spreading: break
+        case .asking: note.phase = .asking
+        case .paused: note.phase = .paused
+        case .done: note.phase = .done
+        case .stopped(let why):
+            note.phase = .stopped
+            note.reason = why
+        }
+        let old = rolloutStatuses[id]
+        // The way back is told of as what it is.
+        if active.rollout.isWayBack { return }
+        let isNews = old != note && (active.before != active.edition.text || note.phase == .stopped)
+        guard isNews else { return }
+        if note.phase == .stopped, active.rollout.policy.reverts, !active.before.isEmpty,
+            active.before != active.edition.text
+        {
+            let back = RolloutStatus(
+                before: active.edition.text, hash: Hash64.of(Array(active.before.utf8)),
+                phase: .reverted, reason: note.reason)
+            guard old != back else { return }
+            rolloutStatuses[id] = back
+            decisions.append(.revert(id, to: active.before, from: active.edition.hash, back))
+            return takeBack(active, at: now)
+        }
+        rolloutStatuses[id] = note
+        decisions.append(.noteRollout(id, note))
+    }
+
+    /// Before the store says so: else the text that fails would be tried on other machines meanwhile.
+    private mutating func takeBack(_ active: ActiveRollout, at now: Instant) {
+        guard var desired = desiredStates[active.name.description] else { return }
+        desired.edition = Edition(active.before, restarts: desired.edition.restarts)
+        _ = set(unit: active.name, desired, at: now)
+        wake(at: now)
+    }
+}
+
+extension Rollout {
+    mutating func say(_ desired: Controller.DesiredState) {
+        say(
+            isApproved: desired.approved == desired.edition.hash,
+            isPaused: desired.paused == desired.edition.hash)
+    }
+}
+
+extension Placement.AssignmentStatus {
+    var isRunning: Bool { condition == .up || condition == .unwell }
+
+    /// Who runs by another text than it was told to is about to end.
+    func isSteady(by edition: Controller.Edition) -> Bool {
+        isRunning && version == edition.version
+    }
+}

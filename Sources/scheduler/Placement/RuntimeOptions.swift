@@ -1,0 +1,22 @@
+package import UnitFiles
+
+/// The options of a unit that the agent applies.
+package struct RuntimeOptions: Equatable, Sendable {
+    package var retry = RetryPolicy()
+    package var health: HealthPolicy?
+    package var isExclusive = false
+    package var secrets: [String] = []
+
+    init() {}
+
+    package init(_ text: String, of name: String) {
+        guard let name = try? UnitName(name) else { return }
+        let file = UnitFile(text)
+        var faults: [UnitFault] = []
+        let unitSpec = UnitSpec(file, of: name, &faults)
+        retry = unitSpec.retry
+        health = unitSpec.health
+        isExclusive = unitSpec.isExclusive
+        secrets = unitSpec.secrets
+    }
+}

@@ -1,0 +1,174 @@
+import Daemon
+import Placement
+import Records
+import SystemdBus
+import UnitFiles
+import Wire
+
+/// Manages the files of this machine's units: the saved assignments, which survive a reboot, and
+/// the unit files, links and secrets that systemd reads.
+struct UnitInstaller {
+    private let stateDirectory: String
+    private let units: String
+    /// The runtime directory for secrets and start markers; empty after a reboot.
+    private let runtimeDirectory: String
+    /// systemd's directory of transient units.
+    private let transient: String
+    private let hostUnitDirectories: [String]
+
+    static let maximumFileSize = 2 * UnitFiles.Limits.file
+
+    init(_ options: Options) throws(SmallFile.Fault) {
+        stateDirectory = options.data
+        units = options.units
+        let above = options.units.split(separator: "/").dropLast().joined(separator: "/")
+        let runtime = (options.units.hasPrefix("/") ? "/" : "") + above
+        runtimeDirectory = runtime + "/martlet"
+        transient = runtime + "/transient"
+        hostUnitDirectories =
+            options.owner == .user
+            ? ["/etc/systemd/user", "/usr/lib/systemd/user"]
+            : ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map { $0 + "/systemd/system" }
+        for folder in [stateDirectory, units, "\(runtimeDirectory)/taken"] {
+            try SmallFile.makeFolder(folder)
+        }
+        try SmallFile.makeFolder("\(runtimeDirectory)/secrets", mode: 0o700)
+    }
+
+    // MARK: Saved assignments
+
+    /// Reads the saved assignments. One that cannot be read or decoded is nil.
+    func savedAssignments() throws(SmallFile.Fault) -> [(name: String, assignment: Assignment?)] {
+        try SmallFile.names(in: stateDirectory).map { name in
+            let note = try? SmallFile.read(
+                "\(stateDirectory)/\(name)", limit: UnitInstaller.maximumFileSize)
+            return (name, note.flatMap { try? Assignment(decoding: $0.span) })
+        }
+    }
+
+    func saveAssignment(_ name: String, _ order: Reconciler.DesiredUnit?) throws(SmallFile.Fault) {
+        try SmallFile.remove("\(runtimeDirectory)/taken/\(name)")
+        guard let order else { return try SmallFile.remove("\(stateDirectory)/\(name)") }
+        try SmallFile.replace("\(stateDirectory)/\(name)", Assignment(order).encoded, mode: 0o600)
+    }
+
+    /// Records, until the next reboot, that systemd has accepted the unit's start job.
+    func markStarted(_ name: String) throws(SmallFile.Fault) {
+        try SmallFile.replace("\(runtimeDirectory)/taken/\(name)", [])
+    }
+
+    func wasStarted(_ name: String) -> Bool {
+        FileStamp(of: "\(runtimeDirectory)/taken/\(name)") != nil
+    }
+
+    // MARK: Units
+
+    /// The unit file that was installed since the last boot.
+    func installed(_ name: String) -> String? { UnitInstaller.text(at: "\(units)/\(name)") }
+
+    private static func text(at path: String) -> String? {
+        (try? SmallFile.read(path, limit: maximumFileSize)).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+
+    /// The path of a host unit with this name, or of the host template of this instance.
+    func hostUnit(of name: String) -> String? {
+        let names = [name] + ((try? UnitName(name))?.template.map { [$0.description] } ?? [])
+        for folder in hostUnitDirectories {
+            for name in names where FileStamp(of: "\(folder)/\(name)") != nil {
+                return "\(folder)/\(name)"
+            }
+        }
+        return nil
+    }
+
+    /// Writes the unit file byte for byte, with its links and credentials. The file comes last, so that an
+    /// interrupted installation is repeated. Returns the links that were not made because their name is taken.
+    @discardableResult
+    func install(_ name: String, _ text: String) throws(SmallFile.Fault) -> [String] {
+        let terms = RuntimeOptions(text, of: name)
+        // An exclusive unit starts only with its claim, never because another unit wants it.
+        let wanted = terms.isExclusive ? [] : InstallLink.all(in: text, of: name)
+        try removeLinks(of: name, except: Set(wanted))
+        var refused: [String] = []
+        for link in wanted {
+            let shadows = link.directory == nil && hostUnit(of: link.name) != nil
+            if shadows { refused.append(link.path) }
+            if !shadows, try !link.create(in: units) { refused.append(link.path) }
+        }
+        try writeCredentials(of: name, terms.secrets)
+        if hasTransientFile(name) {
+            try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
+        }
+        try SmallFile.replace("\(units)/\(name)", Array(text.utf8))
+        return refused
+    }
+
+    private func removeLinks(
+        of name: String, except kept: Set<InstallLink> = []
+    ) throws(SmallFile.Fault) {
+        for link in InstallLink.all(in: installed(name) ?? "", of: name) where !kept.contains(link)
+        {
+            try link.remove(from: units)
+        }
+    }
+
+    private func writeCredentials(of name: String, _ secrets: [String]) throws(SmallFile.Fault) {
+        guard !secrets.isEmpty else { return try SmallFile.remove(dropIn(name)) }
+        let lines = secrets.map { "LoadCredential=\($0):\(runtimeDirectory)/secrets/\(name)/\($0)" }
+        try SmallFile.makeFolder("\(units)/\(name).d")
+        try SmallFile.replace(
+            dropIn(name), Array("[Service]\n\(lines.joined(separator: "\n"))\n".utf8))
+    }
+
+    private func dropIn(_ name: String) -> String { "\(units)/\(name).d/martlet-secrets.conf" }
+
+    func remove(_ name: String) throws(SmallFile.Fault) {
+        try removeLinks(of: name)
+        if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
+        for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
+            try SmallFile.remove(path)
+        }
+        let secrets = "\(runtimeDirectory)/secrets/\(name)"
+        if FileStamp(of: secrets) != nil { try SmallFile.removeFolder(secrets) }
+    }
+
+    // MARK: Units of earlier releases
+
+    /// Earlier releases ran plain services as transient units, and kept the submitted text here.
+    private func transientRecord(_ name: String) -> String { "\(runtimeDirectory)/units/\(name)" }
+
+    func wasTransient(_ name: String) -> Bool { FileStamp(of: transientRecord(name)) != nil }
+
+    /// While systemd has the transient unit loaded, its file takes precedence over ours, so it gets the same
+    /// text. It must not be deleted instead: systemd would then delete ours when it unloads the unit.
+    private func hasTransientFile(_ name: String) -> Bool {
+        wasTransient(name) && FileStamp(of: "\(transient)/\(name)") != nil
+    }
+
+    /// Installs the submitted file of a unit that an earlier release ran as a transient unit, or from a file
+    /// without `[Install]` and carriage returns. The unit keeps running. True if systemd has to reload.
+    func upgrade(_ name: String, _ order: Reconciler.DesiredUnit) throws(SmallFile.Fault) -> Bool {
+        if let file = installed(name) {
+            // A unit is saved as started only after its file was written, so the file came from
+            // this text.
+            guard order.isStarted, file != order.text else { return false }
+        } else {
+            guard UnitInstaller.text(at: transientRecord(name)) == order.text else { return false }
+        }
+        try install(name, order.text)
+        return true
+    }
+
+    // MARK: Secrets
+
+    func hasSecret(_ secret: String, of unit: String) -> Bool {
+        FileStamp(of: "\(runtimeDirectory)/secrets/\(unit)/\(secret)") != nil
+    }
+
+    func writeSecret(_ secret: String, of unit: String, _ value: [UInt8]) throws(SmallFile.Fault) {
+        try SmallFile.makeFolder("\(runtimeDirectory)/secrets/\(unit)", mode: 0o700)
+        try SmallFile.replace("\(runtimeDirectory)/secrets/\(unit)/\(secret)", value, mode: 0o600)
+    }
+}

@@ -1,0 +1,135 @@
+import CLinux
+import Daemon
+import Glibc
+
+/// The command of an exec session and where it runs. It is passed to `ExecSupervisor` and `ExecHelper` as
+/// arguments, and has the /proc and cgroup helpers that both use.
+struct ExecTarget {
+    private(set) var process: Int32 = 0
+    private(set) var group = ""
+    private(set) var hasTerminal = false
+    private(set) var command: [String] = []
+
+    init(process: Int32 = 0, group: String = "", hasTerminal: Bool, command: [String]) {
+        self.process = process
+        self.group = group
+        self.hasTerminal = hasTerminal
+        self.command = command
+    }
+
+    /// Parses the output of `words`.
+    init(_ words: ArraySlice<String>) {
+        let words = Array(words)
+        guard words.count > 3 else {
+            command = ["false"]
+            return
+        }
+        process = Int32(words[0]) ?? 0
+        group = words[1]
+        hasTerminal = words[2] == "tty"
+        command = Array(words[3...])
+    }
+
+    var arguments: [String] { ["\(process)", group, hasTerminal ? "tty" : "pipes"] + command }
+
+    /// Whether the command runs in a unit rather than on the host.
+    var isUnit: Bool { process > 0 }
+
+    static var program: String {
+        var path = [CChar](repeating: 0, count: 4_096)
+        let count = unsafe readlink("/proc/self/exe", &path, path.count - 1)
+        let text = String(
+            decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        // Use the name: the file may have been replaced, or be the multi-call binary that this name
+        // links to.
+        return (text.lastIndex(of: "/").map { String(text[...$0]) } ?? "") + "martlet-scheduler"
+    }
+
+    // MARK: Namespaces
+
+    /// The namespaces that a process can join directly; clone(2).
+    private static let namespaces: [(name: String, flag: Int32)] = [
+        ("user", 0x1000_0000), ("mnt", 0x0002_0000), ("net", 0x4000_0000), ("ipc", 0x0800_0000),
+        ("uts", 0x0400_0000), ("cgroup", 0x0200_0000),
+    ]
+
+    private static func isSame(_ kind: String, _ process: Int32) -> Bool {
+        var own = stat()
+        var other = stat()
+        guard unsafe stat("/proc/self/ns/\(kind)", &own) == 0,
+            unsafe stat("/proc/\(process)/ns/\(kind)", &other) == 0
+        else { return false }
+        return own.st_ino == other.st_ino && own.st_dev == other.st_dev
+    }
+
+    /// The flags of the namespaces in which the unit differs from this process.
+    var namespacesToJoin: Int32 {
+        ExecTarget.namespaces.filter { !ExecTarget.isSame($0.name, process) }.reduce(0) {
+            $0 | $1.flag
+        }
+    }
+
+    /// Joins the unit's PID namespace. This affects only children of this process.
+    func joinPIDNamespace() {
+        guard !ExecTarget.isSame("pid", process) else { return }
+        let descriptor = martlet_process(process)
+        _ = martlet_join(descriptor, 0x2000_0000)
+        close(descriptor)
+    }
+
+    // MARK: Cgroups
+
+    /// The cgroup v2 mount point, which differs on hosts with the hybrid hierarchy.
+    private static var root: String {
+        unsafe access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) == 0
+            ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup"
+    }
+
+    var cgroup: String { ExecTarget.root + group }
+
+    static var ownCgroup: String { root + ProcessFacts.controlGroup }
+
+    static func processes(in cgroup: String) -> [Int32] {
+        String(decoding: read(cgroup + "/cgroup.procs", in: AT_FDCWD), as: UTF8.self)
+            .split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
+    }
+
+    // MARK: Files
+
+    static func read(_ path: String, in folder: Int32) -> [UInt8] {
+        let descriptor = unsafe openat(folder, path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return [] }
+        defer { close(descriptor) }
+        var all: [UInt8] = []
+        var block = [UInt8](repeating: 0, count: 65_536)
+        while true {
+            let count = unsafe Glibc.read(descriptor, &block, block.count)
+            guard count > 0 else { return all }
+            all += block[..<count]
+        }
+    }
+
+    static func write(_ text: String, to path: String) -> Bool {
+        let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        let bytes = Array(text.utf8)
+        return unsafe Glibc.write(descriptor, bytes, bytes.count) == bytes.count
+    }
+
+    /// Prints the message and `errno` to standard error, and returns `code`.
+    static func printError(_ what: String, _ code: Int32) -> Int32 {
+        let why = unsafe String(cString: strerror(errno))
+        let line = Array("martlet: \(what): \(why.prefix(1).lowercased())\(why.dropFirst())\n".utf8)
+        unsafe _ = Glibc.write(2, line, line.count)
+        return code
+    }
+
+    static func withStrings<Value>(
+        _ words: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> Value
+    ) -> Value {
+        var strings = unsafe words.map { unsafe strdup($0) } + [nil]
+        defer { for index in unsafe strings.indices { unsafe free(strings[index]) } }
+        return unsafe strings.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!) }
+    }
+}

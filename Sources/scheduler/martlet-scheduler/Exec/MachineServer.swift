@@ -1,0 +1,276 @@
+import Base
+import Client
+import Daemon
+import EventLoop
+import Glibc
+import RPC
+import SystemdBus
+import TLS
+import Tickets
+import UnitFiles
+import Wire
+
+/// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, and
+/// the machine's status for any client.
+final class MachineServer {
+    private let client: Client
+    private let options: Options
+    private let log: Log
+    private let server: Server
+    private let prober: ReachabilityProber
+    private var sessions: [ExecSession] = []
+    private var runner: ExecRunner
+
+    init(
+        _ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log
+    ) throws(LoopFailure) {
+        self.client = client
+        self.options = options
+        self.log = log
+        server = Server(
+            on: client.loop, Settings(software: "martlet-scheduler/\(Options.version)"))
+        prober = ReachabilityProber(client)
+        runner = ExecRunner(client.loop, options, log)
+        server.security = keyring.map { Security($0, expecting: .user) }
+        server.onConnection = { [weak self] in self?.accept($0) }
+        server.onClose = { [weak self] connection, _ in
+            for session in self?.sessions(of: connection) ?? [] { session.hangUp() }
+        }
+        try listen()
+    }
+
+    // MARK: Listener
+
+    private func listen() throws(LoopFailure) {
+        for socket in Activation.sockets() {
+            _ = try server.adopt(descriptor: socket.descriptor, socket.kind)
+        }
+        guard server.listeners.isEmpty else { return }
+        do throws(LoopFailure) {
+            try server.listen(on: options.listen)
+        } catch {
+            guard error.reason == .addressInUse, case .host(let host, _) = options.listen,
+                !options.isListenTold
+            else { throw error }
+            try server.listen(on: .host(host, port: 0))
+        }
+    }
+
+    /// The address that other machines connect to; empty for a unix socket.
+    var address: String {
+        guard let address = server.listeners.first?.address, case .host(_, let port) = address
+        else { return "" }
+        return address.isWildcard
+            ? Address.host(options.record.address, port: port).description : address.description
+    }
+
+    /// Closes the connections of clients whose certificates are revoked.
+    func closeConnections(revokedBy keyring: Keyring) {
+        server.dismiss { keyring.context.revokes($0) }
+    }
+
+    private func accept(_ connection: Connection) {
+        connection.onFrame = { [weak self] in self?.handle($0, $1, $2) }
+        connection.onCancel = { [weak self] connection, number in
+            self?.findSession(connection, number)?.hangUp()
+            let method = connection.session.method(of: number) ?? .none
+            connection.fail(number, method, WireError(code: .cancelled, message: "cancelled"))
+        }
+        connection.onCredit = { [weak self] connection, _, _ in
+            for session in self?.sessions(of: connection) ?? [] { session.resumeOutput() }
+        }
+    }
+
+    private func sessions(of connection: Connection) -> [ExecSession] {
+        sessions.filter { $0.connection === connection }
+    }
+
+    private func findSession(_ connection: Connection, _ number: UInt32) -> ExecSession? {
+        sessions.first { $0.connection === connection && $0.number == number }
+    }
+
+    // MARK: Requests
+
+    private func handle(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
+        let number = header.stream
+        do throws(MessageFault) {
+            switch header.method {
+            case .machineStatus:
+                let status = MachineStatusResponse(of: options)
+                connection.send(.response, stream: number, method: header.method) {
+                    status.encode(into: &$0)
+                }
+            case .machineReach: probe(try MachineReachRequest(decoding: body), connection, number)
+            case .machineCall: open(try MachineCallRequest(decoding: body), connection, number)
+            case .machineInput:
+                let input = try MachineInputRequest(decoding: body)
+                if let session = findSession(connection, input.call) {
+                    return session.handleInput(input, as: number)
+                }
+                // The session has just ended.
+                connection.send(.response, stream: number, method: header.method) { _ in }
+            default:
+                reject(
+                    connection, header, .unknownMethod,
+                    "this is the port of martlet-scheduler, not of a store member")
+            }
+        } catch {
+            reject(connection, header, .badMessage, "cannot decode the request")
+        }
+    }
+
+    private func reject(
+        _ connection: Connection, _ header: FrameHeader, _ code: ErrorCode, _ why: String
+    ) {
+        connection.fail(header.stream, header.method, WireError(code: code, message: why))
+    }
+
+    private func probe(
+        _ request: MachineReachRequest, _ connection: Connection, _ number: UInt32
+    ) {
+        guard let address = try? Address(request.address), prober.hasCapacity else {
+            let why =
+                "cannot probe '\(request.address)': the address is invalid, or too many probes "
+                + "are running"
+            connection.fail(number, .machineReach, WireError(code: .overloaded, message: why))
+            return
+        }
+        prober.probe(request.machine, at: address) { isReached in
+            connection.send(.response, stream: number, method: .machineReach) {
+                MachineReachResponse(reached: isReached).encode(into: &$0)
+            }
+        }
+    }
+
+    // MARK: Tickets
+
+    private func open(
+        _ request: MachineCallRequest, _ connection: Connection, _ number: UInt32
+    ) {
+        guard let ticket = Ticket(key: request.key), ticket.machine == options.machine else {
+            return rejectSession(
+                connection, number, .invalidArgument,
+                "the ticket is not valid for machine '\(options.machine)'")
+        }
+        guard sessions.count < Tickets.Limits.calls else {
+            return rejectSession(
+                connection, number, .overloaded,
+                "too many log and exec sessions on '\(options.machine)' (limit: "
+                    + "\(Tickets.Limits.calls))")
+        }
+        let session = ExecSession(connection, number, ticket.summary, on: client.loop)
+        sessions.append(session)
+        session.onClose = { [weak self, unowned session] in
+            self?.sessions.removeAll { $0 === session }
+        }
+        client.rangeOnRequest(RangeRequest(key: request.key)) { [weak self] outcome in
+            guard let self, !session.isClosed else { return }
+            switch outcome {
+            case .failure(let failure): failVerification(session, failure)
+            case .success(let answer):
+                guard let pair = answer.kvs.first,
+                    let callTicket = try? CallTicket(decoding: pair.value.span),
+                    callTicket.opens(with: request.secret)
+                else { return session.fail(.notPermitted, MachineServer.invalidTicket) }
+                redeem(pair, callTicket, ticket, session, request.window)
+            }
+        }
+    }
+
+    private func rejectSession(
+        _ connection: Connection, _ number: UInt32, _ code: ErrorCode, _ why: String
+    ) {
+        connection.fail(number, .machineCall, WireError(code: code, message: why))
+    }
+
+    private static let invalidTicket = "the ticket is invalid, expired or already used"
+
+    private func failVerification(_ session: ExecSession, _ failure: ClientFailure) {
+        session.fail(
+            .noLeader, "cannot verify the ticket with the store: \(failure.message)")
+    }
+
+    /// Deletes the ticket in a transaction. Only one delete succeeds, so a ticket is used at most
+    /// once.
+    private func redeem(
+        _ pair: KeyValue, _ callTicket: CallTicket, _ ticket: Ticket, _ session: ExecSession,
+        _ window: Window?
+    ) {
+        let request = TxnRequest(
+            compare: [Compare(target: .mod, key: pair.key, number: pair.modRevision)],
+            success: [Operation(operation: .deleteRange(DeleteRangeRequest(key: pair.key)))])
+        client.transact(request) { [weak self] outcome in
+            guard let self, !session.isClosed else { return }
+            switch outcome {
+            case .failure(let failure): failVerification(session, failure)
+            case .success(let answer) where !answer.succeeded:
+                session.fail(.notPermitted, MachineServer.invalidTicket)
+            case .success: startSession(callTicket, ticket, session, window)
+            }
+        }
+    }
+
+    private func startSession(
+        _ callTicket: CallTicket, _ ticket: Ticket, _ session: ExecSession, _ window: Window?
+    ) {
+        if let fault = callTicket.fault { return session.fail(.invalidArgument, fault) }
+        log.info(
+            "\(session.summary) requested by \(session.connection.caller): "
+                + (callTicket.arguments.first ?? "default command"))
+        switch ticket.purpose {
+        case .journal(let unit):
+            streamJournal(callTicket.journal(of: unit, isUsers: options.owner == .user), session)
+        case .exec(let unit): runner.run(callTicket, beside: unit, ticket.id, session, window)
+        case .shell: runner.run(callTicket, beside: nil, ticket.id, session, window)
+        }
+    }
+
+    private func streamJournal(_ words: [String], _ session: ExecSession) {
+        var program = Child.Program("journalctl", words, output: .piped, errors: .piped)
+        program.leads = true
+        do throws(LoopFailure) {
+            let child = try Child.start(on: client.loop, program) { exit in
+                switch exit {
+                case .status(let code): session.ended(UInt32(bitPattern: code))
+                case .signal(let number): session.ended(UInt32(bitPattern: 128 + number))
+                }
+            }
+            session.onHangUp = { child.kill(SIGTERM) }
+            if let output = child.output { session.forward(to: output, .output) }
+            if let errors = child.errors { session.forward(to: errors, .errors) }
+            session.sendStarted()
+        } catch {
+            session.fail(.internal, error.description)
+        }
+    }
+
+    func close() {
+        for session in sessions {
+            session.fail(
+                .shuttingDown, "martlet-scheduler on '\(options.machine)' is shutting down")
+        }
+        prober.close()
+        runner.close()
+        server.close()
+    }
+}
+
+extension Ticket {
+    fileprivate var summary: String {
+        switch purpose {
+        case .journal(let unit): "logs of '\(unit)'"
+        case .exec(let unit): "exec in '\(unit)'"
+        case .shell: "shell on the machine"
+        }
+    }
+}
+
+extension Connection {
+    fileprivate var caller: String {
+        switch peer {
+        case .certificate(let name): "'\(name)' at \(peerName)"
+        case .unix(let user): "user \(user)"
+        case .unknown: peerName
+        }
+    }
+}

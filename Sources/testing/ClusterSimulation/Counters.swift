@@ -1,0 +1,32 @@
+package import Base
+
+extension ClusterSimulation {
+    /// The counters of a run.
+    package struct Counters: Equatable, Sendable {
+        package var events: UInt64 = 0
+        package var leaderTerms = 0
+        package var plans = 0
+        package var assignments = 0
+        package var releases = 0
+        package var starts = 0
+        package var stops = 0
+        package var userActions = 0
+        package var faults = 0
+        /// The time from the end of the faults until the cluster converged.
+        package var convergenceTime = Instant.Span(nanoseconds: 0)
+
+        package init() {}
+
+        package static func += (left: inout Counters, right: Counters) {
+            left.events += right.events
+            left.convergenceTime = max(left.convergenceTime, right.convergenceTime)
+            for part in [
+                \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
+                \.userActions,
+                \.faults,
+            ] {
+                left[keyPath: part] += right[keyPath: part]
+            }
+        }
+    }
+}

@@ -1,0 +1,133 @@
+import Base
+import Placement
+import Records
+import UnitFiles
+import Wire
+
+/// Checks invariants against the actual state of all machines.
+struct InvariantChecker {
+    /// Called when a unit changes state.
+    func changed(_ world: World, _ node: Node, _ name: String, _ old: SimulatedSystemd.Unit) {
+        let unit = node.systemd.units[name]!
+        guard unit.isRunning, !old.isRunning, unit.running?.contains("Exclusive=yes") == true else {
+            return
+        }
+        // A copy with a non-exclusive unit file may run elsewhere: nothing stops it on a
+        // partitioned machine.
+        let places = world.nodes.filter {
+            $0.systemd.units[name]?.running?.contains("Exclusive=yes") == true
+        }.map(\.name)
+        if places.count > 1 { world.fail("exclusive '\(name)' runs on \(places)") }
+    }
+
+    /// Called before systemd stops or restarts a unit. Its assignment must have changed since it
+    /// started.
+    func willStop(_ world: World, _ node: Node, _ name: String) {
+        guard let unit = node.systemd.units[name], unit.isRunning, unit.isAcknowledged,
+            let order = unit.order, !order.text.contains("Exclusive=yes")
+        else { return }
+        let key = SystemKeys.assignments + Array("\(node.name)/\(name)".utf8)
+        let words = world.store.changes.filter { $0.key == key }.compactMap { change in
+            change.value.flatMap { try? Assignment(decoding: $0.span) }
+        }
+        let since = words.drop { $0.revision != order.revision }
+        if !since.isEmpty, since.allSatisfy({ $0.revision == order.revision }) {
+            world.fail("'\(name)' is stopped on \(node.name) without a change of its assignment")
+        }
+    }
+
+    /// A difference between the actual and the desired state, or nil. Used after the faults have
+    /// ended.
+    func divergence(_ world: World) -> String? {
+        var view = LeaderView()
+        for prefix in SimulatedDispatcher.sources {
+            for pair in world.store.range(prefix) { view.apply(pair.key, pair.value, prefix) }
+        }
+        var wanted: Set<String> = []
+        for (name, desired) in view.wanted where desired.target != .inactive {
+            wanted.insert(name.description)
+            guard let unitSpec = world.unitSpec(desired.text, of: name) else { continue }
+            if let trouble = divergence(name, desired, unitSpec, view, world) { return trouble }
+        }
+        if let (unit, machine) = view.unconfirmedRemoval {
+            return "\(machine) has not confirmed the removal of '\(unit)'"
+        }
+        for node in world.nodes {
+            for (name, unit) in node.systemd.units.sorted(by: { $0.key < $1.key })
+            where unit.isRunning && !wanted.contains(name)
+                && !isHeldBack(try! UnitName(name), view)
+            {
+                return "'\(name)' runs on \(node.name) but is not desired"
+            }
+        }
+        return nil
+    }
+
+    /// Whether its rolling update has stopped, so that old and surge instances may remain.
+    private func isHeldBack(_ name: UnitName, _ view: LeaderView) -> Bool {
+        view.rollouts.value(ofUnit: name.description)?.phase == .stopped
+    }
+
+    /// Whether its new unit file fits on no machine, so that it keeps the old one, with a recorded
+    /// reason.
+    private func isCramped(
+        _ name: UnitName, _ unitSpec: UnitSpec, on place: String, _ view: LeaderView, _ world: World
+    ) -> Bool {
+        guard view.pendingReason(name.description) != nil, let machine = view.machine(place) else {
+            return false
+        }
+        return view.shortage(name, unitSpec, on: machine, world) != nil
+            && world.nodes.allSatisfy {
+                view.obstacle(name, unitSpec, on: $0.name, world) != nil
+            }
+    }
+
+    private func divergence(
+        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, _ view: LeaderView,
+        _ world: World
+    ) -> String? {
+        let unit = name.description
+        let running = world.nodes.filter { $0.systemd.units[unit]?.isRunning == true }
+        if desired.target == .loaded {
+            return running.isEmpty ? nil : "'\(unit)' runs but should only be loaded"
+        }
+        if unitSpec.isJob, view.isDone(name) {
+            return running.isEmpty ? nil : "'\(unit)' runs after it finished"
+        }
+        if running.count == 1, running[0].systemd.units[unit]!.running != desired.text,
+            isCramped(name, unitSpec, on: running[0].name, view, world)
+        {
+            return nil
+        }
+        for node in running
+        where node.systemd.units[unit]!.running != desired.text && !isHeldBack(name, view) {
+            return "'\(unit)' has an old unit file on \(node.name)"
+        }
+        if unitSpec.isGlobal { return nil }
+        if unitSpec.isJob, !running.isEmpty { return "job '\(unit)' has not finished" }
+        guard running.isEmpty else {
+            return running.count == 1 ? nil : "'\(unit)' runs on \(running.map(\.name))"
+        }
+        let places = view.places(unit)
+        // It keeps its previous unit file, which ran to completion.
+        let hasEnded = places.contains { view.condition(unit, on: $0) == .ended }
+        if hasEnded, isHeldBack(name, view) { return nil }
+        let isKnownToFail =
+            view.pendingReason(unit) != nil
+            || places.contains { view.condition(unit, on: $0) == .hopeless }
+        // A stopped update leaves it with its previous unit file, which may fit on no machine.
+        if isHeldBack(name, view), isKnownToFail { return nil }
+        if UnitBehavior(desired.text).isBroken, isKnownToFail { return nil }
+        let free = world.nodes.first {
+            !UnitBehavior(desired.text).alwaysFails($0.name)
+                && view.condition(unit, on: $0.name) != .hopeless
+                && !view.isReplaced(name, unitSpec, on: $0.name, world)
+                && (places.contains($0.name)
+                    || view.obstacle(name, unitSpec, on: $0.name, world) == nil)
+        }
+        return free.map {
+            "'\(unit)' is not running, assigned to \(places), "
+                + "'\(view.pendingReason(unit) ?? "no reason recorded")'; \($0.name) is eligible"
+        }
+    }
+}

@@ -1,0 +1,231 @@
+import Base
+import Placement
+import Records
+import UnitFiles
+import Wire
+
+/// A simple, independent copy of what a leader has received. Its decisions are checked against this
+/// view, because it cannot act on changes that have not reached it.
+struct LeaderView {
+    private(set) var desiredStates: [String: UnitWish] = [:]
+    private(set) var rollouts: [String: RolloutRecord] = [:]
+    private(set) var runs: [String: Run] = [:]
+    private var records: [String: MachineRecord] = [:]
+    private(set) var marks: [String: MachineMark] = [:]
+    private(set) var reboots: [String: RebootRecord] = [:]
+    /// Keyed by unit, then by machine.
+    private var assignments: [String: [String: Assignment]] = [:]
+    private var reports: [String: [String: UnitReport]] = [:]
+    private var pendingReasons: [String: Verdict] = [:]
+    var disruptions: DisruptionChecker?
+
+    mutating func apply(_ key: [UInt8], _ value: [UInt8]?, _ prefix: [UInt8]) {
+        let name = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
+        switch prefix {
+        case SystemKeys.units: desiredStates[name] = LeaderView.read(value)
+        case SystemKeys.machines: records[name] = LeaderView.read(value)
+        case SystemKeys.machineMarks: marks[name] = LeaderView.read(value)
+        case SystemKeys.reboots: reboots[name] = LeaderView.read(value)
+        case SystemKeys.pendingReasons: pendingReasons[name] = LeaderView.read(value)
+        case SystemKeys.rollouts: rollouts[name] = LeaderView.read(value)
+        case SystemKeys.jobs:
+            let record: JobRecord? = LeaderView.read(value)
+            runs[name] = record?.progress
+        case SystemKeys.assignments:
+            let (machine, unit) = SystemKeys.pair(key, under: prefix)!
+            set(unit.description, on: machine, LeaderView.read(value))
+        case SystemKeys.reports:
+            let (machine, unit) = SystemKeys.pair(key, under: prefix)!
+            reports[unit.description, default: [:]][machine] = LeaderView.read(value)
+        default: break
+        }
+    }
+
+    /// A unit that is being removed keeps its unit file until it is gone.
+    private mutating func set(_ unit: String, on machine: String, _ new: Assignment?) {
+        var new = new
+        if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
+        assignments[unit, default: [:]][machine] = new
+    }
+
+    static func read<Message: WireMessage>(_ value: [UInt8]?) -> Message? {
+        value.flatMap { try? Message(decoding: $0.span) }
+    }
+
+    /// Applies a decision as if it had been committed.
+    mutating func apply(_ decision: Controller.Decision) {
+        switch decision {
+        case .assign(let unit, let machine, let edition, let target):
+            let assignment = Assignment(
+                text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts)
+            set(unit, on: machine, assignment)
+        case .release(let unit, let machine):
+            set(unit, on: machine, Assignment(target: .gone))
+        case .explain(let unit, let reason):
+            pendingReasons[unit] = reason.map { Verdict(reason: $0) }
+        case .noteRun(let unit, let run): runs[unit] = run
+        case .noteReboot(let machine, let note): reboots[machine] = RebootRecord(note)
+        case .revert(let unit, let text, _, _): desiredStates[unit]?.text = text
+        case .noteRollout: break
+        }
+    }
+
+    // MARK: Machines
+
+    func machine(_ name: String) -> Machine? {
+        records[name].map { Machine($0, marks[name], name: name) }
+    }
+
+    // MARK: Assignments
+
+    /// The machines on which the unit is assigned, or runs without an assignment.
+    func places(_ unit: String) -> [String] {
+        let assigned = (assignments[unit] ?? [:]).filter { $0.value.target != .gone }.map(\.key)
+        let strays = (reports[unit] ?? [:]).filter {
+            assignments[unit]?[$0.key] == nil && $0.value.condition == .up
+        }.map(\.key)
+        return (assigned + strays).sorted()
+    }
+
+    /// A removal that its machine has not confirmed yet.
+    var unconfirmedRemoval: (unit: String, machine: String)? {
+        for unit in assignments.keys.sorted() {
+            let machine = assignments[unit]!.filter { $0.value.target == .gone }.keys.min()
+            if let machine { return (unit, machine) }
+        }
+        return nil
+    }
+
+    func assignment(_ unit: String, on machine: String) -> Assignment? {
+        assignments[unit]?[machine]
+    }
+
+    func condition(_ unit: String, on machine: String) -> Placement.Condition? {
+        reports[unit]?[machine]?.condition
+    }
+
+    func isUp(_ unit: String, on machine: String) -> Bool {
+        condition(unit, on: machine) == .up
+    }
+
+    /// Whether the unit is up with its assigned version.
+    func isSteady(_ unit: String, on machine: String) -> Bool {
+        guard isUp(unit, on: machine), let assignment = assignments[unit]?[machine] else {
+            return false
+        }
+        return assignment.target == .running
+            && reports[unit]![machine]!.version == assignment.edition.version
+            && records[machine] != nil
+    }
+
+    func pendingReason(_ unit: String) -> String? { pendingReasons[unit]?.reason }
+
+    /// The units for which others are being preempted on the machine.
+    func claimants(of machine: String) -> [UnitName] {
+        pendingReasons.filter { $0.value.reason.hasSuffix("for it on '\(machine)'") }.keys.sorted()
+            .map { try! UnitName($0) }
+    }
+
+    /// All units on the machine, with the options of the unit files that they have there.
+    func neighbours(on machine: String, _ world: World) -> [(name: UnitName, unitSpec: UnitSpec)] {
+        Set(assignments.keys).union(reports.keys).sorted().compactMap { unit in
+            let isLeaving =
+                assignments[unit]?[machine]?.target == .gone && isUp(unit, on: machine)
+            guard isLeaving || places(unit).contains(machine) else { return nil }
+            let name = try! UnitName(unit)
+            return (assignments[unit]?[machine]?.text ?? strayText(unit, on: machine))
+                .flatMap { world.unitSpec($0, of: name) }.map { (name, $0) }
+        }
+    }
+
+    /// The unit file of an unassigned running unit is known only if it is the desired version.
+    private func strayText(_ unit: String, on machine: String) -> String? {
+        desiredStates.value(ofUnit: unit).flatMap {
+            $0.controllerState.edition.version == reports[unit]?[machine]?.version ? $0.text : nil
+        }
+    }
+
+    // MARK: Desired state
+
+    /// Every unit with its desired state, with templates expanded into instances.
+    var wanted: [(name: UnitName, wish: UnitWish)] {
+        desiredStates.keys.sorted().flatMap { text -> [(name: UnitName, wish: UnitWish)] in
+            let (name, desired) = (try! UnitName(text), desiredStates[text]!)
+            guard name.isTemplate else { return [(name, desired)] }
+            return (0..<Int(desired.count)).map { (name.instance($0 + 1), desired) }
+                .filter { desiredStates[$0.0.description] == nil }
+        }
+    }
+
+    /// The unit's desired state, or nil if it is inactive. `surplus` allows for surge instances.
+    func desiredState(of name: UnitName, surplus: Int = 0) -> UnitWish? {
+        if let own = desiredStates[name.description] { return own.target == .inactive ? nil : own }
+        guard let number = name.instance.flatMap({ Int($0) }),
+            let desired = name.template.flatMap({ desiredStates[$0.description] }),
+            desired.target != .inactive
+        else { return nil }
+        return number - surplus <= Int(desired.count) ? desired : nil
+    }
+
+    /// Whether this is a job instance that has finished or is not due.
+    func isDone(_ name: UnitName) -> Bool {
+        guard let run = runs.value(ofUnit: name.description) else { return false }
+        return run.ended != 0 || run.hasEnded(name.instance.flatMap { Int($0) } ?? 1)
+    }
+
+    /// Whether a unit on the machine replaces this one. Units that replace each other both stay.
+    func isReplaced(_ unit: UnitName, _ unitSpec: UnitSpec, on name: String, _ world: World) -> Bool
+    {
+        neighbours(on: name, world).contains { other in
+            other.name != unit && other.unitSpec.replaces.contains { $0.matches(unit) }
+                && !unitSpec.replaces.contains { $0.matches(other.name) }
+        }
+    }
+
+    /// Why the unit cannot be on the machine, or nil. It is computed independently of `Placement`.
+    func obstacle(_ unit: UnitName, _ unitSpec: UnitSpec, on name: String, _ world: World)
+        -> String?
+    {
+        guard let machine = machine(name) else { return "the machine is lost" }
+        if machine.isCordoned || machine.isDraining { return "the machine is cordoned" }
+        if reboots[name].map({ $0.granted != 0 }) == true { return "the machine is rebooting" }
+        for requirement in unitSpec.metadata {
+            let values = machine.labels.filter { $0.name == requirement.label }.map(\.value)
+            if !requirement.isMet(by: values) { return "the machine does not match \(requirement)" }
+        }
+        for other in unitSpec.machineOf where !places(other.description).contains(name) {
+            return "'\(other)' is not there"
+        }
+        return shortage(unit, unitSpec, on: machine, world)
+    }
+
+    /// A conflict over ports, names or capacity, regardless of cordons and labels.
+    func shortage(
+        _ unit: UnitName, _ unitSpec: UnitSpec, on machine: Machine, _ world: World
+    ) -> String? {
+        let name = machine.name
+        var (cpu, memory) = (unitSpec.cpu, unitSpec.memory)
+        let others = neighbours(on: name, world).filter { $0.name != unit }
+        for other in others {
+            cpu += other.unitSpec.cpu
+            memory += other.unitSpec.memory
+            if unitSpec.ports.contains(where: other.unitSpec.ports.contains) {
+                return "'\(other.name)' uses the same port"
+            }
+            let isBarred =
+                unitSpec.conflicts.contains { $0.matches(other.name) }
+                || other.unitSpec.conflicts.contains { $0.matches(unit) }
+            if isBarred { return "'\(other.name)' conflicts" }
+        }
+        if unitSpec.cpu > 0, cpu > machine.cpu {
+            return "the machine has \(machine.cpu)m CPU and would need \(cpu)m with "
+                + "\(others.filter { $0.unitSpec.cpu > 0 }.map(\.name.description))"
+        }
+        if unitSpec.memory > 0, memory > machine.memory {
+            return
+                "the machine has \(machine.memory >> 20) MiB and would need \(memory >> 20) with "
+                + "\(others.filter { $0.unitSpec.memory > 0 }.map(\.name.description))"
+        }
+        return nil
+    }
+}

@@ -1,0 +1,160 @@
+import Base
+import Simulation
+import Wire
+
+/// A model of the store as its clients see it: keys with revisions, leases, locks and elections.
+///
+/// The real store has its own simulation. Here it is a single value that is either available or
+/// not.
+struct SimulatedStore {
+    struct Entry {
+        var value: [UInt8]
+        var modified: Int64
+        var lease: Int64
+    }
+
+    struct Change {
+        var revision: Int64
+        var key: [UInt8]
+        /// Nil: the key was deleted.
+        var value: [UInt8]?
+    }
+
+    enum Write {
+        case put([UInt8], [UInt8])
+        case delete([UInt8])
+    }
+
+    enum Outcome { case done, leaseNotFound }
+
+    private struct Lease {
+        var life: Instant.Span
+        var end: Moment
+    }
+
+    private(set) var revision: Int64 = 0
+    private(set) var entries: [[UInt8]: Entry] = [:]
+    private(set) var changes: [Change] = []
+    private var leases: [Int64: Lease] = [:]
+    private var lastLease: Int64 = 0
+    /// The wait queue of each lock or election. The first entry is the holder.
+    private var waitQueues: [[UInt8]: [(lease: Int64, token: Int64)]] = [:]
+    /// When the store became unavailable; nil while it is available.
+    private(set) var unavailableSince: Moment?
+
+    func range(_ prefix: [UInt8]) -> [KeyValue] {
+        entries.filter { $0.key.starts(with: prefix) }
+            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+            .map { KeyValue(key: $0.key, modRevision: $0.value.modified, value: $0.value.value) }
+    }
+
+    subscript(key: [UInt8]) -> [UInt8]? { entries[key]?.value }
+
+    /// Applies the writes atomically.
+    mutating func commit(_ writes: [Write], lease: Int64 = 0) -> Outcome {
+        if lease != 0, leases[lease] == nil { return .leaseNotFound }
+        revision += 1
+        for write in writes { carryOut(write, lease) }
+        return .done
+    }
+
+    /// Applies the transaction if all its comparisons hold; otherwise returns false.
+    mutating func transact(_ request: TxnRequest) -> Bool {
+        guard request.compare.allSatisfy(holds) else { return false }
+        _ = commit(
+            request.success.map { operation in
+                switch operation.operation {
+                case .put(let put): .put(put.key, put.value)
+                case .deleteRange(let range): .delete(range.key)
+                case .range, .txn, nil: preconditionFailure("a leader only writes")
+                }
+            })
+        return true
+    }
+
+    /// Supports only the comparisons that leaders use: the election's holder, a key's modification
+    /// revision, and a key's existence.
+    private func holds(_ compare: Compare) -> Bool {
+        switch compare.target {
+        case .create: leads(compare.key, compare.number)
+        case .mod: (entries[compare.key]?.modified ?? 0) == compare.number
+        case .version: entries[compare.key] != nil
+        default: preconditionFailure("leaders do not use this comparison")
+        }
+    }
+
+    func leads(_ name: [UInt8], _ token: Int64) -> Bool { waitQueues[name]?.first?.token == token }
+
+    /// Deletes the key only if it still has this value.
+    mutating func delete(_ key: [UInt8], _ value: [UInt8]) {
+        if self[key] == value { _ = commit([.delete(key)]) }
+    }
+
+    private mutating func carryOut(_ write: Write, _ lease: Int64) {
+        switch write {
+        case .put(let key, let value):
+            entries[key] = Entry(value: value, modified: revision, lease: lease)
+            changes.append(Change(revision: revision, key: key, value: value))
+        case .delete(let key):
+            guard entries.removeValue(forKey: key) != nil else { return }
+            changes.append(Change(revision: revision, key: key, value: nil))
+        }
+    }
+
+    // MARK: Leases
+
+    /// A lease with a requested ID is granted only if that ID is unused.
+    mutating func grant(seconds: UInt64, id: Int64? = nil, at now: Moment) -> Int64? {
+        if let id, leases[id] != nil { return nil }
+        lastLease += 1
+        let lease = id ?? lastLease
+        leases[lease] = Lease(life: .seconds(seconds), end: now + .seconds(seconds))
+        return lease
+    }
+
+    mutating func renew(_ lease: Int64, at now: Moment) -> Bool {
+        guard let life = leases[lease]?.life else { return false }
+        leases[lease]!.end = now + life
+        return true
+    }
+
+    mutating func revoke(_ lease: Int64) {
+        guard leases.removeValue(forKey: lease) != nil else { return }
+        for name in waitQueues.keys { waitQueues[name]!.removeAll { $0.lease == lease } }
+        let keys = entries.filter { $0.value.lease == lease }.map(\.key)
+            .sorted { $0.lexicographicallyPrecedes($1) }
+        if !keys.isEmpty { _ = commit(keys.map { .delete($0) }) }
+    }
+
+    /// Leases do not expire because of time during which the store was unavailable.
+    mutating func expire(at now: Moment) {
+        guard unavailableSince == nil else { return }
+        for lease in leases.filter({ $0.value.end <= now }).map(\.key).sorted() { revoke(lease) }
+    }
+
+    mutating func becomeUnavailable(at now: Moment) { unavailableSince = unavailableSince ?? now }
+
+    mutating func becomeAvailable(at now: Moment) {
+        guard unavailableSince != nil else { return }
+        unavailableSince = nil
+        for lease in leases.keys.sorted() { _ = renew(lease, at: now) }
+    }
+
+    // MARK: Locks and elections
+
+    /// Joins the queue of a lock or election, and returns the token and whether it is the holder;
+    /// nil if the lease does not exist.
+    mutating func enqueue(for name: [UInt8], _ lease: Int64) -> (token: Int64, isFirst: Bool)? {
+        guard leases[lease] != nil else { return nil }
+        if !(waitQueues[name] ?? []).contains(where: { $0.lease == lease }) {
+            revision += 1
+            waitQueues[name, default: []].append((lease, revision))
+        }
+        let token = waitQueues[name]!.first { $0.lease == lease }!.token
+        return (token, waitQueues[name]!.first!.token == token)
+    }
+
+    mutating func leave(_ name: [UInt8], _ lease: Int64) {
+        waitQueues[name]?.removeAll { $0.lease == lease }
+    }
+}

@@ -1,0 +1,25 @@
+import Placement
+import Testing
+
+@Suite struct RebootsTests {
+    @Test func aMachineThatNobodyHasHeardOfWaits() {
+        var reboots = RebootLocks()
+        _ = reboots.set(.init(asked: 1), of: "m1")
+        #expect(reboots.grantLocks() == [])
+        reboots.set("m1", zone: "a")
+        #expect(reboots.grantLocks() == ["m1"])
+    }
+
+    @Test func whoMayGoDownKeepsItsTurn() {
+        var reboots = RebootLocks()
+        for name in ["m1", "m2", "m3"] { reboots.set(name, zone: "a") }
+        _ = reboots.set(.init(asked: 1), of: "m1")
+        #expect(reboots.grantLocks() == ["m1"])
+        _ = reboots.set(.init(asked: 2, granted: 3), of: "m2")
+        #expect(reboots.grantLocks() == ["m2"], "it is down already")
+        // It has moved.
+        reboots.set("m3", zone: nil)
+        _ = reboots.set(.init(asked: 4), of: "m3")
+        #expect(reboots.grantLocks() == ["m3"])
+    }
+}
