@@ -13,6 +13,7 @@ enum FamiliarCommands {
         "list-unit-files": "unit list-files",
         "unit list-unit-files": "unit list-files",
         "list-machines": "machine list",
+        "store recording": "store dump-recording",
         "snapshot save": "store backup",
         "snapshot restore": "store restore",
         "snapshot status": "store verify",

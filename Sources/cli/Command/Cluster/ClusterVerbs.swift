@@ -145,6 +145,7 @@ package struct ClusterInitVerb: Verb {
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",
             "  3. Boot any number of workers with \(dir)/worker.yaml.",
+            "On a Debian host with the package, run 'martlet provision apply FILE' instead of booting.",
         ]
         return lines.compactMap { $0 }.joined(separator: "\n")
     }

@@ -90,7 +90,7 @@ package final class CommandContext {
 
     package func close() { cachedClient?.close() }
 
-    /// The environment for a child process: the variables that the CLI reads, and `more`.
+    /// The environment for a child process: that of the CLI, and `more`.
     package func environment(adding more: [(String, String)]) -> [String] {
         var all = environment
         for (name, value) in more { all[name] = value }

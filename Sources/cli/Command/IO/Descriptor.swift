@@ -188,15 +188,16 @@ internal import Glibc
     /// Ends the process.
     package static func exitProcess(_ code: Int32) -> Never { exit(code) }
 
-    /// What this program looks at of its environment.
+    /// The whole environment, which the commands of `store lock` and `store elect` inherit.
     package static func environment() -> [String: String] {
         var found: [String: String] = [:]
-        for name in [
-            "MARTLET_HOST", "MARTLET_CA", "MARTLET_CERT", "MARTLET_KEY", "MARTLET_USER",
-            "MARTLET_PASSWORD_FILE", "MARTLET_NAMESPACE", "MARTLET_CONFIG", "HOME", "NO_COLOR",
-            "TERM",
-        ] {
-            if let value = environment(name) { found[name] = value }
+        var next = unsafe environ
+        while let entry = unsafe next.pointee {
+            let text = unsafe String(cString: entry).unicodeScalars
+            if let equals = text.firstIndex(of: "=") {
+                found[String(text[..<equals])] = String(text[equals...].dropFirst())
+            }
+            unsafe next += 1
         }
         return found
     }

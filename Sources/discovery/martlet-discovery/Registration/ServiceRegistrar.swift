@@ -23,7 +23,7 @@ final class ServiceRegistrar {
     private var appliedRequests: [[UInt8]: String] = [:]
     /// IDs of the records left by a previous run, until it is known which are still valid.
     private var previousRecords: Set<String> = []
-    private var isWaitingFor: Set<String> = ["units", "wishes", "records", "name"]
+    private var isWaitingFor: Set<String> = ["units", "requests", "records", "name"]
     /// Called once the initial state of local and remote services has been loaded.
     var onLoaded: (() -> Void)?
     private let leaseOwner: LeaseOwner
@@ -217,7 +217,7 @@ final class ServiceRegistrar {
                 applyRequest(key, nil, prefix)
             }
             for pair in pairs { applyRequest(pair.key, pair.value, prefix) }
-            markLoaded("wishes")
+            markLoaded("requests")
         case .changed(let events, _):
             for event in events {
                 guard let pair = event.kv else { continue }

@@ -18,7 +18,7 @@ package struct RecordingVerb: Verb {
                 default: client requests and peer messages with their timestamps. It includes keys \
                 and values, so protect it like the data itself. 'martlet-simulate --recording \
                 FILE' replays it if it goes back to the member's startup, and prints it otherwise.
-                """, aliases: ["recording"])
+                """)
     }
 
     @Argument(help: "The file to write.") package var file: String
