@@ -84,6 +84,7 @@ def runs_a_command(cluster, folder):
     assert done.returncode == 5, errors
     assert re.fullmatch(r"door/[0-9a-f]+ [0-9]+\n", out), out
     assert line(cluster, "door") == []
+    assert cluster.run("store", "lock", "door", "--", "printenv", "PATH").strip() == os.environ["PATH"]
 
 
 def one_at_a_time(cluster, folder):
