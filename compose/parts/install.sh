@@ -110,12 +110,11 @@ find_binaries() {
     done
 }
 
-# Builds the programs and the Swift tests with assertions; once during a run of compose/check.
-# The index and the debug information take time, and no test reads them.
+# Builds the programs and the Swift tests for debugging; once during a run of compose/check.
 build_debug() {
     local marker=${MARTLET_RUN:+$MARTLET_RUN/debug-build}
     [[ ! -e $marker ]] || return 0
-    (cd "$root" && swift build --build-tests --disable-index-store -debug-info-format none) || fail "the debug build failed."
+    (cd "$root" && swift build --build-tests) || fail "the debug build failed."
     [[ -z $marker ]] || touch "$marker"
 }
 
