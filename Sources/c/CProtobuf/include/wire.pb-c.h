@@ -616,7 +616,8 @@ struct  Martlet__Wire__Hello
    */
   uint64_t optional_features;
   /*
-   * The largest body that this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
+   * The largest body that this side accepts, in bytes. More than 2 MiB means 2 MiB. Less than
+   * 1,024, including 0, ends the connection with ERROR INVALID_ARGUMENT.
    */
   uint32_t maximum_frame;
   /*

@@ -567,7 +567,8 @@ package struct Hello: WireMessage {
     package var requiredFeatures: UInt64
     /// Features that may be used if both sides set the bit.
     package var optionalFeatures: UInt64
-    /// The largest body that this side accepts, in bytes. 0, or more than 2 MiB, means 2 MiB.
+    /// The largest body that this side accepts, in bytes. More than 2 MiB means 2 MiB. Less than
+    /// 1,024, including 0, ends the connection with ERROR INVALID_ARGUMENT.
     package var maximumFrame: UInt32
     /// The initial window of each call, in bytes of STREAM body. If either window is 0, nothing is
     /// streamed until a CREDIT frame.
