@@ -7,7 +7,7 @@ parse_options() {
     while (($#)); do
         case $1 in
         --image | --root | --config)
-            [[ -n ${2:-} ]] || misuse "'$1' needs a value. Type 'compose/rig --help'."
+            [[ -n ${2:-} ]] || misuse "'$1' needs a value. Run 'compose/rig --help'."
             case $1 in
             --image) image=$2 ;;
             --root) tree=$2 ;;
@@ -15,7 +15,7 @@ parse_options() {
             esac
             shift
             ;;
-        -*) misuse "there is no option '$1'. Type 'compose/rig --help'." ;;
+        -*) misuse "unknown argument '$1'. Run 'compose/rig --help'." ;;
         *) programs+=("$1") ;;
         esac
         shift
@@ -32,18 +32,18 @@ up() {
     local count=3 mode=host begun i
     [[ $# == 0 || $1 == --* ]] || { count=$1 && shift; }
     [[ $count =~ ^[1-9][0-9]?$ ]] && ((count <= most_nodes)) ||
-        misuse "'$count' is no number of nodes; 1 to $most_nodes are possible."
+        misuse "invalid number of nodes '$count': 1 to $most_nodes are possible."
     parse_options "$@"
     [[ -z $image || -z $tree ]] || misuse "give either --image or --root."
     [[ -z $config || -n $image ]] || misuse "--config needs --image."
     [[ -z $image$tree || ${#programs[@]} == 0 ]] ||
-        misuse "'${programs[0]}' is not understood: programs cannot be given with --image or --root."
+        misuse "unknown argument '${programs[0]}': programs cannot be given with --image or --root."
     [[ -z $tree ]] || mode=root
     [[ -z $image ]] || mode=image
     require_host "$mode"
     [[ -z $tree ]] || require_tree "$tree"
     [[ -z $image ]] || { require_image_support && require_image "$image"; }
-    ! is_up || fail "a rig is up already in '$rig'. Type 'compose/rig down' first."
+    ! is_up || fail "a rig is already up in '$rig'. Run 'compose/rig down' first."
 
     begun=$(uptime_now)
     down
@@ -71,12 +71,12 @@ add() {
     local name=${1:-} count
     # The link on the bridge is named after the node, in at most 15 characters.
     [[ $name =~ ^[a-z][a-z0-9-]{0,13}$ ]] ||
-        misuse "'$name' is no name for a node: up to 14 lower-case letters, digits and dashes."
+        misuse "invalid name '$name': use up to 14 lower-case letters, digits and dashes."
     shift
     parse_options "$@"
     [[ -z $image$tree && ${#programs[@]} == 0 ]] || misuse "'add' takes only a name and --config."
     [[ -z $config || $(mode) == image ]] || misuse "--config needs a rig that was started with --image."
-    [[ ! -e $rig/$name ]] || fail "the name '$name' is taken. Type 'compose/rig list'."
+    [[ ! -e $rig/$name ]] || fail "the name '$name' is taken. Run 'compose/rig list'."
     count=$(nodes | wc -l)
     ((count < most_nodes)) || fail "cannot add '$name': a rig has at most $most_nodes nodes."
     make_node "$name" $((count + 1))

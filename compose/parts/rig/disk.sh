@@ -4,7 +4,7 @@
 require_image_support() {
     local program
     for program in partx losetup mcopy nft python3; do
-        have "$program" || skip "'$program' is missing. Type 'apt-get install mtools nftables python3 util-linux'."
+        have "$program" || skip "'$program' is missing. Run 'apt-get install mtools nftables python3 util-linux'."
     done
     [[ -e /dev/loop-control ]] || skip "this kernel or container has no loop devices."
     grep -qw erofs /proc/filesystems || modprobe erofs 2>/dev/null || skip "this kernel cannot mount erofs."
@@ -18,7 +18,7 @@ find_partition() {
 
 require_image() {
     local label
-    [[ -f $1 ]] || fail "there is no image '$1'. Type 'compose/image' to build one."
+    [[ -f $1 ]] || fail "there is no image '$1'. Run 'compose/image' to build one."
     for label in martlet-esp martlet-root-a martlet-root-b; do
         find_partition "$1" "$label" >/dev/null ||
             fail "'$1' has no partition '$label'. Give the .raw file that 'compose/image' builds."

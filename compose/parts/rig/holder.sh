@@ -4,7 +4,7 @@
 require_host() {
     local program
     for program in unshare nsenter setpriv ip mount pivot_root; do
-        have "$program" || skip "'$program' is missing. Type 'apt-get install iproute2 util-linux'."
+        have "$program" || skip "'$program' is missing. Run 'apt-get install iproute2 util-linux'."
     done
     [[ -n $(rig_cgroup) ]] || skip "there is no writable cgroup2 hierarchy under /sys/fs/cgroup."
     unshare --mount --net --uts --ipc --cgroup --pid --fork --propagation private \
@@ -12,14 +12,14 @@ require_host() {
         skip "this kernel or container does not let root make namespaces and mount in them."
     [[ ${1:-host} == host ]] || return 0
     for program in dbus-daemon /lib/systemd/systemd; do
-        have "$program" || skip "'$program' is missing. Type 'apt-get install systemd dbus'."
+        have "$program" || skip "'$program' is missing. Run 'apt-get install systemd dbus'."
     done
     ! mountpoint -q /usr || skip "'/usr' is a mount of its own here; the nodes overlay '/' only."
 }
 
 is_up() { is_alive "$rig/holder"; }
 
-require_up() { is_up || fail "no rig is up in '$rig'. Type 'compose/rig up 3'."; }
+require_up() { is_up || fail "no rig is up in '$rig'. Run 'compose/rig up 3'."; }
 
 # Runs a command with the rig's mounts and on its bridge, in the present directory.
 on_bridge() {

@@ -8,8 +8,8 @@ in_node=(--mount --pid --uts --ipc --no-fork -- /usr/bin/timeout --foreground 0
 
 require_node() {
     require_up
-    [[ -n ${1:-} ]] || misuse "which node? Type 'compose/rig list'."
-    [[ -f $rig/$1/number ]] || fail "there is no node '$1'. Type 'compose/rig list'."
+    [[ -n ${1:-} ]] || misuse "which node? Run 'compose/rig list'."
+    [[ -f $rig/$1/number ]] || fail "there is no node '$1'. Run 'compose/rig list'."
 }
 
 is_off() { has_ended "$rig/$1/supervisor"; }
@@ -68,7 +68,7 @@ await_systemd() {
 systemd_listens() {
     local files
     pid=$(live_pid "$rig/$1/pid") && files=/proc/$pid/root && [[ -S $files/run/systemd/private ]] && return
-    ! is_off "$1" || fail "node '$1' is off ($(last_words "$1" | sed 's/ $//')). Type 'compose/rig start $1'."
+    ! is_off "$1" || fail "node '$1' is off ($(last_words "$1" | sed 's/ $//')). Run 'compose/rig start $1'."
     return 1
 }
 

@@ -12,9 +12,9 @@ names() {
 }
 
 require_machine() {
-    [[ -n $1 ]] || misuse "which machine? Try 'compose/vm list'."
+    [[ -n $1 ]] || misuse "which machine? Run 'compose/vm list'."
     require_up
-    [[ -f $vms/$1/number ]] || fail "there is no machine '$1'. Try 'compose/vm list'."
+    [[ -f $vms/$1/number ]] || fail "there is no machine '$1'. Run 'compose/vm list'."
 }
 
 parse_options() {
@@ -25,9 +25,9 @@ parse_options() {
         --config) config=${2:-} ;;
         --config-drive) config_drive=${2:-} ;;
         --memory) memory=${2:-} ;;
-        *) misuse "unknown option '$1'. Try 'compose/vm --help'." ;;
+        *) misuse "unknown argument '$1'. Run 'compose/vm --help'." ;;
         esac
-        [[ -n ${2:-} ]] || misuse "'$1' needs a value. Try 'compose/vm --help'."
+        [[ -n ${2:-} ]] || misuse "'$1' needs a value. Run 'compose/vm --help'."
         shift 2
     done
     [[ $memory =~ ^[1-9][0-9]{0,6}$ ]] && ((memory >= min_memory)) ||
@@ -106,7 +106,7 @@ add() {
     [[ -z $image ]] || misuse "'add' takes no '--image': it uses the image of 'up'."
     {
         flock 9
-        [[ ! -e $vms/$name ]] || fail "the name '$name' is taken. Try 'compose/vm list'."
+        [[ ! -e $vms/$name ]] || fail "the name '$name' is taken. Run 'compose/vm list'."
         number=$(($(names | wc -l) + 1))
         ((number <= max_machines)) || fail "at most $max_machines machines are possible."
         create_machine "$name" "$number"
@@ -130,7 +130,7 @@ power_off() {
     is_running "$vms/$1/pid" || return 0
     press_power_button "$1"
     wait_until "$shutdown_limit" has_ended "$vms/$1/pid" ||
-        fail "machine '$1' is still on after $shutdown_limit s. Try 'compose/vm crash $1'."
+        fail "machine '$1' is still on after $shutdown_limit s. Run 'compose/vm crash $1'."
 }
 
 list() {

@@ -24,7 +24,7 @@ kill_recorded() {
 }
 
 require_up() {
-    is_running "$vms/network.pid" || fail "no machines are up in '$vms'. Try 'compose/vm up 1 --image FILE'."
+    is_running "$vms/network.pid" || fail "no machines are up in '$vms'. Run 'compose/vm up 1 --image FILE'."
 }
 
 network_namespace() { echo "/proc/$(recorded_process "$vms/network.pid")/ns/net"; }

@@ -34,7 +34,7 @@ connect() {
     is_running "$vms/$1/pid" && is_connected "$1" && return
     until is_running "$vms/$1/pid" && try_to_connect "$1"; do
         is_running "$vms/$1/pid" ||
-            fail "machine '$1' is off. Try 'compose/vm start $1'. $(tail -n 1 "$vms/$1/qemu.log")"
+            fail "machine '$1' is off. Run 'compose/vm start $1'. $(tail -n 1 "$vms/$1/qemu.log")"
         ((SECONDS - start < boot_limit)) ||
             fail "machine '$1' does not answer on SSH after $boot_limit s. See 'compose/vm console $1'."
         if [[ -n ${2:-} ]] && ((SECONDS - shown >= progress_interval)); then
