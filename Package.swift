@@ -13,15 +13,23 @@ let settings: [SwiftSetting] = [
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
-/// Targets that tests go through millions of times are optimised in debug builds, too; what they
-/// assert is kept.
+/// Compiles a target in one compiler process in debug builds, which takes a third less CPU time.
+let wholeModule = SwiftSetting.unsafeFlags(
+    [
+        "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
+        "-num-threads", "1",
+    ], .when(configuration: .debug))
+
+/// Targets that tests call millions of times are optimised in debug builds too, with their
+/// assertions.
 let busy = ["Base", "Wire", "MVCC", "WAL", "Disk", "Placement", "ClusterSimulation"]
 let quick: [SwiftSetting] = [
-    .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
+    .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)), wholeModule,
 ]
 
-/// Tests may be frank about pointers.
+/// Tests use pointers without the `unsafe` keyword.
 let testSettings: [SwiftSetting] = [
+    wholeModule,
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("ExistentialAny"),
     .enableExperimentalFeature("Lifetimes"),

@@ -10,7 +10,8 @@ import Testing
         return options
     }
 
-    @Test(arguments: Array(1...27 as ClosedRange<UInt64>)) func promisesAreKept(_ seed: UInt64) {
+    /// The simulation stage of `compose/check` runs these seeds and more, in the release build.
+    @Test(arguments: UInt64(1)...3) func promisesAreKept(_ seed: UInt64) {
         let options = options(seed)
         #expect(ClusterSimulation.run(options).violation == nil, "replay: \(options.line)")
     }

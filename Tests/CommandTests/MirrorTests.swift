@@ -238,7 +238,7 @@ import Wire
         let stage = CommandHarness()
         #expect(stage.run("store check perf") == 2)
         #expect(stage.run("store check datascale") == 2)
-        #expect(stage.err.contains("will not put 10,000 keys"))
+        #expect(stage.err.contains("refusing to put 10,000 keys"))
         #expect(stage.store.puts.isEmpty)
     }
 

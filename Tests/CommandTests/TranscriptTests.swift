@@ -250,7 +250,7 @@ import Wire
                 index: 12, usedBytes: 4_200_000, limitBytes: 4_194_304),
         ]
         check(
-            "upkeep.txt", on: stage,
+            "maintenance.txt", on: stage,
             [
                 "status", "store alarm list", "store alarm list --json",
                 "store alarm clear corupt a", "store alarm clear corrupt a",
@@ -263,7 +263,7 @@ import Wire
     @Test func statusWhenAMemberIsSilent() {
         let stage = CommandHarness()
         stage.store.members[1].clientAddresses = ["unix:/nowhere/b.sock"]
-        check("status-limps.txt", on: stage, ["status", "status --json"])
+        check("status-degraded.txt", on: stage, ["status", "status --json"])
         stage.store.leader = 0
         check("status-leaderless.txt", on: stage, ["status", "status --json"])
     }

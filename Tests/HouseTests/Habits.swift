@@ -184,7 +184,7 @@ enum TopLevelRule {
     }
 }
 
-/// The repository speaks of itself, not of the desk it was written on.
+/// The repository speaks of itself, not of where it was written.
 enum WordRule {
     /// Written in two halves, so that this file keeps its own rule.
     static let words = [
@@ -197,7 +197,10 @@ enum WordRule {
         files.flatMap { file in
             file.lines(of: file.text.lowercased()).flatMap { line in
                 words.filter { line.text.contains($0) }.map {
-                    file.violation(line.number, "'\($0)' tells of the desk, not of the work")
+                    file.violation(
+                        line.number,
+                        "'\($0)' refers to the machine or the tools that the project was written with"
+                    )
                 }
             }
         }

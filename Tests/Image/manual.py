@@ -151,7 +151,7 @@ def test_a_block_without_a_marker_is_refused(package):
 def test_the_package_is_built_and_installed(package):
     assert pathlib.Path(step("install", "build").strip()).samefile(package)
     for node in NODES.values():
-        run("sh", "-c", '"$0" exec "$1" sh -c "cat >/root/$3" <"$2"', RIG, node, package, package.name)
+        run("sh", "-c", '"$0" exec "$1" sh -c "cd ~root && cat >$3" <"$2"', RIG, node, package, package.name)
     step("install", "install")
     assert not succeeds("w1", "systemctl is-active martlet.target")
 

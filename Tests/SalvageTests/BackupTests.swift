@@ -118,7 +118,7 @@ import Wire
             BackupRequest(sinceIndex: 999, sinceTerm: 1),
         ] {
             let error = #expect(throws: DiskMember.Failure.self) { try diskMember.parts(request) }
-            #expect(error?.message.contains("another history. Take a full backup") == true)
+            #expect(error?.message.contains("histories differ. Take a full backup") == true)
         }
         // More than what is kept for members that lag.
         let value = String(repeating: "x", count: 1_000_000)
@@ -126,7 +126,7 @@ import Wire
         let error = #expect(throws: DiskMember.Failure.self) {
             try diskMember.parts(BackupRequest(sinceIndex: 1, sinceTerm: 1))
         }
-        #expect(error?.message.contains("no longer reaches back") == true)
+        #expect(error?.message.contains("has been compacted past index") == true)
     }
 
     /// More than one increment beyond what the log holds; each of them is of changes.
@@ -307,7 +307,7 @@ import Wire
             try diskMember.backup(scratch.path("2"), since: scratch.path("0"))
         }
         let words = try #require(error).message
-        #expect(words.contains("compacted up to revision \(base.revision + 2)"))
+        #expect(words.contains("compacted to revision \(base.revision + 2)"))
         #expect(words.contains("Take a full backup"))
         try diskMember.backup(scratch.path("2"), since: scratch.path("1"))
         let all = try diskMember.backup(scratch.path("all"))

@@ -238,7 +238,7 @@ private func unitSpec(
         ("[X-Fleet]\nGlobal=true\nMachineOf=db", "Global= cannot be combined"),
         ("[X-Fleet]\nConflicts=a\nReplaces=b", "Conflicts= cannot be combined"),
         ("[X-Fleet]\nMachineOf=db\nConflicts=d*", "also matches Conflicts="),
-        ("[X-Fleet]\nConflicts=[a", "no end"),
+        ("[X-Fleet]\nConflicts=[a", "unterminated"),
     ])
     func whatIsWrongIsSaid(text: String, words: String) throws {
         let faults = try unitSpec(text).1

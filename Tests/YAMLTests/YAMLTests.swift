@@ -43,7 +43,7 @@ import YAML
                 + "a\($1): &a\($1) [\(Array(repeating: "*a\($1 - 1)", count: 9).joined(separator: ","))]\n"
         }
         let long = String(repeating: "a\n", count: 3 << 20)
-        for (text, word) in [(deep, "deep"), (laughs, "aliases repeat"), (long, "MiB")] {
+        for (text, word) in [(deep, "deep"), (laughs, "expanding aliases"), (long, "MiB")] {
             let fault = #expect(throws: YAML.Fault.self) { try read(text) }
             #expect(fault?.message.contains(word) == true, "\(String(describing: fault))")
         }

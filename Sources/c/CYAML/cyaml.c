@@ -29,7 +29,7 @@ void cyaml_close(struct cyaml_reader *reader) {
 
 static int broken(struct cyaml_reader *reader, struct cyaml_event *event) {
     const char *problem = reader->parser.problem;
-    event->text = problem != NULL ? problem : "there is no memory for it";
+    event->text = problem != NULL ? problem : "out of memory";
     event->count = strlen(event->text);
     event->line = reader->parser.problem_mark.line + 1;
     return -1;
