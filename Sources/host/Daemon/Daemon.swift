@@ -2,8 +2,8 @@
 /// and shutdown signals.
 ///
 /// Entry points: `Activation` (socket activation), `Notify` and `Watchdog` (sd_notify), `Log`
-/// (the journal), `ConfigFile`, `PaperWatch` and `StopOrder`. `DaemonMain` combines them into a
-/// daemon.
+/// (the journal), `ConfigFile`, `CertificateReloader` and `ShutdownSignals`. `DaemonMain` combines
+/// them into a daemon.
 ///
 /// Invariants:
 /// - systemd is optional. Without it, notifications are no-ops and logs are plain lines.

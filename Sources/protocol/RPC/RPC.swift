@@ -4,10 +4,10 @@
 /// behind a stream. An idle connection is pinged, and closed if the ping times out. GOAWAY names
 /// the last call that was processed, so that later ones can be retried elsewhere.
 ///
-/// - `Session` is the protocol state machine, without I/O. `Connection` runs it on a stream.
+/// - `ProtocolState` is the protocol state machine, without I/O. `Connection` runs it on a stream.
 /// - `Server` accepts connections, and limits concurrent TLS handshakes.
 /// - `Dialer` keeps one outgoing connection open, and `Channel` makes calls on it.
-/// - `Line` adds TLS between the stream and the connection.
+/// - `TLSLayer` adds TLS between the stream and the connection.
 ///
 /// Invariants:
 /// - HELLO is the first frame sent, and must precede any call received.

@@ -3,12 +3,12 @@
 ///
 /// `proto/` specifies the protocol, and `proto/generate` generates `Messages/` from it.
 /// Messages are encoded and decoded by protobuf-c, except for the most frequent ones, which
-/// have hand-written fast paths (`Hot`, `PutView`, `RangeView`). Invalid input is reported as a
-/// `FrameFault` or `MessageFault`, and nothing of it is kept.
+/// have hand-written fast paths (`FastPath`, `PutView`, `RangeView`). Invalid input is reported
+/// as a `FrameFault` or `MessageFault`, and nothing of it is kept.
 ///
 /// Invariants:
 /// - Encodings that protobuf parsers treat differently are rejected before protobuf-c sees them
-///   (`Inspection`).
+///   (`MessageValidator`).
 /// - Any input takes bounded time, stack and memory (`Limits`).
 /// - Encoding is canonical: equal messages have equal bytes.
 ///
