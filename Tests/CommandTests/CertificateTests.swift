@@ -131,7 +131,7 @@ import Testing
             #expect(run(stage, "cert client alice --dir \(folder)") == 0)
             #expect(run(stage, "cert client bob --dir \(folder)") == 0)
             #expect(run(stage, "cert revoke \(folder)/client-alice.crt --dir \(folder)") == 2)
-            #expect(stage.err.contains("add --yes to confirm"))
+            #expect(stage.err.contains("Add --yes"))
             for name in ["alice", "bob"] {
                 let line = "cert revoke \(folder)/client-\(name).crt --dir \(folder) --yes"
                 #expect(run(stage, line) == 0)

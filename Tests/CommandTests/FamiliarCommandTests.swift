@@ -21,6 +21,7 @@ import Testing
         ("store del a --prefix", "delete"), ("store compaction 3", "compact"),
         ("store lease timetolive 1", "time-to-live"), ("store move-leader a", "move"),
         ("endpoint health", "status"), ("endpoint status", "status"), ("cluster-health", "status"),
+        ("unit rollback web", "revert"), ("store leader transfer a", "move"),
         ("store endpoint health", "status"), ("store endpoint status", "status"),
     ])
     func aSynonymIsOurCommand(line: String, name: String) throws {
@@ -64,6 +65,16 @@ import Testing
         #expect(stage.run(line) == 2)
         #expect(stage.out.isEmpty && stage.err.hasPrefix("martlet: unknown command 'martlet "))
         #expect(stage.err.contains("'martlet \(ours)'"))
+    }
+
+    @Test(arguments: [
+        ("store get a --rev 3", "Use --revision"), ("status --endpoints a:1", "Use --host"),
+        ("store get --prefix a", "store range --prefix"), ("logs web --since today", "--lines"),
+    ])
+    func aDifferentOptionPointsToOurs(line: String, advice: String) {
+        let stage = CommandHarness()
+        #expect(stage.run(line) == 2)
+        #expect(stage.err.contains(advice), "\(stage.err)")
     }
 
     @Test func everyHintIsReachableAndNamesCommandsThatExist() throws {

@@ -31,7 +31,7 @@ import Wire
         #expect(stage.run("status") == 0)
         #expect(
             stage.out.hasSuffix(
-                "2 units on 1 machine; 1 pending (see 'martlet unit list --state pending'); "
+                "2 unit files, 1 machine; 1 pending (see 'martlet unit list --state pending'); "
                     + "1 failed (see 'martlet unit list --state failed')\n"))
         stage.run("status --json")
         #expect(stage.out.contains("\"units_waiting\":2"))
@@ -40,9 +40,9 @@ import Wire
     @Test func aFailedUnitIsCountedWithoutASchedulingProblem() {
         add("web.service", state: "active")
         stage.run("status")
-        #expect(stage.out.hasSuffix("\n1 unit on 1 machine\n"))
+        #expect(stage.out.hasSuffix("\n1 unit file, 1 machine\n"))
         add("api.service", state: "failed")
         stage.run("status")
-        #expect(stage.out.contains("2 units on 1 machine; 1 failed"))
+        #expect(stage.out.contains("2 unit files, 1 machine; 1 failed"))
     }
 }

@@ -148,6 +148,37 @@ import Wire
                 "'late.service' is pending; this machine: not matching MachineMetadata="))
     }
 
+    @Test func instancesOfACountedTemplateGetNoFileOfTheirOwn() {
+        let stage = stage()
+        let spec = UnitWish(text: Self.web + "[X-Martlet]\nCount=2\n", target: .launched)
+        stage.put(SystemKeys.units + Array("shop@.service".utf8), spec.encoded)
+        stage.put(
+            SystemKeys.pendingReasons + Array("shop@1.service".utf8),
+            Verdict(reason: "no capacity").encoded)
+        #expect(stage.run("unit start shop@2 --no-block") == 0)
+        #expect(stage.out == "shop@2.service unchanged\n")
+        for line in ["unit start shop@3 --no-block", "unit stop shop@1"] {
+            #expect(stage.run(line) == 1)
+            #expect(stage.err.contains("'martlet unit scale shop@.service COUNT'"))
+        }
+        #expect(units(stage, "unit list-files 'shop@*'") == ["shop@.service"])
+        #expect(stage.run("unit list-files 'shop@*'") == 0)
+        #expect(stage.out.hasSuffix(" 2\n"), "\(stage.out)")
+        #expect(stage.run("unit status shop@.service --lines 0") == 0)
+        #expect(stage.out.contains("shop@1.service"), "\(stage.out)")
+    }
+
+    @Test(.enabled(if: access("/usr/bin/systemd-analyze", X_OK) == 0))
+    func verifyReportsWhatSystemdFinds() {
+        let stage = stage()
+        close(stage.file("good.service", Array(Self.web.utf8)))
+        close(stage.file("bad.service", Array((Self.web + "Restrat=always\n").utf8)))
+        defer { for name in ["good", "bad"] { unlink("\(stage.folder)/\(name).service") } }
+        #expect(stage.run("unit verify \(stage.folder)/good.service") == 0, "\(stage.err)")
+        #expect(stage.run("unit verify \(stage.folder)/bad.service") == 1)
+        #expect(stage.out.contains("Restrat"), "\(stage.out)")
+    }
+
     @Test func instancesOfACountedTemplateAreExplained() {
         let stage = stage()
         let text = Self.web + "[X-Martlet]\nCount=2\nMachineMetadata=zone=north\n"
@@ -188,7 +219,7 @@ import Wire
     @Test func statusKnowsOfThem() {
         let stage = stage()
         stage.run("status")
-        #expect(stage.out.contains("4 units on 2 machines; 1 pending"))
+        #expect(stage.out.contains("4 unit files, 2 machines; 1 pending"))
     }
 
     @Test func everyVerbOfFleetHasItsPlace() {

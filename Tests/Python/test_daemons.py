@@ -67,7 +67,7 @@ def version_usage_and_man_page(folder):
         assert "\\-\\-metrics\\-address" in (folder / f"{program}.8").read_text()
         (folder / "wrong.conf").write_text("\nlog-levl = info\n")
         refused = run(program, "--config", folder / "wrong.conf")
-        assert refused.returncode == 2 and "wrong.conf:2: 'log-levl'" in refused.stderr, refused
+        assert refused.returncode == 2 and "wrong.conf:2: unknown key 'log-levl'" in refused.stderr, refused
 
 
 def health_follows_the_store_over_tls(folder):

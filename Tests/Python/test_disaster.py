@@ -151,7 +151,7 @@ def all_but_one_are_lost(folder):
     old.wait_until_on_disk("m2")
     old.kill()
     data = old.data("m2")
-    assert "add --yes" in run("store", "force-new-cluster", "--data-dir", data, code=2)
+    assert "Add --yes" in run("store", "force-new-cluster", "--data-dir", data, code=2)
     answer = json.loads(run("store", "force-new-cluster", "--data-dir", data, "--yes", "--json"))
     assert os.path.isdir(answer["kept"])
     alone = Cluster(folder, ["m2"], [old.peers[1], old.clients[1]])

@@ -99,7 +99,7 @@ import Wire
         node.store.attach(box)
         func written() -> [UInt8] {
             var bytes = Recording.magic
-            box.forEach { bytes += Recording.framed($0.array) }
+            box.forEachBuffer { bytes += Recording.framed($0.array) }
             return bytes + Recording.end
         }
         #expect(written() == node.store.recording)

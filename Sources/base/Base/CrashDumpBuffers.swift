@@ -36,7 +36,7 @@
     package func seal() { isSealed = true }
 
     /// Calls `body` with each buffer in order.
-    package func forEach(_ body: (Bytes) -> Void) {
+    package func forEachBuffer(_ body: (Bytes) -> Void) {
         for index in 0..<count { unsafe body(Bytes(_bytes: RawSpan(_unsafeBytes: pieces[index]))) }
         if unsafe !last.isEmpty { unsafe body(Bytes(_bytes: RawSpan(_unsafeBytes: last))) }
     }

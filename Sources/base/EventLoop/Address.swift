@@ -116,6 +116,8 @@ extension Address.Fault: CustomStringConvertible {
         case .noPort: "the address has no port; use 'host:port'"
         case .badPort(let text): "'\(text)' is not a valid port; use a number from 0 to 65535"
         case .noHost: "the address has no host; use 'host:port'"
+        case .badHost(let text) where text.contains("/"):
+            "'\(text)' is not a valid host; use 'host:port', without a scheme such as https://"
         case .badHost(let text): "'\(text)' is not a valid host; put an IPv6 address in brackets"
         case .noPath: "the address has no path; use 'unix:/path'"
         case .pathTooLong(let limit): "the unix socket path is longer than \(limit) bytes"

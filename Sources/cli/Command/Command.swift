@@ -89,6 +89,12 @@ package enum Command {
     ) throws(CommandError) {
         guard Martlet.exitCode(for: error) == .success else {
             let message = CommandLookup.oneLineMessage(Martlet.message(for: error))
+            let quoted = message.split(separator: "'").map(String.init)
+            if quoted.count > 1, quoted[0] == "unknown option ",
+                let advice = FamiliarCommands.hint(forOption: quoted[1], of: path)
+            {
+                throw .usage("unknown option '\(quoted[1])'. \(advice)")
+            }
             let hasSuggestion = message.contains("Did you mean")
             throw .usage(hasSuggestion ? message : "\(message). Try '\(path) --help'")
         }

@@ -109,8 +109,9 @@ package struct Joiner: Equatable, Sendable {
             return "the host name is '\(machine.name)', but \(fault)"
         }
         if machine.hasForeignStoreConfig {
-            return "the store has a configuration of its own in /etc/martlet/store; remove it, or "
-                + "the cluster section of the cloud-config"
+            return "/etc/martlet/store has a configuration that was not written for "
+                + "'\(machine.name)'. If the host name has changed, restore it; otherwise remove "
+                + "that file, or the cluster section of the cloud-config"
         }
         guard machine.cluster != nil || machine.store != nil else {
             guard machine.hasStoreData else { return nil }

@@ -65,7 +65,7 @@ enum CrashHandler {
     private static func writeRecording(_ will: Context) -> Bool {
         let file = will.file.descriptors.recording
         var isWhole = write(will.magic.span, to: file)
-        will.box.forEach { piece in
+        will.box.forEachBuffer { piece in
             guard isWhole else { return }
             unsafe will.frame[0] = UInt32(piece.count)
             unsafe will.frame[1] = CRC32C.of(piece)

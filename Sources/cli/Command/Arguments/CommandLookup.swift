@@ -121,11 +121,11 @@ enum CommandLookup {
         return Suggestion.nearest(to: word, among: names(of: command)).map { [$0] } ?? []
     }
 
-    /// A message of ArgumentParser in our style: one line, with a lower-case start.
+    /// A message of ArgumentParser in our style: one line, with a lower-case start and no period.
     static func oneLineMessage(_ message: String) -> String {
         let line = message.split(separator: "\n").map { part in
             String(part.drop { $0 == " " })
         }.joined(separator: " ")
-        return line.prefix(1).lowercased() + line.dropFirst()
+        return line.prefix(1).lowercased() + line.dropFirst().dropLast(line.hasSuffix(".") ? 1 : 0)
     }
 }

@@ -24,6 +24,8 @@ enum FamiliarCommands {
         "store compaction": "store compact",
         "store lease timetolive": "store lease time-to-live",
         "store move-leader": "store leader move",
+        "store leader transfer": "store leader move",
+        "unit rollback": "unit revert",
         "endpoint health": "status",
         "endpoint status": "status",
         "store endpoint health": "status",
@@ -105,6 +107,18 @@ enum FamiliarCommands {
             }
         }
         return nil
+    }
+
+    /// What to use instead of an option that the command at `path` does not have.
+    static func hint(forOption option: String, of path: String) -> String? {
+        switch (option, path) {
+        case ("--endpoints", _): "Use --host"
+        case ("--cacert", _): "Use --ca"
+        case ("--rev", _): "Use --revision"
+        case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
+        case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
+        default: nil
+        }
     }
 
     private static func split(_ command: String) -> [String] {

@@ -139,6 +139,9 @@ package final class CommandContext {
             let config = try? ClientConfig.find(globalOptions, environment), config.store != nil
         {
             message += ". The addresses are from '\(config.path)'"
+        } else if case .unreachable = failure, let path = skippedConfig {
+            message +=
+                ". With a host given, '\(path)' is not read: add --config to use its certificates"
         } else if failure.code == .notPermitted, cachedClient?.workerName != nil {
             message +=
                 ". A worker's certificate gives access only to that worker's data: run this on a "
@@ -149,6 +152,16 @@ package final class CommandContext {
             message += ". \(advice)"
         }
         return .failed(message)
+    }
+
+    /// The default config file, if it exists and nothing else supplies certificates.
+    private var skippedConfig: String? {
+        guard globalOptions.host ?? variable("MARTLET_HOST") != nil,
+            globalOptions.config ?? variable("MARTLET_CONFIG") == nil,
+            globalOptions.ca ?? variable("MARTLET_CA") == nil
+        else { return nil }
+        return [userConfigPath, ClientConfig.machinePath].compactMap { $0 }
+            .first(where: Descriptor.exists)
     }
 
     private static func advice(_ failure: ClientFailure, usesDefault: Bool) -> String? {
@@ -180,7 +193,7 @@ package final class CommandContext {
     package func confirm(_ isAgreed: Bool, _ question: String) throws(CommandError) {
         if isAgreed { return }
         guard terminal.canAsk else {
-            throw .usage("refusing to \(question) non-interactively: add --yes to confirm")
+            throw .usage("refusing to \(question): there is no terminal to confirm on. Add --yes")
         }
         guard terminal.confirm("\(question)?") else {
             throw .failed("not confirmed: nothing was changed")

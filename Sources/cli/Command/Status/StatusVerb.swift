@@ -97,7 +97,7 @@ private struct UnitCounts {
     /// The totals, then the pending and failed units as `martlet unit list` selects them.
     func summary(_ session: CommandContext) -> String {
         var parts = [
-            "\(Formatting.count(units, "unit")) on \(Formatting.count(machines, "machine"))"
+            "\(Formatting.count(units, "unit file")), \(Formatting.count(machines, "machine"))"
         ]
         guard waiting > 0 || hasFailedReport(session),
             let book = try? session.clusterSnapshot(allNamespaces: true)

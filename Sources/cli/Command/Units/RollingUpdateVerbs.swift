@@ -87,7 +87,10 @@ extension CommandContext {
         let resume = "Continue with 'martlet unit update \(name) --resume'"
         if let record, record.hash == hash {
             switch record.phase {
-            case .stopped: throw .failed("the update of '\(name)' has stopped: \(record.reason)")
+            case .stopped:
+                throw .failed(
+                    "the update of '\(name)' has stopped: \(record.reason). See 'martlet unit "
+                        + "journal \(name)', and roll back with 'martlet unit revert \(name)'")
             case .asking: words += "; the canaries are healthy. \(resume)"
             case .paused: words += "; the update is paused. \(resume)"
             case .spreading, .reverted, .done, .unrecognized: break

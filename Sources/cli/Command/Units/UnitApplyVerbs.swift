@@ -366,6 +366,7 @@ extension CommandContext {
                 return bytes.count
             }
             stream?.onEnd = { _ in open -= 1 }
+            stream?.resumeReading()
         }
         let isOver = loop.run(for: Limits.verify) { open == 0 }
         for stream in [child.output, child.errors] { stream?.close() }

@@ -74,6 +74,8 @@ extension Rendering {
     }
 
     static func plainText(_ unit: String, _ book: SchedulerState) -> String {
+        let instances = book.units.filter { (try? UnitName($0))?.template?.description == unit }
+        if unit.contains("@."), !instances.isEmpty { return plainText(instances, book) }
         var lines = [unit]
         for place in book.currentLocations(unit) {
             let report = place.report

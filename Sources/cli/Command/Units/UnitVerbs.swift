@@ -142,6 +142,21 @@ extension CommandContext {
         return answer.kvs.first.flatMap { try? UnitWish(decoding: $0.value.span) }
     }
 
+    /// The spec of the instance's template, if its file has `Count=`. Throws if the template does
+    /// not run this instance.
+    private func countedTemplate(of name: UnitName) throws(CommandError) -> UnitWish? {
+        guard let template = name.template, let spec = try unitSpec(template),
+            UnitFile(spec.text).value("X-Martlet", "Count") != nil
+        else { return nil }
+        let count = spec.target == .inactive ? 0 : spec.instanceCount(of: template)
+        guard (0..<count).contains(where: { template.instance($0 + 1) == name }) else {
+            throw .failed(
+                "'\(template)' has Count=, and '\(name)' is not one of its running instances. "
+                    + "Use 'martlet unit scale \(template) COUNT'")
+        }
+        return spec
+    }
+
     fileprivate func put(_ name: UnitName, _ wish: UnitWish) throws(CommandError) {
         let key = SystemKeys.units + Array(name.description.utf8)
         let _: PutResponse = try call("set the desired state of '\(name)'") {
@@ -157,6 +172,11 @@ extension CommandContext {
         var wishes: [(name: UnitName, known: UnitWish?, wish: UnitWish)] = []
         for (name, path) in try units.named(self) {
             let known = try unitSpec(name)
+            if known == nil, !Descriptor.exists(path), let spec = try countedTemplate(of: name) {
+                // The instance follows its template. A copy of the file would be invalid for it.
+                wishes.append((name, spec, spec))
+                continue
+            }
             var wish = known ?? UnitWish()
             wish.text = try text(name, path, known, replace: block.replace)
             if name.isTemplate, target != .inactive, wish.count == 0 {
@@ -325,10 +345,15 @@ package struct UnitSubmitVerb: Verb {
 
 extension CommandContext {
     fileprivate func requireUnitSpec(_ name: UnitName) throws(CommandError) -> UnitWish {
-        guard let wish = try unitSpec(name) else {
-            throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'")
+        if let wish = try unitSpec(name) { return wish }
+        if let template = name.template, let spec = try unitSpec(template),
+            spec.instanceCount(of: template) > 0
+        {
+            throw .failed(
+                "'\(name)' is managed by its template. Use 'martlet unit scale \(template) COUNT', "
+                    + "or run this command for '\(template)'")
         }
-        return wish
+        throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'")
     }
 
     /// Modifies the specs of existing units. Nothing changes if one of them is not found.
@@ -350,6 +375,12 @@ extension CommandContext {
 }
 
 extension UnitWish {
+    /// The number of instances of a template: from `unit scale`, or else from `Count=`.
+    fileprivate func instanceCount(of template: UnitName) -> Int {
+        var faults: [UnitFault] = []
+        return count > 0 ? Int(count) : UnitSpec(UnitFile(text), of: template, &faults).count ?? 0
+    }
+
     fileprivate var isJob: Bool {
         let file = UnitFile(text)
         return ["Job", "Schedule"].contains { file.value("X-Martlet", $0) != nil }
@@ -568,9 +599,10 @@ package struct UnitListFilesVerb: Verb {
         var table = Table(["UNIT", "HASH", "DESIRED", "INSTANCES"])
         for name in names {
             let wish = book.desiredStates[name]!
+            let template = (try? UnitName(name)).flatMap { $0.isTemplate ? $0 : nil }
             table.add([
                 name, Rendering.hash(wish.text), wish.target.label,
-                name.contains("@.") ? "\(wish.count)" : "-",
+                template.map { "\(wish.instanceCount(of: $0))" } ?? "-",
             ])
         }
         session.print(

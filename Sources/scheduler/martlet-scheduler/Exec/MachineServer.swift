@@ -215,8 +215,8 @@ final class MachineServer {
     ) {
         if let fault = callTicket.fault { return session.fail(.invalidArgument, fault) }
         log.info(
-            "\(session.summary) requested by \(session.connection.caller): "
-                + (callTicket.arguments.first ?? "default command"))
+            "\(session.summary) requested by \(session.connection.caller)"
+                + (callTicket.arguments.first.map { ": \($0)" } ?? ""))
         switch ticket.purpose {
         case .journal(let unit):
             streamJournal(callTicket.journal(of: unit, isUsers: options.owner == .user), session)

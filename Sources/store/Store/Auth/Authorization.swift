@@ -2,7 +2,7 @@ internal import Base
 internal import MVCC
 internal import Wire
 
-/// The gate: what a connection may ask for.
+/// Checks requests and open streams against the permissions of their user.
 extension Store {
     /// Before a request is taken, and before a read that waited is answered.
     mutating func authorise(_ call: Call, _ body: Bytes) throws(RequestError) {
@@ -151,12 +151,25 @@ extension RequiredPermission {
 
 extension KeyRange {
     func words(of noun: String) -> String {
+        if noun == "key", let records = systemRecords { return records }
         let first = Quoted.text(lower)
         return switch extent {
         case .single: "the \(noun) \(first)"
         case .below(let end):
             "all \(noun)s from \(first) up to but not including \(Quoted.text(end))"
         case .toEnd: "all \(noun)s from \(first) onward"
+        }
+    }
+
+    /// Describes one system key, or all with a prefix, without their leading zero byte.
+    private var systemRecords: String? {
+        guard lower.first == SystemKeys.first, lower.count > 1 else { return nil }
+        let name = Array(lower.dropFirst())
+        switch extent {
+        case .single: return "the cluster record \(Quoted.text(name))"
+        case .below(let end) where end == SystemKeys.end(of: lower):
+            return "the cluster records \(Quoted.text(name + Array("*".utf8)))"
+        case .below, .toEnd: return nil
         }
     }
 }
