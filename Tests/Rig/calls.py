@@ -184,7 +184,7 @@ def test_who_vanishes_leaves_nothing():
                               stderr=subprocess.PIPE, text=True)
     until("it runs", lambda: node("n2", "pgrep", "-f", "^sleep 3333", check=False).stdout)
     node("n2", "systemctl", "kill", "--signal=KILL", "martlet-scheduler.service")
-    assert "broke" in caller.communicate(timeout=PATIENCE)[1]
+    assert "was lost" in caller.communicate(timeout=PATIENCE)[1]
     assert caller.returncode == 1
     until("it has ended", lambda: not node("n2", "pgrep", "-f", "^sleep 3333", check=False).stdout)
     until("nobody is left", lambda: calls("n2") == [])
