@@ -34,9 +34,10 @@ import Testing
         for part in line.split(separator: " | ") {
             let words = Shell.words(part.split(separator: " > ").first.map(String.init) ?? "")
             guard words.first == "martlet" else { continue }
-            #expect(throws: Never.self, "\(line)") {
-                _ = try Martlet.parseAsRoot(Array(words.dropFirst()))
-            }
+            // Parsing from the root validates the whole tree each time in a debug build.
+            let arguments = Array(words.dropFirst())
+            let (command, rest) = CommandLookup.verb(arguments) ?? (Martlet.self, arguments)
+            #expect(throws: Never.self, "\(line)") { _ = try command.parseAsRoot(rest) }
             isOurs = isOurs || words.starts(with: path)
         }
         #expect(isOurs, "\(line) does not show \(path)")

@@ -110,9 +110,10 @@ class Story:
     def run_container(self) -> str:
         machines = self.machines
         serve = [f"{ROOT}/compose/parts/registry.py", "serve", REGISTRY, f"{self.folder}/registry"]
-        registry = subprocess.Popen([*machines.tool, "outside", *serve], stdout=subprocess.PIPE)
+        command = [*machines.tool, "outside", *serve]
+        registry = subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True)
         self.cleanup.enter_context(registry)
-        self.cleanup.callback(registry.terminate)
+        self.cleanup.callback(os.killpg, registry.pid, signal.SIGTERM)
         expect(registry.stdout and registry.stdout.readline(), "the registry did not start")
         machines.martlet("unit", "start", ROOT / "services" / "examples" / "web-container@.service")
         hosts = self.await_instances()
