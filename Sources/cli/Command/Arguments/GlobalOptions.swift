@@ -73,7 +73,7 @@ package struct GlobalOptions: ParsableArguments {
     /// Runs `render` with the global options hidden from help.
     ///
     /// ArgumentParser has one visibility for help, completion scripts and spelling suggestions, and
-    /// only help should leave these options out. It reads the declarations anew for each use.
+    /// only help should leave these options out. It rereads the declarations for each use.
     static func hidden(in render: () -> String) -> String {
         isHidden.withValue(true, operation: render)
     }
