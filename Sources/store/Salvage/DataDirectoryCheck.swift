@@ -105,7 +105,7 @@ package struct DataDirectoryCheck {
                 cut == nil ? "" : "; the last write is incomplete, which is normal after a crash"
             addFinding(
                 "log", true,
-                Salvage.counted(wal.segments.count, "segment")
+                counted(wal.segments.count, "segment")
                     + ", entries \(wal.firstIndex) to \(wal.lastIndex)\(tail)")
             return records
         case .damaged(let damage): addFinding("log", false, damage.description)
@@ -155,7 +155,7 @@ package struct DataDirectoryCheck {
             }
             addFinding(
                 "records", true,
-                Salvage.counted(audit.records, "record") + ", " + Salvage.counted(audit.keys, "key")
+                counted(audit.records, "record") + ", " + counted(audit.keys, "key")
             )
             return tables
         } catch {
@@ -194,7 +194,7 @@ package struct DataDirectoryCheck {
         addFinding(
             "together", true,
             "database at entry \(mark.index), \(rest.count) more in the WAL: revision "
-                + "\(state.revision.rawValue), \(Salvage.counted(state.keyCount, "key")), digest "
+                + "\(state.revision.rawValue), \(counted(state.keyCount, "key")), digest "
                 + Salvage.hex(state.digest))
     }
 }

@@ -23,10 +23,3 @@ package enum Salvage {
         package init(_ description: String) { self.description = description }
     }
 }
-
-extension Salvage {
-    /// A count with its noun, such as "1 key" or "2 keys".
-    static func counted(_ count: Int, _ singular: String, _ plural: String? = nil) -> String {
-        "\(count) \(count == 1 ? singular : plural ?? singular + "s")"
-    }
-}

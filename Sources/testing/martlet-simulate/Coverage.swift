@@ -1,4 +1,5 @@
 import ArgumentParser
+import Base
 internal import Simulation
 
 /// Coverage of rare code paths (`--coverage`).

@@ -1,3 +1,4 @@
+import Base
 internal import ClusterSimulation
 import Glibc
 

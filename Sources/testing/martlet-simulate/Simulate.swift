@@ -262,8 +262,3 @@ struct Simulate: ParsableCommand {
             + (broken == 0 ? "all checks passed" : "\(broken) failed")
     }
 }
-
-/// A count with its noun, such as "1 run" or "2 runs".
-func counted(_ count: some BinaryInteger, _ noun: String) -> String {
-    "\(count) \(noun)\(count == 1 ? "" : "s")"
-}
