@@ -11,13 +11,23 @@ import sys
 
 import nodes
 from nodes import node, rig, until, write
+from secure_cluster import (
+    FOLDER,
+    MEMBERS,
+    WORKER,
+    await_joined,
+    await_voters,
+    cloud_config,
+    is_healthy,
+    join_status,
+    journal,
+    martlet,
+    operator,
+    provision,
+    show,
+)
 
-MEMBERS = ["n1", "n2", "n3"]
-WORKER = "n4"
 SPARE = "n5"
-# The operator works on this node, with the config that `cluster init` installs for this home directory.
-OPERATOR = ["env", "HOME=/var/lib/martlet/operator"]
-FOLDER = "/var/lib/martlet/operator/cluster"
 
 WEB = """\
 [Service]
@@ -43,56 +53,6 @@ Port=9
 Check=none
 Drain=0s
 """
-
-
-def martlet(name, *words, check=True, stdin=None):
-    """As root on a machine, which has /etc/martlet/cluster.conf."""
-    return node(name, "timeout", "30", "martlet", *words, check=check, stdin=stdin)
-
-
-def operator(*words, check=True, stdin=None):
-    return node("n3", *OPERATOR, "timeout", "30", "martlet", *words, check=check, stdin=stdin)
-
-
-def cloud_config(role, folder=FOLDER):
-    return node("n3", "cat", f"{folder}/{role}.yaml").stdout
-
-
-def provision(name, text):
-    write(name, "/run/cloud-config.yaml", text)
-    node(name, "martlet", "provision", "apply", "/run/cloud-config.yaml")
-    node(name, "systemctl", "enable", "--now", "martlet.target")
-
-
-def join_status(name):
-    return node(name, "cat", "/var/lib/martlet/provision/join", check=False).stdout
-
-
-def await_joined(name):
-    until(f"{name} has joined", lambda: join_status(name).startswith("state = joined"))
-
-
-def journal(name, unit="martlet-provision.service"):
-    return node(name, "journalctl", "--no-pager", "-o", "cat", "-u", unit).stdout
-
-
-def show(name, unit, key):
-    return node(name, "systemctl", "show", "-P", key, unit).stdout.strip()
-
-
-def is_healthy(name, port):
-    url = f"http://127.0.0.1:{port}/health"
-    return node(name, "curl", "--silent", "--fail", "--max-time", "5", url, check=False).returncode == 0
-
-
-def await_voters(count):
-    def question():
-        done = operator("store", "member", "list", "--json", check=False)
-        members = json.loads(done.stdout)["members"] if done.returncode == 0 else []
-        return len(members) == count and not any(member["learner"] for member in members)
-
-    until(f"{count} members vote", question)
-    until("the cluster is healthy", lambda: operator("status", check=False).returncode == 0)
 
 
 def encoded(key):
