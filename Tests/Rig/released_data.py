@@ -1,0 +1,85 @@
+"""The data that c6cba22 wrote opens whole: a killed member's directory, a scheduler's state, and backups.
+
+Tests/Compatibility/record_data.py made the fixture.
+"""
+
+import base64
+
+import sample_data
+from image_nodes import main
+from nodes import ROOT, node, rig, until, write
+from sample_data import RUNNING, await_secret, check_store, is_active, martlet
+
+FIXTURE = ROOT / "Tests" / "Compatibility" / "c6cba22" / "data.tar.xz"
+FILES = "/var/lib/martlet"
+DATA = f"{FILES}/store/n1"
+STORE = ["martlet-store.socket", "martlet-store@n1.service"]
+
+# This host's clock may be behind the time in the fixture.
+ACCEPT_CLOCK = f"""\
+[Service]
+ExecStart=
+ExecStart=/usr/bin/martlet-store --name n1 --data {DATA} --accept-clock
+"""
+
+
+def setup():
+    rig("down")
+    rig("up", "1")
+    unpack = f"mkdir -p {FILES} && base64 -d | tar -xJ --no-same-owner -C {FILES}"
+    node("n1", "sh", "-c", unpack, stdin=base64.b64encode(FIXTURE.read_bytes()).decode())
+    write("n1", "/etc/martlet/store/n1.conf", "")
+    write("n1", "/etc/systemd/system/martlet-store@n1.service.d/clock.conf", ACCEPT_CLOCK)
+    node("n1", "systemctl", "daemon-reload")
+
+
+def start_store():
+    node("n1", "chown", "-R", "martlet:martlet", DATA)
+    node("n1", "systemctl", "start", *STORE)
+    martlet("n1", "status", "--wait")
+
+
+def restore(*words):
+    node("n1", "systemctl", "stop", "martlet-scheduler.service", *STORE)
+    node("n1", "sh", "-c", f"rm -rf {FILES}/store/* /run/reader.secret")
+    martlet("n1", "store", "restore", "--name", "n1", "--data-dir", DATA, *words)
+    start_store()
+    check_store("n1")
+    assert martlet("n1", "store", "get", "late").stdout == "in the incremental backup\n"
+
+
+def test_the_files_pass_verification():
+    martlet("n1", "store", "verify", "--data-dir", DATA)
+    martlet("n1", "store", "verify", f"{FILES}/backups/full")
+
+
+def test_a_scheduler_starts_its_units_without_the_store():
+    node("n1", "systemctl", "mask", "--runtime", *STORE)
+    node("n1", "systemctl", "start", "--no-block", "martlet-scheduler.service")
+    until("the units run", lambda: all(is_active("n1", unit) for unit in RUNNING[1:]))
+    node("n1", "systemctl", "unmask", "--runtime", *STORE)
+
+
+def test_a_killed_member_has_all_its_data():
+    start_store()
+    check_store("n1")
+    assert martlet("n1", "store", "get", "last").stdout == "acknowledged just before the kill\n"
+    node("n1", "systemctl", "start", "martlet-scheduler.service")
+    await_secret("n1")
+    until("the units run", lambda: all(is_active("n1", unit) for unit in RUNNING))
+    assert not is_active("n1", "idle.service")
+
+
+def test_a_full_and_an_incremental_backup_are_restored():
+    restore(f"{FILES}/backups/full", f"{FILES}/backups/incremental")
+    node("n1", "systemctl", "start", "martlet-scheduler.service")
+    write("n1", "/run/again.service", sample_data.READER.format(machine="n1"))
+    martlet("n1", "unit", "start", "--no-block", "/run/again.service")
+    await_secret("n1", "again")
+
+
+def test_an_encrypted_backup_is_restored():
+    restore(f"{FILES}/backups/encrypted", "--decrypt", f"{FILES}/backups/key")
+
+
+main(__doc__, globals(), setup=setup)
