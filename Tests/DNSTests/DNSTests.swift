@@ -31,7 +31,7 @@ func read(_ message: [UInt8]) -> Response? { Response(reading: message.span) }
         #expect(question.isAnswered(by: response))
         #expect(response.records == records)
         #expect(response.authority == records && response.additional == records)
-        #expect(response.times.count == 30 && response.timeToLive == 60)
+        #expect(response.times.count == 30)
         #expect(response.isAuthoritative && !response.isCut)
     }
 
@@ -90,21 +90,10 @@ func read(_ message: [UInt8]) -> Response? { Response(reading: message.span) }
             ])
     }
 
-    @Test func othersAnswersAreClaimed() throws {
-        let message = Answer([Record(Self.web, 9, .text(["x"]))])
-            .encoded(to: Self.question("web.service.martlet", .txt), limit: 512)
-        var other = Self.question("web.service.martlet", .txt)
-        other.id = 0x1234
-        let claimed = other.claim(message)
-        #expect(claimed[..<2] == [0x12, 0x34] && claimed[2...] == message[2...])
-        let cut = try #require(read(other.claim(message, limit: 40)))
-        #expect(cut.isCut && cut.records.isEmpty && other.isAnswered(by: cut))
-    }
-
     @Test func namesAndAddresses() throws {
         #expect(DomainName("") == DomainName([]) && DomainName(".") == DomainName([]))
         #expect(DomainName("A.b.") == DomainName(["a", "b"]))
-        #expect(DomainName("a..b") == nil)
+        #expect(DomainName("a..b") == nil && DomainName("É") == DomainName(["É"]))
         #expect(DomainName(String(repeating: "a", count: 64)) == nil)
         #expect(DomainName(Array(repeating: "abc", count: 64).joined(separator: ".")) == nil)
         #expect(IPAddress("10.0.0") == nil && IPAddress("fd00::1%eth0") == nil)

@@ -31,7 +31,7 @@ enum NamesProperty {
         var answer = Answer(code: .failed)
         switch house.names.resolve(question, in: house.catalog) {
         case .answer(let known, _), .follow(let known, _): answer = known
-        case .forward: break
+        case .forward, .read: break
         }
         let message = answer.encoded(to: question, limit: question.datagram)
         precondition(message.count <= question.datagram)
@@ -44,8 +44,11 @@ enum NamesProperty {
     private static func check(_ response: Response, _ bytes: [UInt8]) {
         precondition(response.times.allSatisfy { $0 > 12 && $0 + 4 <= bytes.count })
         let question = Question(DomainName("web.service.martlet")!, .a, id: response.id)
-        var cache = UpstreamCache()
-        cache.store(bytes, response, for: question, at: .zero)
-        if question.isAnswered(by: response) { _ = cache.answer(question, at: .zero) }
+        switch UpstreamReply(bytes.span, to: question) {
+        case .answer(let answer), .failure(let answer?):
+            let message = answer.aged(by: 1).encoded(to: question, limit: 512)
+            precondition(message.count <= 512 && message[..<2] == bytes[..<2])
+        case .unrelated, .incomplete, .rejectsEDNS, .failure(nil): break
+        }
     }
 }

@@ -63,6 +63,10 @@ struct ResolverFixture {
     func ask(_ name: String, _ type: RecordType = .a) -> String {
         switch names.resolve(Question(DomainName(name)!, type, id: 1), in: catalog) {
         case .forward: return "elsewhere"
+        case .read(let path):
+            var informed = self
+            informed.names.skyReadings[path] = .noDirectory
+            return informed.ask(name, type)
         case .follow(let answer, let name):
             return (answer.records.map { "\($0.content)" } + ["-> \(name)"]).joined(separator: ", ")
         case .answer(let answer, _):
@@ -197,26 +201,11 @@ struct ResolverFixture {
             guard number < 20_000 else { continue }
             let message = answer.encoded(to: question, limit: 512)
             let response = try #require(read(message))
-            cache.store(message, response, for: question, at: .zero)
-            #expect(cache.answer(question, at: .zero) == message)
+            cache.store(RelayedAnswer(message, response, to: question), for: question, at: .zero)
+            #expect(cache.answer(question, at: .zero)?.lifetime == 60)
         }
         #expect(shelf.count * Limits.perAnswer < Limits.shelf)
         #expect(cache.count * Limits.perAnswer < Limits.cache)
-    }
-
-    @Test func othersAnswersGrowOld() throws {
-        var cache = UpstreamCache()
-        let name = try #require(DomainName("example.com"))
-        let question = Question(name, .a, id: 1)
-        let record = Record(name, 60, .address(try #require(IPAddress("10.0.0.1"))))
-        let message = Answer([record]).encoded(to: question, limit: 512)
-        let response = try #require(read(message))
-        cache.store(message, response, for: question, at: .zero)
-        let later = cache.answer(question, at: .zero + .seconds(20))
-        #expect(later.flatMap(read)?.records.first?.timeToLive == 40)
-        let never = cache.answer(question, at: .zero + .seconds(60))
-        let other = cache.answer(Question(name, .aaaa, id: 1), at: .zero)
-        #expect(never == nil && other == nil)
     }
 
     // MARK: Bytes that nobody should send

@@ -70,7 +70,7 @@ import Wire
             #"{{$j := json (getv "/json")}}{{index $j.a 0}}{{(index $j.a 1).b}}{{$j.f}}{{if $j.no}}x{{end}}"#,
             "1x1.5"
         ),
-        (#"{{base "a/bc//"}},{{base "/"}},{{base "de"}}"#, "bc,,de"),
+        (#"{{base "a/bc//"}},{{base "/"}},{{base "de"}}"#, "bc,/,de"),
         (#"{{base "/a/b"}} {{dir "/a/b"}} {{dir "/a"}} {{trimSuffix "a.b" ".b"}}"#, "b /a / a"),
         (
             #"{{replace "a-b-c" "-" "+" 1}} {{replace "a-b-c" "-" ""}} {{contains "abc" "bc"}}"#,
@@ -84,6 +84,7 @@ import Wire
             #"{{base64Encode "ab"}} {{base64Decode "YWI="}} {{range reverse (seq 1 3)}}{{.}}{{end}}"#,
             "YWI= ab 321"
         ),
+        (#"{{$j := json "{\"n\":1000000}"}}{{$j.n}} {{add $j.n 1}}"#, "1000000 1000001"),
         (#"{{"a\"\n\\"}}"#, "a\"\n\\"), ("{{not false}}{{-5}}", "true-5"),
     ])
     func aTemplateMakes(_ text: String, _ expected: String) throws {
@@ -95,16 +96,15 @@ import Wire
         ("{{", "t:1: '{{' has no '}}'"), ("{{/* x", "'/*' has no '*/'"),
         ("\n{{if true}}\n", "t:2: 'if' has no 'end'"),
         ("{{end}}", "unexpected 'end' outside a block"),
-        ("{{range 5}}{{end}}", "'range' cannot iterate over a number"),
+        ("{{range true}}{{end}}", "'range' cannot iterate over a boolean"),
         ("{{nope 1}}", "function 'nope' is not defined"),
-        ("{{getv}}", "'getv' takes 1 to 2 arguments, not 0"),
+        ("{{getv}}", "'getv' takes 1 or more arguments, not 0"),
         ("{{getv 5}}", "expects a string, not a number"), ("{{$x}}", "undefined variable '$x'"),
-        ("{{template \"x\"}}", "a template is a single file"),
+        ("{{template \"x\"}}", "template 'x' is not defined"),
         ("{{\"a}}", "unterminated quoted string"),
-        ("{{if true}}{{else}}{{else}}{{end}}", "unexpected second 'else'"),
+        ("{{if true}}{{else}}{{else}}{{end}}", "unexpected 'else'"),
         ("{{break}}", "only inside 'range'"),
-        ("{{(1}}", "missing ')'"), ("{{1 2}}", "unexpected value (a number)"),
-        ("{{split \"a\" \",\"}}", "cannot print a list"),
+        ("{{(1}}", "missing ')'"), ("{{1 2}}", "only a function takes arguments"),
         ("{{.}}", "cannot print nil"),
         (
             "{{range service \"web\"}}{{.Adress}}{{end}}",
@@ -113,7 +113,7 @@ import Wire
         ("{{eq 1 \"1\"}}", "cannot compare a number with a string"),
         ("{{div 1 0}}", "divides by zero"),
         ("{{1 | 2}}", "expected a function name after '|'"),
-        ("{{ 1.5 }}", "not an integer"),
+        ("{{ 1.5.1 }}", "not a number"),
         ("{{range seq 1 99999}}{{range seq 1 99999}}{{end}}{{end}}", "more than 2000000 steps"),
         ("{{seq 1 100001}}", "more than 100000 numbers"), ("{{json \"{\"}}", "invalid JSON"),
         ("{{}}", "missing value"), ("{{\u{1}}}", "non-printable character"),
@@ -168,7 +168,7 @@ import Wire
         (#"{{$x := split "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t" ","}}"#, ""),
         (#"{{$x := json "[[1,2,3,4,5,6,7,8,9],{\"a\":[1,2,3,4,5,6,7,8,9]}]"}}"#, ""),
         (#"{{$x := getv "/long"}}"#, ""), (#"{{contains $x "b"}}"#, #"{{$x := getv "/long"}}"#),
-        (#"{{$x := gets "/none/*"}}"#, ""),
+        (#"{{$x := gets "/*/none"}}"#, ""),
         ("{{$a}}{{$a}}{{$a}}", "{{$a := 1}}" + String(repeating: "{{$b := 1}}", count: 400)),
     ])
     func whatIsMadeOrGoneThroughCountsAsSteps(_ round: String, _ start: String) throws {
@@ -203,14 +203,16 @@ import Wire
         ("/a?", "/ab", true), ("/a?", "/a/", false), ("*b*", "abcb", true), ("*", "", true),
         ("/a/*x*y", "/a/xxyxy", true), ("", "a", false), ("a", "", false),
     ])
-    func patterns(_ pattern: String, _ name: String, _ isMatch: Bool) {
-        #expect(TemplateData.matches(Array(name.utf8)[...], Array(pattern.utf8)[...]) == isMatch)
+    func patterns(_ pattern: String, _ name: String, _ isMatch: Bool) throws {
+        var work = 0
+        let result = try KeyPattern(Array(pattern.utf8)).matches(Array(name.utf8), work: &work)
+        #expect(result == isMatch)
     }
 
     @Test func aFolderGoesWithAllThatIsInIt() {
         var facts = Self.facts
         facts.remove(prefix: Array("/app/up/".utf8))
-        #expect(facts.matches(Array("/app/up/*".utf8)).isEmpty && facts.pairs.count == 5)
+        #expect(facts.pairs(withPrefix: Array("/app/up/".utf8)).isEmpty && facts.pairs.count == 5)
         facts.remove(prefix: [])
         #expect(facts.pairs.isEmpty)
     }

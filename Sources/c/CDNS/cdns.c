@@ -1,6 +1,7 @@
 #include "cdns.h"
 
 #include <arpa/inet.h>
+#include <resolv.h>
 #include <string.h>
 
 int cdns_count(const ns_msg *message, ns_sect section) { return ns_msg_count(*message, section); }
@@ -47,6 +48,10 @@ int cdns_put_name(struct cdns_pen *pen, const uint8_t *name, int is_shortened) {
 void cdns_take_back(struct cdns_pen *pen, size_t count) {
     ns_name_rollback(pen->base + count, pen->names, pen->names + 32);
     pen->count = count;
+}
+
+int cdns_search(const char *name, uint16_t type, uint8_t *answer, int limit) {
+    return res_search(name, ns_c_in, type, answer, limit);
 }
 
 int cdns_address(const char *text, uint8_t bytes[16]) {

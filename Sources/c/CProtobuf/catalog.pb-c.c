@@ -400,7 +400,7 @@ const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
   (ProtobufCMessageInit) martlet__catalog__instance__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[4] =
 {
   {
     "name",
@@ -438,16 +438,29 @@ static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "imports",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Catalog__Node, n_imports),
+    offsetof(Martlet__Catalog__Node, imports),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__catalog__node__field_indices_by_name[] = {
   1,   /* field[1] = addresses */
+  3,   /* field[3] = imports */
   0,   /* field[0] = name */
   2,   /* field[2] = zone */
 };
 static const ProtobufCIntRange martlet__catalog__node__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__catalog__node__descriptor =
 {
@@ -457,7 +470,7 @@ const ProtobufCMessageDescriptor martlet__catalog__node__descriptor =
   "Martlet__Catalog__Node",
   "martlet.catalog",
   sizeof(Martlet__Catalog__Node),
-  3,
+  4,
   martlet__catalog__node__field_descriptors,
   martlet__catalog__node__field_indices_by_name,
   1,  martlet__catalog__node__number_ranges,

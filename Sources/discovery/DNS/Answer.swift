@@ -32,6 +32,13 @@ package struct Answer: Equatable, Sendable {
         return answer
     }
 
+    /// A CNAME chain followed by the answer for its last name, which decides the code (RFC 6604).
+    package func continued(by rest: Answer) -> Answer {
+        Answer(
+            records + rest.records, code: rest.code, isAuthoritative: isAuthoritative,
+            authority: rest.authority)
+    }
+
     /// The message, of at most `limit` bytes. When records had to be left out it says so, and the asker
     /// comes again by TCP.
     package func encoded(to question: Question, limit: Int) -> [UInt8] {
@@ -49,7 +56,7 @@ package struct Answer: Equatable, Sendable {
             let isCut = answers < records.count || authorities < authority.count
             let marks: UInt16 =
                 0x8080 | (isAuthoritative ? 0x0400 : 0) | (isCut ? 0x0200 : 0)
-                | (question.wantsRecursion ? 0x0100 : 0) | code.rawValue & 15
+                | question.echoedFlags | code.rawValue & 15
             let counts = [answers, authorities, others + (extras.isEmpty ? 0 : 1)]
             pen.putHeader([question.id, marks, 1] + counts.map { UInt16(truncatingIfNeeded: $0) })
             return unsafe Array(memory[..<pen.count])
@@ -57,9 +64,10 @@ package struct Answer: Equatable, Sendable {
     }
 
     /// Ours, in answer to the asker's: RFC 6891, 6.1.
-    static func extras(_ asked: Question.Extras, _ code: ResponseCode) -> [UInt8] {
-        let size = UInt16(Limits.datagram)
-        return [0, 0, UInt8(RecordType.opt.rawValue), UInt8(size >> 8), UInt8(size & 255)]
+    static func extras(
+        _ asked: Question.Extras, _ code: ResponseCode, size: UInt16 = UInt16(Limits.datagram)
+    ) -> [UInt8] {
+        [0, 0, UInt8(RecordType.opt.rawValue), UInt8(size >> 8), UInt8(size & 255)]
             + [UInt8(code.rawValue >> 4), 0, asked.wantsSignatures ? 0x80 : 0, 0, 0, 0]
     }
 }

@@ -1,6 +1,7 @@
 /// DNS message encoding and decoding.
 ///
 /// - `Question` is a query, `Answer` a response to send, and `Response` one received from a server.
+/// - `UpstreamReply` and `RelayedAnswer` are what a forwarder makes of a response.
 /// - `DomainName`, `Record` and `IPAddress` are their parts.
 ///
 /// The codec is the C library's (<arpa/nameser.h>): it is already on every machine, checks bounds,
@@ -29,8 +30,8 @@ package struct DomainName: Hashable, Sendable {
         labels =
             text.isEmpty
             ? []
-            : text.lowercased().split(separator: ".", omittingEmptySubsequences: false)
-                .map(String.init)
+            : text.utf8.split(separator: 0x2E, omittingEmptySubsequences: false)
+                .map(DomainName.label)
         guard isSound else { return nil }
     }
 
@@ -52,11 +53,14 @@ package struct DomainName: Hashable, Sendable {
         while place < wire.count, case let count = Int(unsafe wire[place]), count > 0,
             place + count < wire.count
         {
-            let label = unsafe wire[place + 1...place + count]
-            unsafe labels.append(
-                String(decoding: label.map { $0 &+ (65...90 ~= $0 ? 32 : 0) }, as: UTF8.self))
+            unsafe labels.append(DomainName.label(Array(wire[place + 1...place + count])))
             place += count + 1
         }
+    }
+
+    /// In lower case. Only ASCII letters have a case in DNS (RFC 4343, 3).
+    package static func label(_ bytes: some Sequence<UInt8>) -> String {
+        String(decoding: bytes.map(Question.lower), as: UTF8.self)
     }
 
     /// It can be written: RFC 1035, 2.3.4.

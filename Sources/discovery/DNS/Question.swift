@@ -73,7 +73,7 @@ package struct Question: Equatable, Sendable {
         for place in 0..<(unsafe message.count(ns_s_ar)) {
             guard let record = unsafe message.record(ns_s_ar, place) else { return nil }
             guard unsafe record.type == RecordType.opt.rawValue else { continue }
-            guard extras == nil else { return nil }
+            guard extras == nil, unsafe record.name.0 == 0 else { return nil }
             extras = unsafe Extras(
                 datagram: record.class, version: UInt8(truncatingIfNeeded: record.ttl >> 16),
                 wantsSignatures: record.ttl & 0x8000 != 0)
@@ -84,10 +84,23 @@ package struct Question: Equatable, Sendable {
 
     package var isInternet: Bool { realm == 1 }
     package var wantsRecursion: Bool { marks & Question.recursion != 0 }
+    /// RD and CD, which a response repeats.
+    var echoedFlags: UInt16 { marks & (Question.recursion | 0x10) }
+
+    package func wants(_ type: RecordType) -> Bool { self.type == type || self.type == .any }
+
+    /// The query for an upstream server. It has our own OPT record, with only the client's DO bit.
+    package var forwarded: Question {
+        var question = self
+        question.extras = Extras(
+            datagram: UInt16(Limits.upstreamDatagram), version: 0,
+            wantsSignatures: extras?.wantsSignatures ?? false)
+        return question
+    }
 
     /// Equal for questions that have the same answer.
     package var essence: [UInt8] {
-        let signatures: UInt8 = extras.map { $0.wantsSignatures ? 2 : 1 } ?? 0
+        let signatures: UInt8 = extras?.wantsSignatures == true ? 1 : 0
         return asked + [UInt8(marks >> 8), UInt8(marks & 255), signatures]
     }
 
@@ -97,26 +110,18 @@ package struct Question: Equatable, Sendable {
             + [UInt8(realm >> 8), UInt8(realm & 255)]
     }
 
-    private static func lower(_ byte: UInt8) -> UInt8 { 65...90 ~= byte ? byte + 32 : byte }
+    static func lower(_ byte: UInt8) -> UInt8 { 65...90 ~= byte ? byte + 32 : byte }
 
     /// Whether this is what `response` says it answers.
     package func isAnswered(by response: Response) -> Bool {
         response.id == id && response.question.map(Question.lower) == asked.map(Question.lower)
     }
 
-    /// An answer to the same question of somebody else, as one to this: its number, and its letters. Cut
-    /// down to the question when it is longer than `limit`.
-    package func claim(_ message: [UInt8], limit: Int = Limits.message) -> [UInt8] {
-        var message = message
-        let end = Limits.head + wire.count + 4
-        guard message.count >= end else { return message }
-        message[0] = UInt8(id >> 8)
-        message[1] = UInt8(id & 255)
-        message.replaceSubrange(Limits.head..<end - 4, with: wire)
-        guard message.count > limit else { return message }
-        message[2] |= 2
-        message.replaceSubrange(6..<Limits.head, with: [0, 0, 0, 0, 0, 0])
-        return Array(message[..<end])
+    /// Whether `message` starts with this one question. The rest of it may be cut off.
+    func isRepeated(in message: [UInt8]) -> Bool {
+        let section = message.dropFirst(Limits.head).prefix(wire.count + 4)
+        return message[4] == 0 && message[5] == 1
+            && section.dropLast(4).map(Question.lower) + section.suffix(4) == asked
     }
 
     /// The most that an answer by datagram may have.
@@ -131,7 +136,7 @@ package struct Question: Equatable, Sendable {
         ]
         head += [0, 1, 0, 0, 0, 0, 0, extras == nil ? 0 : 1]
         return head + wire + [UInt8(type.rawValue >> 8), UInt8(type.rawValue & 255), 0, 1]
-            + (extras.map { Answer.extras($0, .noError) } ?? [])
+            + (extras.map { Answer.extras($0, .noError, size: $0.datagram) } ?? [])
     }
 
     /// What is said to a message that is no good question: its head alone, with `code`.

@@ -39,7 +39,7 @@ extension RecordType: CustomStringConvertible {
     }
 }
 
-package struct Record: Equatable, Sendable {
+package struct Record: Hashable, Sendable {
     package var name: DomainName
     /// Seconds for which it may be kept.
     package var timeToLive: UInt32
@@ -51,7 +51,7 @@ package struct Record: Equatable, Sendable {
         self.content = content
     }
 
-    package enum Content: Equatable, Sendable {
+    package enum Content: Hashable, Sendable {
         case address(IPAddress)
         case alias(DomainName)
         case pointer(DomainName)
@@ -82,7 +82,7 @@ package struct Record: Equatable, Sendable {
 }
 
 /// Where a domain's truth is, and how long it may be believed that a name is not there (RFC 2308).
-package struct Authority: Equatable, Sendable {
+package struct Authority: Hashable, Sendable {
     package var server: DomainName
     package var mailbox: DomainName
     package var serial: UInt32

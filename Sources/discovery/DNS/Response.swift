@@ -14,8 +14,11 @@ package struct Response: Equatable, Sendable {
     package var additional: [Record] = []
     /// Where in the message the times to live stand.
     package var times: [Int] = []
-    /// Seconds for which all of it is true: RFC 2308 for what is not there.
-    package var timeToLive: UInt32 = 0
+    /// The offsets of the additional section, and of the OPT record in it.
+    private(set) var additionalStart = 0
+    private(set) var optStart: Int?
+    /// The offset after the last record that was read.
+    private var end = 0
     /// The name that was asked for in its own letters, its type and its class.
     package var question: [UInt8]
 
@@ -31,7 +34,7 @@ package struct Response: Equatable, Sendable {
     private init?(parsing bytes: UnsafeRawBufferPointer) {
         guard var message = unsafe Parsed(bytes), unsafe message.count(ns_s_qd) == 1,
             let asked = unsafe message.record(ns_s_qd, 0),
-            let (wire, _) = unsafe message.name(at: message.base + Limits.head)
+            let (wire, nameLength) = unsafe message.name(at: message.base + Limits.head)
         else { return nil }
         id = unsafe UInt16(bytes[0]) << 8 | UInt16(bytes[1])
         code = unsafe UInt16(bytes[3] & 15)
@@ -39,30 +42,28 @@ package struct Response: Equatable, Sendable {
         isCut = unsafe bytes[2] & 2 != 0
         question =
             unsafe wire + [asked.type, asked.class].flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
-        guard let records = unsafe take(ns_s_an, of: &message),
-            let authority = unsafe take(ns_s_ns, of: &message),
-            let additional = unsafe take(ns_s_ar, of: &message)
+        end = Limits.head + nameLength + 4
+        guard nameLength == wire.count, let records = unsafe take(ns_s_an, of: &message),
+            let authority = unsafe take(ns_s_ns, of: &message), optStart == nil
         else { return nil }
+        additionalStart = end
+        guard let additional = unsafe take(ns_s_ar, of: &message) else { return nil }
         self.records = records
         self.authority = authority
         self.additional = additional
-        timeToLive = lifetime
-    }
-
-    private var lifetime: UInt32 {
-        guard records.isEmpty else { return records.map(\.timeToLive).min()! }
-        for record in authority {
-            guard case .authority(let it) = record.content else { continue }
-            return min(record.timeToLive, it.negative)
-        }
-        return 0
     }
 
     private mutating func take(_ section: ns_sect, of message: inout Parsed) -> [Record]? {
         var taken: [Record] = []
         for place in 0..<(unsafe message.count(section)) {
             guard let record = unsafe message.record(section, place) else { return nil }
-            guard unsafe record.type != RecordType.opt.rawValue else { continue }
+            defer { end = unsafe record.data - message.base + Int(record.count) }
+            guard unsafe record.type != RecordType.opt.rawValue else {
+                guard optStart == nil else { return nil }
+                optStart = end
+                code |= unsafe UInt16(record.ttl >> 24) << 4
+                continue
+            }
             guard let content = unsafe Record.Content(record, in: &message) else { return nil }
             let name = unsafe withUnsafeBytes(of: record.name) { unsafe DomainName($0) }
             // Before the data stand their length, in two bytes, and the time to live, in four.

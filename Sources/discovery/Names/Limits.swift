@@ -1,3 +1,5 @@
+internal import Base
+
 /// The sizes and times of this room.
 enum Limits {
     /// Seconds for which our names may be kept: not at all. Asking again takes microseconds, and whoever
@@ -18,6 +20,6 @@ enum Limits {
     static let cache = 4 << 20
     /// What one kept answer takes beside its bytes, about.
     static let perAnswer = 200
-    /// Seconds for which others' answers are kept at most, whatever they say.
-    static let longest: UInt32 = 86_400
+    /// How often an upstream server that does not respond is tested again.
+    static let upstreamProbe = Instant.Span.seconds(5)
 }

@@ -1,3 +1,4 @@
+internal import Base
 package import Catalog
 package import DNS
 internal import Wire
@@ -12,6 +13,8 @@ package struct NameResolver: Equatable, Sendable {
         /// The name is an alias of an external name, whose records must be appended.
         case follow(Answer, DomainName)
         case forward
+        /// Read this path below `/skydns` from the store, update `sky`, and resolve again.
+        case read(String)
     }
 
     package enum Subject: Hashable, Sendable {
@@ -26,6 +29,9 @@ package struct NameResolver: Equatable, Sendable {
     package var addresses: [IPAddress] = []
     package var serial: UInt32 = 1
     package var sky = SkyTree()
+    /// The paths that were read for the current query; see `Outcome.read`.
+    package var skyReadings: [String: SkyTree.Reading] = [:]
+    private(set) var seesSky = true
     /// Maps lower-case names, as in queries, to service names that contain capitals.
     private var spelling: [String: String] = [:]
     /// The services visible to the client, in lower case; nil for all.
@@ -58,6 +64,7 @@ package struct NameResolver: Equatable, Sendable {
     package func restricted(to services: Set<String>?, withSky sky: Bool) -> NameResolver {
         var names = self
         names.visibleServices = services
+        names.seesSky = sky
         if !sky { names.sky = SkyTree() }
         return names
     }
@@ -71,7 +78,9 @@ package struct NameResolver: Equatable, Sendable {
 
     /// The name servers listed in a resolv.conf.
     package static func servers(in file: [UInt8]) -> [IPAddress] {
-        file.split(separator: 0x0A).compactMap { line in
+        // Like the C library, this tolerates any bytes in the other lines.
+        let text = (try? TextFile.removingByteOrderMark(file)) ?? file
+        return TextFile.normalizingLineEnds(text).split(separator: 0x0A).compactMap { line in
             let words = String(decoding: line, as: UTF8.self).split { $0 == " " || $0 == "\t" }
             return words.first == "nameserver" && words.count > 1
                 ? IPAddress(String(words[1])) : nil
@@ -107,9 +116,17 @@ package struct NameResolver: Equatable, Sendable {
         case "service", "node", "addr":
             return .answer(rest.isEmpty ? noData() : missing(), about: nil)
         default:
-            let isServer = labels == ["ns"]
-            return .answer(isServer ? records(addresses, question) : missing(), about: nil)
+            guard labels != ["ns"] else { return .answer(records(addresses, question), about: nil) }
+            let isZone = labels.count == 1 && hasZone(last, catalog)
+            return .answer(isZone ? noData() : missing(), about: nil)
         }
+    }
+
+    private func hasZone(_ zone: String, _ catalog: Catalog) -> Bool {
+        catalog.nodes.contains { $0.zone.lowercased() == zone }
+            || catalog.names.contains { name in
+                isVisible(name) && catalog[name].instances.contains { $0.zone.lowercased() == zone }
+            }
     }
 
     private static let kinds = ["service", "node", "addr"]
@@ -144,13 +161,8 @@ package struct NameResolver: Equatable, Sendable {
 
     /// The addresses of the requested type, without duplicates.
     private func records(_ addresses: [IPAddress], _ question: Question) -> Answer {
-        var found: [Record] = []
-        for address in addresses {
-            let record = Record(question.name, Limits.timeToLive, .address(address))
-            if question.wants(record.content.type), !found.contains(record) {
-                found.append(record)
-            }
-        }
+        let found = addresses.map { Record(question.name, Limits.timeToLive, .address($0)) }
+            .filter { question.wants($0.content.type) }.normalized
         return found.isEmpty ? noData() : Answer(found)
     }
 
@@ -194,10 +206,24 @@ package struct NameResolver: Equatable, Sendable {
         let service = catalog[spelled(wish.name)]
         let subject = NameResolver.subject(wish.name)
         guard isVisible(wish.name), service.instances.contains(where: wish.matches) else {
-            return .answer(missing(), about: subject)
+            guard hasNames(below: labels, zone, catalog) else {
+                return .answer(missing(), about: labels[0].hasPrefix("_") ? nil : subject)
+            }
+            return .answer(noData(), about: nil)
         }
         let routable = service.routable.filter(wish.matches)
         return .answer(answer(routable, question, catalog), about: subject)
+    }
+
+    /// Whether the labels are the end of a longer name, as `_tcp` is of `_web._tcp`.
+    private func hasNames(below labels: [String], _ zone: String?, _ catalog: Catalog) -> Bool {
+        let suffix = "." + labels.joined(separator: ".")
+        let isProtocol = labels.count == 1 && labels[0].hasPrefix("_")
+        let selector = ServiceSelector(isProtocol ? ["_"] + labels : [], zone) { _ in true }
+        return catalog.names.contains { name in
+            (isProtocol || name.utf8.contains(0x2E) && name.lowercased().hasSuffix(suffix))
+                && isVisible(name) && catalog[name].instances.contains(where: selector.matches)
+        }
     }
 
     private func spelled(_ name: String) -> String { spelling[name] ?? name }
@@ -211,7 +237,7 @@ package struct NameResolver: Equatable, Sendable {
             let texts = instances.map {
                 Record(question.name, Limits.timeToLive, .text(NameResolver.attributes($0)))
             }
-            return texts.isEmpty ? noData() : Answer(texts)
+            return texts.isEmpty ? noData() : Answer(texts.normalized)
         default:
             let first = instances.map(\.priority).min()
             let chosen = instances.filter { $0.priority == first }
@@ -233,10 +259,9 @@ package struct NameResolver: Equatable, Sendable {
                         priority: UInt16(clamping: instance.priority),
                         weight: UInt16(clamping: instance.weight == 0 ? 100 : instance.weight),
                         port: UInt16(clamping: instance.port), target: target)))
-            let record = Record(target, Limits.timeToLive, .address(address))
-            if !answer.additional.contains(record) { answer.additional.append(record) }
+            answer.additional.append(Record(target, Limits.timeToLive, .address(address)))
         }
-        return answer.records.isEmpty ? noData() : answer
+        return answer.records.isEmpty ? noData() : answer.normalized
     }
 
     /// The SRV target: the machine's name if it has this address, otherwise an `addr` name.
@@ -267,7 +292,7 @@ package struct NameResolver: Equatable, Sendable {
         let names = written.isEmpty ? self.names(of: address, catalog) : written
         guard question.wants(.ptr), !names.isEmpty else { return .forward }
         let records = names.map { Record(question.name, Limits.timeToLive, .pointer($0)) }
-        return .answer(Answer(records, isAuthoritative: false), about: nil)
+        return .answer(Answer(records.normalized, isAuthoritative: false), about: nil)
     }
 
     private func names(of address: IPAddress, _ catalog: Catalog) -> [DomainName] {
@@ -310,10 +335,6 @@ private struct ServiceSelector {
             && (tag == nil || instance.tags.contains { $0.lowercased() == tag })
             && (transport == nil || instance.transport == transport)
     }
-}
-
-extension Question {
-    func wants(_ type: RecordType) -> Bool { self.type == type || self.type == .any }
 }
 
 extension IPAddress {

@@ -5,10 +5,12 @@
 ///   followed by a zone, and `0A000001.addr`. The SkyDNS domain has the records in `SkyTree`.
 /// - `AnswerCache` keeps encoded local answers until their subject changes.
 /// - `UpstreamCache` keeps upstream responses until their TTL expires.
+/// - `UpstreamServers` orders the upstream servers by whether they respond.
 ///
 /// Invariants:
 /// - Only routable instances are returned; in address answers, only those of the lowest priority.
-/// - A name that exists without the requested type gets NODATA, not NXDOMAIN.
+/// - A name that exists without the requested type, or has names below it (RFC 8020), gets NODATA,
+///   not NXDOMAIN.
 /// - Every cache has a limit in bytes.
 ///
 /// Imports: `Catalog`, `DNS`, `Wire`, `Base`. Never: sockets, clocks, the store.

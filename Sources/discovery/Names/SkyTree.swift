@@ -1,37 +1,4 @@
-internal import Base
 internal import DNS
-
-/// What a client of SkyDNS has written about one name.
-package struct SkyRecord: Equatable, Sendable {
-    package var host = ""
-    var port: UInt16 = 0
-    var priority: UInt16 = 10
-    var weight = 100
-    var text = ""
-    var isMail = false
-    var timeToLive: UInt32 = 3600
-    /// Labels to leave out of the name that stands for the address.
-    var targetStrip = 0
-    var group = ""
-
-    /// From the JSON of SkyDNS 2; nil when it is none.
-    package init?(_ json: [UInt8]) {
-        guard let value = try? JSON(parsing: json), case .object = value else { return nil }
-        func number(_ name: String) -> Int? {
-            guard case .integer(let number)? = value[name], number != 0 else { return nil }
-            return Int(clamping: number)
-        }
-        host = value["host"]?.text ?? ""
-        text = value["text"]?.text ?? ""
-        group = value["group"]?.text ?? ""
-        isMail = value["mail"]?.isTrue == true
-        port = UInt16(clamping: number("port") ?? 0)
-        priority = UInt16(clamping: number("priority") ?? 10)
-        weight = max(1, min(number("weight") ?? 100, 65_535))
-        timeToLive = UInt32(clamping: number("ttl") ?? 3600)
-        targetStrip = max(0, number("targetstrip") ?? 0)
-    }
-}
 
 /// SkyDNS's records by their names from the root down, as its clients keep them below `/skydns`.
 package struct SkyTree: Equatable, Sendable {
@@ -41,9 +8,21 @@ package struct SkyTree: Equatable, Sendable {
         package var record: SkyRecord
     }
 
+    package typealias Entry = (path: String, record: SkyRecord)
+
+    /// The result of reading a path from the store.
+    package enum Reading: Equatable, Sendable {
+        case directory
+        /// A key, or nothing.
+        case noDirectory
+        case unavailable
+    }
+
     private struct Branch: Equatable, Sendable {
         var record: SkyRecord?
         var below: [String: Branch] = [:]
+
+        var isEmpty: Bool { record == nil && below.isEmpty }
     }
 
     private var root = Branch()
@@ -52,24 +31,31 @@ package struct SkyTree: Equatable, Sendable {
 
     /// `path` is "/local/skydns/east/web". Without a record, all that is there or below it is gone.
     package mutating func set(_ path: String, _ record: SkyRecord?) {
-        let labels = path.lowercased().split(separator: "/").map(String.init)
-        guard DomainName(labels).isSound, !labels.isEmpty || record == nil else { return }
-        SkyTree.set(labels[...], record, in: &root)
+        guard !path.isEmpty || record == nil else { return }
+        update(path) { if record == nil { $0 = Branch() } else { $0.record = record } }
     }
 
-    private static func set(
-        _ path: ArraySlice<String>, _ record: SkyRecord?, in branch: inout Branch
+    /// Takes a listing of `path`. Its hidden children stay, because a listing omits them.
+    package mutating func replace(_ path: String, with entries: [Entry]) {
+        update(path) { $0 = Branch(below: $0.below.filter { $0.key.hasPrefix("_") }) }
+        for entry in entries { set(entry.path, entry.record) }
+    }
+
+    private mutating func update(_ path: String, _ change: (inout Branch) -> Void) {
+        let labels = path.utf8.split(separator: UInt8(ascii: "/")).map(DomainName.label)
+        if DomainName(labels).isSound { SkyTree.update(labels[...], in: &root, change) }
+    }
+
+    private static func update(
+        _ path: ArraySlice<String>, in branch: inout Branch, _ change: (inout Branch) -> Void
     ) {
-        guard let first = path.first else {
-            branch = record == nil ? Branch() : Branch(record: record, below: branch.below)
-            return
-        }
-        var next = branch.below[first] ?? Branch()
-        set(path.dropFirst(), record, in: &next)
-        branch.below[first] = next == Branch() ? nil : next
+        guard let first = path.first else { return change(&branch) }
+        update(path.dropFirst(), in: &branch.below[first, default: Branch()], change)
+        if branch.below[first]!.isEmpty { branch.below[first] = nil }
     }
 
     /// What is at this name or below it, in the order of their names. `*` and `any` stand for any label.
+    /// As in etcd's listings, a label that starts with '_' is found only by its name.
     package func find(_ path: [String]) -> [Found] {
         var found: [Found] = []
         SkyTree.find(path[...], [], root, &found)
@@ -83,11 +69,20 @@ package struct SkyTree: Equatable, Sendable {
         if path.isEmpty, let record = branch.record {
             found.append(Found(name: DomainName(here.reversed()), record: record))
         }
-        let isAny = path.first.map { $0 == "*" || $0 == "any" } ?? true
-        for label in isAny ? branch.below.keys.sorted() : [path.first!] {
+        let isAny = path.first.map(isWildcard) ?? true
+        let labels =
+            isAny ? branch.below.keys.filter { !$0.hasPrefix("_") }.sorted() : [path.first!]
+        for label in labels {
             guard let next = branch.below[label] else { continue }
             find(path.dropFirst(), here + [label], next, &found)
         }
+    }
+
+    static func isWildcard(_ label: String) -> Bool { label == "*" || label == "any" }
+
+    /// Whether a watch of `/skydns` misses the changes at this path.
+    package static func isHidden(_ path: String) -> Bool {
+        path.split(separator: "/").contains { $0.hasPrefix("_") }
     }
 
     /// Of a name's records those of one group, as the shortest name says; without groups, all.

@@ -3,11 +3,15 @@ package import DNS
 
 /// Caches upstream responses until their TTL expires.
 package struct UpstreamCache: Sendable {
-    fileprivate struct Entry: Sendable {
-        var message: [UInt8]
-        var times: [Int]
+    private struct Entry: Sendable {
+        var answer: RelayedAnswer
         var since: Instant
-        var until: Instant
+
+        /// Nil once it has expired.
+        func aged(at now: Instant) -> RelayedAnswer? {
+            let age = UInt32(clamping: now.since(since).nanoseconds / 1_000_000_000)
+            return age < answer.lifetime ? answer.aged(by: age) : nil
+        }
     }
 
     /// Two generations: when the young one reaches half of the size limit, it replaces the old one.
@@ -19,51 +23,25 @@ package struct UpstreamCache: Sendable {
 
     package var count: Int { young.count + old.count }
 
-    /// The cached response, with the query's ID and case and the remaining TTLs; nil on a miss.
-    package mutating func answer(_ question: Question, at now: Instant) -> [UInt8]? {
+    /// The cached answer with the remaining TTLs; nil on a miss.
+    package mutating func answer(_ question: Question, at now: Instant) -> RelayedAnswer? {
         let key = question.essence
-        if let kept = young[key] { return kept.until > now ? kept.aged(question, now) : nil }
-        guard let kept = old.removeValue(forKey: key), kept.until > now else { return nil }
+        if let kept = young[key] { return kept.aged(at: now) }
+        guard let kept = old.removeValue(forKey: key), let answer = kept.aged(at: now) else {
+            return nil
+        }
         put(kept, key)
-        return kept.aged(question, now)
+        return answer
     }
 
-    package mutating func store(
-        _ message: [UInt8], _ response: Response, for question: Question, at now: Instant
-    ) {
-        let isFinal =
-            response.code == ResponseCode.noError.rawValue
-            || response.code == ResponseCode.noSuchName.rawValue
-        let seconds = min(response.timeToLive, Limits.longest)
-        guard isFinal, !response.isCut, seconds > 0 else { return }
-        put(
-            Entry(
-                message: message, times: response.times, since: now,
-                until: now + .seconds(UInt64(seconds))), question.essence)
+    package mutating func store(_ answer: RelayedAnswer, for question: Question, at now: Instant) {
+        if answer.lifetime > 0 { put(Entry(answer: answer, since: now), question.essence) }
     }
 
     private mutating func put(_ kept: Entry, _ key: [UInt8]) {
-        bytes += key.count + kept.message.count + Limits.perAnswer
-        if bytes > Limits.cache / 2 {
-            old = young
-            young = [:]
-            bytes = key.count + kept.message.count + Limits.perAnswer
-        }
+        let size = key.count + kept.answer.size + Limits.perAnswer
+        if bytes + size > Limits.cache / 2 { (old, young, bytes) = (young, [:], 0) }
+        bytes += size
         young[key] = kept
-    }
-}
-
-extension UpstreamCache.Entry {
-    fileprivate func aged(_ question: Question, _ now: Instant) -> [UInt8] {
-        var message = question.claim(message)
-        let age = UInt32(clamping: now.since(since).nanoseconds / 1_000_000_000)
-        for place in times {
-            let old = message[place..<place + 4].reduce(0) { $0 << 8 | UInt32($1) }
-            let left = old > age ? old - age : 0
-            for byte in 0..<4 {
-                message[place + byte] = UInt8(truncatingIfNeeded: left >> (24 - 8 * byte))
-            }
-        }
-        return message
     }
 }

@@ -1,7 +1,7 @@
 internal import Base
 package import Client
 package import Daemon
-internal import EventLoop
+package import EventLoop
 internal import Templates
 
 /// Keeps one file up to date: renders its template, checks the result, replaces the file and runs
@@ -15,6 +15,10 @@ package final class FileUpdater {
     private let targetFile: TargetFile
     private var schedule = RenderSchedule()
     private var timer: Timer?
+    private let lookups: Worker<Void>
+    /// Renders again, because the names and files that a template looks up cannot be watched.
+    private var lookupTimer: Timer?
+    private var isClosed = false
     private var source: TemplateDataSource?
     private var followsServices = false
     private var runningCommand: ShellCommand?
@@ -24,18 +28,23 @@ package final class FileUpdater {
     private struct Failure: Error { var message: String }
     private typealias FileError = TargetFile.Fault
 
-    package init(_ client: Client, _ order: TemplateResource, _ log: Log) {
+    /// - Parameter lookups: the thread on which names are resolved.
+    package init(_ client: Client, _ order: TemplateResource, lookups: Worker<Void>, _ log: Log) {
+        self.lookups = lookups
         self.client = client
         self.resource = order
         self.log = log
         targetFile = TargetFile(order)
         timer = Timer(on: client.loop) { [weak self] _ in self?.renderIfDue() }
+        lookupTimer = Timer(on: client.loop) { [weak self] _ in self?.changed() }
         changed()
     }
 
     /// Cancels work in progress. A pending reload is run by the next updater of this file.
     package func close() {
+        isClosed = true
         timer?.close()
+        lookupTimer?.close()
         source?.cancel()
         runningCommand?.cancel()
         targetFile.removeTemporary()
@@ -52,8 +61,12 @@ package final class FileUpdater {
 
     private func renderIfDue() {
         guard schedule.isDue(at: client.loop.now) else { return arm() }
+        attempt(render)
+    }
+
+    private func attempt(_ step: () throws(Failure) -> Void) {
         do throws(Failure) {
-            try render()
+            try step()
         } catch {
             ended(error.message)
         }
@@ -61,7 +74,7 @@ package final class FileUpdater {
 
     private func ended(_ failure: String? = nil) {
         runningCommand = nil
-        if let failure, failure != lastError { log.warning(failure) }
+        if let failure, failure != lastError { log.warning(TerminalText.escape(failure)) }
         if failure == nil, lastError != nil {
             log.notice("'\(resource.target)' is up to date again")
         }
@@ -79,18 +92,47 @@ package final class FileUpdater {
             return ended()
         }
         guard loaded.isLoaded else { return ended() }
-        let bytes: [UInt8]
+        try evaluate(template, loaded.snapshot())
+    }
+
+    private func evaluate(_ template: Template, _ data: TemplateData) throws(Failure) {
+        let outcome: Template.Outcome
         do throws(TemplateFault) {
-            bytes = try template.render(with: loaded.data)
+            outcome = try template.evaluate(with: data)
         } catch {
             throw Failure(message: "\(error); '\(resource.target)' is unchanged")
+        }
+        switch outcome {
+        case .rendered(let bytes): try install(bytes)
+        case .needs(let queries): lookUp(queries, template, data)
+        }
+    }
+
+    private func lookUp(_ queries: [HostData.Query], _ template: Template, _ data: TemplateData) {
+        lookups.perform { _ in
+            HostReader.answers(to: queries)
+        } then: { [weak self] answers in
+            guard let self, !isClosed else { return }
+            lookupTimer?.start(after: Limits.lookupInterval)
+            var data = data
+            data.host.answers.merge(answers) { $1 }
+            attempt { () throws(Failure) in try self.evaluate(template, data) }
+        }
+    }
+
+    private func install(_ bytes: [UInt8]) throws(Failure) {
+        let command: String?
+        do throws(TemplateResourceError) {
+            command = try resource.checkCommand(for: targetFile.temporaryPath)
+        } catch {
+            throw Failure(message: error.message)
         }
         try withTargetFile { () throws(TargetFile.Fault) in
             guard try !targetFile.isUpToDate(bytes) else {
                 return resource.reload != nil && targetFile.isReloadPending ? reload() : ended()
             }
             try targetFile.prepare(bytes)
-            check()
+            check(command)
         }
     }
 
@@ -107,7 +149,7 @@ package final class FileUpdater {
         followsServices = template.asksForServices
         source = TemplateDataSource(client, resource, services: followsServices) { [weak self] in
             self?.changed()
-        } onDoubt: { [weak self] why in
+        } onStale: { [weak self] why in
             self?.reportStaleness(why)
         }
         // A template without data sources can be rendered at once.
@@ -133,9 +175,8 @@ package final class FileUpdater {
 
     // MARK: Commands
 
-    private func check() {
-        guard let check = resource.check else { return replace() }
-        let command = check.replacing("{{.src}}", with: targetFile.temporaryPath)
+    private func check(_ command: String?) {
+        guard let check = resource.check, let command else { return replace() }
         runningCommand = ShellCommand(on: client.loop, command, timeout: resource.timeout) {
             [weak self] why in
             guard let self else { return }

@@ -6,6 +6,12 @@ package enum Limits {
     package static let resources = 1_000
     /// How long a command may take, unless its order says otherwise.
     package static let command = Instant.Span.seconds(30)
+    /// The same for confd's resources, which cannot set it.
+    package static let confdCommand = Instant.Span.seconds(600)
+    /// Bytes of one of confd's TOML files.
+    package static let resourceFile = 1 << 20
+    /// How often a template that looks up names or files is rendered without a change of its keys.
+    package static let lookupInterval = Instant.Span.seconds(30)
     /// How long it may take to end after SIGTERM, before SIGKILL.
     package static let killAfter = Instant.Span.seconds(2)
 }

@@ -7,6 +7,18 @@ enum System {
     /// Why the last call failed, as in "no such file or directory".
     static func reason() -> String { SmallFile.Fault.system(errno).description }
 
+    static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
+
+    /// False for a symbolic link to a directory.
+    static func isDirectory(_ path: String) -> Bool {
+        var status = stat()
+        return unsafe lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    }
+
+    static func absolute(_ path: String) -> String {
+        SlashPath.clean(path.hasPrefix("/") ? path : "\(resolved(".") ?? "")/\(path)")
+    }
+
     static func resolved(_ path: String) -> String? {
         guard let real = unsafe realpath(path, nil) else { return nil }
         defer { unsafe free(real) }
@@ -50,7 +62,7 @@ struct TargetFile {
     /// A marker file that exists until the reload command has succeeded.
     private var reloadMarker: String { siblingPath("untold") }
 
-    var isReloadPending: Bool { unsafe access(reloadMarker, F_OK) == 0 }
+    var isReloadPending: Bool { System.exists(reloadMarker) }
     func markReloadPending() throws(Fault) { try write([], to: reloadMarker, mode: 0o600) }
     func clearReloadPending() { unsafe _ = unlink(reloadMarker) }
     func removeTemporary() { unsafe _ = unlink(temporaryPath) }
@@ -118,26 +130,51 @@ struct TargetFile {
             unsafe _ = unlink(path)
             throw Fault(message: "cannot set the owner of '\(path)': \(reason)")
         }
-        var rest = bytes[...]
-        var isWritten = fchmod(file, mode) == 0
-        while isWritten, !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes {
-                unsafe Glibc.write(file, $0.baseAddress, $0.count)
-            }
-            isWritten = count > 0
-            rest = rest.dropFirst(max(0, count))
-        }
-        guard isWritten, fsync(file) == 0 else {
+        guard fchmod(file, mode) == 0, TargetFile.writeAndSync(bytes, to: file) else {
             let reason = System.reason()
             unsafe _ = unlink(path)
             throw Fault(message: "cannot write '\(path)': \(reason)")
         }
     }
 
+    private static func writeAndSync(_ bytes: [UInt8], to file: Int32) -> Bool {
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = unsafe rest.withUnsafeBytes {
+                unsafe Glibc.write(file, $0.baseAddress, $0.count)
+            }
+            guard count > 0 else { return false }
+            rest = rest.dropFirst(count)
+        }
+        return fsync(file) == 0
+    }
+
     /// Renames the temporary file over the target.
     func replace() throws(Fault) {
-        guard unsafe rename(temporaryPath, path) == 0 else {
+        guard unsafe rename(temporaryPath, path) != 0 else { return }
+        guard errno == EBUSY else {
             throw Fault(message: "cannot replace '\(path)': \(System.reason())")
         }
+        try overwriteMountPoint()
+        removeTemporary()
+    }
+
+    /// A bind-mounted file cannot be renamed over, so it is written in place, as confd does. The
+    /// space is reserved first, so that a full disk leaves the old content.
+    private func overwriteMountPoint() throws(Fault) {
+        let bytes = try TargetFile.content(of: temporaryPath) ?? []
+        var status = stat()
+        let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
+        defer { if file >= 0 { close(file) } }
+        if file >= 0, !bytes.isEmpty, case let code = posix_fallocate(file, 0, bytes.count),
+            code == ENOSPC || code == EDQUOT
+        {
+            throw Fault(message: "cannot write '\(path)': \(SmallFile.Fault.system(code))")
+        }
+        guard file >= 0, unsafe stat(temporaryPath, &status) == 0,
+            fchown(file, status.st_uid, status.st_gid) == 0,
+            fchmod(file, status.st_mode & 0o7777) == 0, ftruncate(file, bytes.count) == 0,
+            TargetFile.writeAndSync(bytes, to: file)
+        else { throw Fault(message: "cannot write '\(path)': \(System.reason())") }
     }
 }

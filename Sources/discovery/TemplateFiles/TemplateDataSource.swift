@@ -1,136 +1,77 @@
 internal import Catalog
 package import Client
 package import Templates
-internal import Wire
 
 /// Watches the keys and services that a resource's template can read.
 package final class TemplateDataSource {
-    package private(set) var data = TemplateData()
     /// Why the data may be stale; nil while it is current.
     package private(set) var staleness: String? {
         didSet { if (staleness == nil) != (oldValue == nil) { onStale(staleness) } }
     }
-    /// Sources that have not been loaded yet.
-    private var pendingSources: Set<[UInt8]>
-    private var trees: [TreeReplica] = []
-    private var ranges: [Replica] = []
-    private let prefix: [UInt8]
+    private let resource: TemplateResource
+    /// The sources of each path. A confd resource has two, of which one must be readable.
+    private var groups: [[KeySource]] = []
+    /// The keys of each source under their full names. A later source overrides an earlier one.
+    private var layers: [TemplateData] = []
+    private var services: CatalogSource?
+    private var wasLoaded = false
     private let onChange: () -> Void
     private let onStale: (String?) -> Void
 
     /// `onChange` is called on every change once all sources are loaded. `onStale` is called with a
     /// reason when the store becomes unavailable, and with nil when it is back.
     package init(
-        _ client: Client, _ order: TemplateResource, services: Bool, onChange: @escaping () -> Void,
-        onDoubt: @escaping (String?) -> Void = { _ in }
+        _ client: Client, _ resource: TemplateResource, services: Bool,
+        onChange: @escaping () -> Void, onStale: @escaping (String?) -> Void = { _ in }
     ) {
-        self.onChange = onChange
-        self.onStale = onDoubt
-        prefix = Array(order.prefix.utf8)
-        pendingSources = Set((order.keys + order.storeKeys).map { Array($0.utf8) })
-        if services { pendingSources.insert(SystemKeys.services) }
-        for path in order.keys {
-            let path = Array(path.utf8)
-            trees.append(client.treeReplica(path) { [weak self] in self?.apply($0, path) })
+        (self.resource, self.onChange, self.onStale) = (resource, onChange, onStale)
+        let (paths, prefixes) = (Set(resource.keys), Set(resource.storeKeys))
+        for start in paths.union(prefixes).sorted() {
+            groups.append(
+                (prefixes.contains(start) ? [follow(client, start, isTree: false)] : [])
+                    + (paths.contains(start) ? [follow(client, start, isTree: true)] : []))
         }
-        for start in order.storeKeys {
-            let start = Array(start.utf8)
-            follow(client, start) { [weak self] pairs in
-                guard let self else { return }
-                data.remove(prefix: name(start))
-                for pair in pairs { data[name(pair.key)] = pair.value }
-            } change: { [weak self] key, value in
-                guard let self else { return }
-                data[name(key)] = value
-            }
+        if services {
+            self.services = CatalogSource(client) { [weak self] in self?.changed(hasNewData: $0) }
         }
-        if services { followServices(client) }
     }
 
-    package var isLoaded: Bool { pendingSources.isEmpty }
+    package var isLoaded: Bool { groups.allSatisfy(Self.isLoaded) && services?.isLoaded != false }
+
+    private static func isLoaded(_ group: [KeySource]) -> Bool {
+        group.contains { $0.state == .loaded } && !group.contains { $0.state == .loading }
+    }
+
+    /// The current keys, services, environment and time.
+    package func snapshot() -> TemplateData {
+        let pairs = layers.flatMap(\.pairs)
+        var data = TemplateData(pairs.map { .init(resource.name(ofKey: $0.name), $0.value) })
+        data.catalog = services?.catalog ?? Catalog()
+        data.host = HostReader.snapshot()
+        return data
+    }
 
     package func cancel() {
-        for tree in trees { tree.cancel() }
-        for range in ranges { range.cancel() }
+        for source in groups.joined() { source.cancel() }
+        services?.cancel()
     }
 
-    private func name(_ key: [UInt8]) -> [UInt8] {
-        key.starts(with: prefix) ? Array(key.dropFirst(prefix.count)) : key
-    }
-
-    private func changed() {
-        if isLoaded { onChange() }
-    }
-
-    // MARK: v2 keys
-
-    private func apply(_ notice: TreeReplica.Notice, _ path: [UInt8]) {
-        switch notice {
-        case .whole(let nodes):
-            staleness = nil
-            remove(path)
-            for node in nodes { data[name(node.key)] = node.value }
-            markLoaded(of: path)
-        case .changed(let event):
-            guard let node = event.node else { return }
-            if event.action == .delete || event.action == .expire
-                || event.action == .compareAndDelete
-            {
-                remove(node.key)
-            } else if node.hasValue {
-                data[name(node.key)] = node.value
-            }
-            changed()
-        case .stale(let why): staleness = why
-        case .fresh: staleness = nil
+    private func follow(_ client: Client, _ start: String, isTree: Bool) -> KeySource {
+        let layer = layers.count
+        layers.append(TemplateData())
+        return KeySource(client, Array(start.utf8), isTree: isTree) { [weak self] change in
+            if let change { self?.layers[layer].apply(change) }
+            self?.changed(hasNewData: change != nil)
         }
     }
 
-    /// Removes a key, or a directory and its contents.
-    private func remove(_ path: [UInt8]) {
-        let slash = UInt8(ascii: "/")
-        data[name(path)] = nil
-        data.remove(prefix: name(path.last == slash ? path : path + [slash]))
-    }
-
-    private func markLoaded(of source: [UInt8]) {
-        pendingSources.remove(source)
-        changed()
-    }
-
-    // MARK: v3 keys and services
-
-    private func follow(
-        _ client: Client, _ start: [UInt8], whole: @escaping ([KeyValue]) -> Void,
-        change: @escaping ([UInt8], [UInt8]?) -> Void
-    ) {
-        ranges.append(
-            client.replica(start, to: SystemKeys.end(of: start)) { [weak self] notice in
-                guard let self else { return }
-                switch notice {
-                case .whole(let pairs, _):
-                    staleness = nil
-                    whole(pairs)
-                    markLoaded(of: start)
-                case .changed(let events, _):
-                    for pair in events {
-                        guard let kv = pair.kv else { continue }
-                        change(kv.key, pair.type == .put ? kv.value : nil)
-                    }
-                    changed()
-                case .stale(let why): staleness = why
-                case .fresh: staleness = nil
-                }
-            })
-    }
-
-    private func followServices(_ client: Client) {
-        follow(client, SystemKeys.services) { [weak self] pairs in
-            _ = self?.data.catalog.keep(
-                only: Set(pairs.map(\.key)), under: SystemKeys.services)
-            for pair in pairs { self?.data.catalog.note(pair.key, pair.value) }
-        } change: { [weak self] key, value in
-            self?.data.catalog.note(key, value)
+    private func changed(hasNewData: Bool) {
+        for place in groups.indices where Self.isLoaded(groups[place]) {
+            for source in groups[place] where source.state == .denied { source.cancel() }
+            groups[place].removeAll { $0.state == .denied }
         }
+        staleness = groups.joined().compactMap(\.staleness).first ?? services?.staleness
+        defer { wasLoaded = isLoaded }
+        if isLoaded, hasNewData || !wasLoaded { onChange() }
     }
 }

@@ -1,13 +1,12 @@
 package import Base
 package import Daemon
-internal import Glibc
 package import Templates
 
 /// Why a template resource cannot be rendered.
 package struct TemplateResourceError: Error, Equatable, Sendable {
     package var message: String
 
-    package init(message: String) { self.message = message }
+    package init(message: String) { self.message = TerminalText.escape(message) }
 }
 
 /// One configuration file, like confd's template resource: a template, its keys and its target.
@@ -26,11 +25,14 @@ package struct TemplateResource: Equatable, Sendable {
     package var reload: String?
     package var timeout: Instant.Span
     /// Prepended to `keys` and `storeKeys`, and stripped from the names that the template sees.
-    package var prefix: String
+    package var prefix = ""
     /// Paths in the v2 tree.
-    package var keys: [String]
+    package var keys: [String] = []
     /// Prefixes of v3 keys.
-    package var storeKeys: [String]
+    package var storeKeys: [String] = []
+    package var dialect = Template.Dialect.martlet
+    /// Settings that are ignored, with file name and line number.
+    package var warnings: [String] = []
 
     package static let configKeys: [ConfigFile.Key] = [
         .init("template"), .init("target"), .init("owner"), .init("mode"), .init("check"),
@@ -40,14 +42,40 @@ package struct TemplateResource: Equatable, Sendable {
 
     /// All errors in a configuration file, one per line, with file name and line number.
     package struct LoadErrors: Error, Equatable, Sendable {
-        package var lines: [String]
+        package let lines: [String]
+
+        init(lines: [String]) { self.lines = lines.map { TerminalText.escape($0) } }
     }
 
+    init(
+        file: String, template: String, target: String, timeout: Instant.Span,
+        dialect: Template.Dialect
+    ) {
+        (self.file, self.template, self.target) = (file, template, target)
+        (self.timeout, self.dialect) = (timeout, dialect)
+    }
+
+    /// A file whose name ends in ".toml" is read as one of confd's.
     package init(loading path: String) throws(LoadErrors) {
+        guard path.hasSuffix(".toml") else {
+            try self.init(conf: path)
+            return
+        }
+        do throws(TemplateResourceError) {
+            try self.init(confd: path)
+        } catch {
+            throw LoadErrors(lines: [error.message])
+        }
+    }
+
+    private init(conf path: String) throws(LoadErrors) {
         let config: ConfigFile
         do throws(ConfigFile.Faults) {
             config = try ConfigFile.load(path, keys: TemplateResource.configKeys)
         } catch {
+            guard (try? TemplateResource(confd: path)) == nil else {
+                throw LoadErrors(lines: ["\(path): this is a confd resource; name it NAME.toml"])
+            }
             throw LoadErrors(lines: error.faults.map(\.description))
         }
         do throws(ConfigFile.Fault) {
@@ -113,17 +141,36 @@ package struct TemplateResource: Equatable, Sendable {
 
     package func readTemplate() throws(TemplateResourceError) -> Template {
         let text: [UInt8]
-        do throws(SmallFile.Fault) {
-            text = try SmallFile.read(template, limit: Templates.Limits.template)
+        do {
+            // Line ends and other bytes stay as they are, because they become the target's.
+            let bytes = try SmallFile.read(template, limit: Templates.Limits.template)
+            text = try TextFile.removingByteOrderMark(bytes)
         } catch {
             throw TemplateResourceError(
                 message: "\(file): cannot read the template '\(template)': \(error)")
         }
         do throws(TemplateFault) {
-            return try Template(text, file: template)
+            return try Template(text, file: template, dialect: dialect)
         } catch {
             throw TemplateResourceError(message: error.description)
         }
+    }
+
+    /// The check command for a new file at `path`. confd's is a template; nil if there is none.
+    func checkCommand(for path: String) throws(TemplateResourceError) -> String? {
+        guard let check, dialect == .confd else { return check?.replacing("{{.src}}", with: path) }
+        do throws(TemplateFault) {
+            let command = try Template(Array(check.utf8), file: "check_cmd", dialect: dialect)
+            return try command.render(fields: ["src": path])
+        } catch {
+            throw TemplateResourceError(message: "\(file): \(error)")
+        }
+    }
+
+    /// The name by which the template knows a key.
+    func name(ofKey key: [UInt8]) -> [UInt8] {
+        let name = key.starts(with: prefix.utf8) ? Array(key.dropFirst(prefix.utf8.count)) : key
+        return dialect == .confd ? SlashPath.clean([UInt8(ascii: "/")] + name) : name
     }
 
     /// The target's current content; empty if it does not exist.
@@ -135,47 +182,11 @@ package struct TemplateResource: Equatable, Sendable {
         }
     }
 
-    // MARK: Loading a directory
-
-    /// Loads a directory's resources in name order, and returns the errors of the invalid ones. If
-    /// two have the same target, the first is used.
-    package static func all(in folder: String) -> (orders: [TemplateResource], mistakes: [String]) {
-        var orders: [TemplateResource] = []
-        var mistakes: [String] = []
-        let names = files(in: folder)
-        guard let names else {
-            return ([], ["cannot read the directory '\(folder)': \(System.reason())"])
-        }
-        if names.count > Limits.resources {
-            mistakes.append(
-                "'\(folder)' has more than \(Limits.resources) files; ignoring the rest")
-        }
-        for name in names.prefix(Limits.resources) {
-            do {
-                let order = try TemplateResource(loading: "\(folder)/\(name)")
-                if let first = orders.first(where: { $0.resolvedTarget == order.resolvedTarget }) {
-                    mistakes.append(
-                        "\(order.file): '\(order.target)' is already the target of '\(first.file)'; "
-                            + "ignoring this file")
-                } else {
-                    orders.append(order)
-                }
-            } catch {
-                mistakes += error.lines
-            }
-        }
-        return (orders, mistakes)
-    }
-
     /// The target path with symbolic links resolved.
     package var resolvedTarget: String {
         if let path = System.resolved(target) { return path }
         let slash = target.lastIndex(of: "/")!
         let folder = System.resolved(slash == target.startIndex ? "/" : String(target[..<slash]))
         return (folder.map { $0 == "/" ? "" : $0 } ?? String(target[..<slash])) + target[slash...]
-    }
-
-    private static func files(in folder: String) -> [String]? {
-        try? SmallFile.names(in: folder).filter { $0.hasSuffix(".conf") }
     }
 }

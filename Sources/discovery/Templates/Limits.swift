@@ -8,6 +8,14 @@ package enum Limits {
     package static let output = 16 << 20
     /// How deep blocks and brackets nest.
     package static let nesting = 64
+    /// How deep blocks and `template` calls nest while a template is rendered.
+    package static let callDepth = 200
+    /// Bytes of a key pattern.
+    static let pattern = 1_024
+    /// The largest width or precision in `printf`.
+    static let formatWidth = 1_000_000
+    /// Different names and files that one rendering may look up.
+    package static let hostQueries = 1_000
     /// Things looked at or made while one is filled in: loops in loops end here.
     package static let steps = 2_000_000
     /// Bytes of a text, or items, names or keys, that are gone through in one.

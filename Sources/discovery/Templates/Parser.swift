@@ -1,13 +1,14 @@
-/// Makes parts of pieces.
+/// Parses the blocks of a template. `ExpressionParser` parses what is in each action.
 struct Parser {
     private let file: String
     private var pieces: ArraySlice<Scanner.Piece>
     private var line = 1
     private var depth = 0
-    private var brackets = 0
     private var loops = 0
     /// Every function that is called somewhere.
     private(set) var called: Set<String> = []
+    /// The templates of `define` and `block`.
+    private(set) var definitions: [[UInt8]: [Part]] = [:]
 
     init(_ bytes: [UInt8], file: String) throws(TemplateFault) {
         self.file = file
@@ -25,249 +26,173 @@ struct Parser {
         return parts
     }
 
-    // MARK: Blocks
-
-    /// What ended a block: `else` with the words after it, or `end`.
+    /// What ended a block: `else` with the tokens after it, or `end`.
     private struct End {
         var word: String
-        var rest: [Token]
+        var rest: ArraySlice<Token>
     }
 
-    private static let words = ["if", "with", "range", "else", "end", "break", "continue"]
-    private static let foreign = ["define", "template", "block"]
-
-    /// Up to its end; nil is the end of the template.
+    /// Parses up to `else` or `end`; the end is nil at the end of the template.
     private mutating func block() throws(TemplateFault) -> ([Part], End?) {
         var parts: [Part] = []
         while let piece = pieces.popFirst() {
-            guard case .action(let words, let line) = piece else {
-                if case .text(let text) = piece { parts.append(.text(text)) }
-                continue
-            }
-            self.line = line
-            guard case .name(let word) = words.first, Parser.words.contains(word) else {
-                parts.append(try simple(words))
-                continue
-            }
-            let rest = Array(words.dropFirst())
-            switch word {
-            case "else", "end": return (parts, End(word: word, rest: rest))
-            case "break", "continue":
-                guard loops > 0, rest.isEmpty else {
-                    throw fault("'\(word)' is allowed only inside 'range', without arguments")
+            switch piece {
+            case .text(let text): parts.append(.text(text))
+            case .action(let tokens, let line):
+                self.line = line
+                if case .name(let word) = tokens.first, word == "else" || word == "end" {
+                    return (parts, End(word: word, rest: tokens.dropFirst()))
                 }
-                parts.append(.leave(isForGood: word == "break", line: line))
-            default: parts.append(try nested(word, rest))
+                if let part = try action(tokens[...]) { parts.append(part) }
             }
         }
         return (parts, nil)
     }
 
-    private mutating func nested(_ word: String, _ words: [Token]) throws(TemplateFault) -> Part {
+    private mutating func action(_ tokens: ArraySlice<Token>) throws(TemplateFault) -> Part? {
+        guard case .name(let word) = tokens.first else { return .action(try expression(tokens)) }
+        let rest = tokens.dropFirst()
+        switch word {
+        case "if", "with": return try choice(word, rest)
+        case "range": return try loop(rest)
+        case "template": return try include(word, rest)
+        case "block":
+            let part = try include(word, rest)
+            try define(word, rest)
+            return part
+        case "define":
+            guard depth == 0 else { throw fault("'define' is not allowed inside a block") }
+            guard rest.count <= 1 else { throw fault("expected '}}' after the template's name") }
+            try define(word, rest)
+            return nil
+        case "break", "continue":
+            guard loops > 0, rest.isEmpty else {
+                throw fault("'\(word)' is allowed only inside 'range', without arguments")
+            }
+            return .leave(isBreak: word == "break", line: line)
+        default: return .action(try expression(tokens))
+        }
+    }
+
+    /// The body of the block that `word` opened in the line `start`.
+    private mutating func body(_ word: String, _ start: Int) throws(TemplateFault) -> ([Part], End)
+    {
         depth += 1
         defer { depth -= 1 }
         guard depth <= Limits.nesting else {
             throw fault("blocks are nested more than \(Limits.nesting) deep")
         }
-        return word == "range" ? try loop(words) : try choice(word, words)
-    }
-
-    private mutating func choice(_ word: String, _ words: [Token]) throws(TemplateFault) -> Part {
-        let start = line
-        var branches: [Part.Branch] = []
-        var word = word
-        var words = words
-        while true {
-            let (names, condition) = try declaring(words, after: word, atMost: 1)
-            let (parts, end) = try block()
-            branches.append(
-                .init(
-                    condition: condition, name: names.first, setsDot: word == "with", parts: parts))
-            guard let end else { throw TemplateFault(file, start, "'\(word)' has no 'end'") }
-            guard end.word == "else" else {
-                try close(end)
-                return .choice(branches, otherwise: [])
-            }
-            guard let next = end.rest.first else {
-                return .choice(branches, otherwise: try last(word, start))
-            }
-            guard next == .name("if") || next == .name("with") else {
-                throw fault("expected 'if', 'with' or '}}' after 'else'")
-            }
-            word = next == .name("if") ? "if" : "with"
-            words = Array(end.rest.dropFirst())
-        }
-    }
-
-    /// What stands after a plain `else`.
-    private mutating func last(_ word: String, _ start: Int) throws(TemplateFault) -> [Part] {
         let (parts, end) = try block()
         guard let end else { throw TemplateFault(file, start, "'\(word)' has no 'end'") }
-        try close(end)
+        guard end.word == "else" || end.rest.isEmpty else {
+            throw fault("expected '}}' after 'end'")
+        }
+        return (parts, end)
+    }
+
+    /// A body that only `end` can close.
+    private mutating func lastBody(_ word: String, _ start: Int) throws(TemplateFault) -> [Part] {
+        let (parts, end) = try body(word, start)
+        guard end.word == "end" else { throw fault("unexpected 'else'; expected 'end'") }
         return parts
     }
 
-    private func close(_ end: End) throws(TemplateFault) {
-        guard end.word == "end" else { throw fault("unexpected second 'else'; expected 'end'") }
-        guard end.rest.isEmpty else { throw fault("expected '}}' after 'end'") }
-    }
-
-    private mutating func loop(_ words: [Token]) throws(TemplateFault) -> Part {
+    private mutating func choice(
+        _ word: String, _ tokens: ArraySlice<Token>
+    ) throws(TemplateFault) -> Part {
         let start = line
-        let (names, over) = try declaring(words, after: "range", atMost: 2)
+        var branches: [Part.Branch] = []
+        var (word, tokens) = (word, tokens)
+        while true {
+            let condition = try expression(tokens, after: word)
+            let (parts, end) = try body(word, start)
+            branches.append(.init(condition: condition, setsDot: word == "with", parts: parts))
+            guard end.word == "else" else { return .choice(branches, otherwise: []) }
+            guard let next = end.rest.first else {
+                return .choice(branches, otherwise: try lastBody(word, start))
+            }
+            guard case .name(let name) = next, name == "if" || name == "with" else {
+                throw fault("expected 'if', 'with' or '}}' after 'else'")
+            }
+            (word, tokens) = (name, end.rest.dropFirst())
+        }
+    }
+
+    private mutating func loop(_ tokens: ArraySlice<Token>) throws(TemplateFault) -> Part {
+        let start = line
+        var (variables, tokens) = ([String](), tokens)
+        if case .variable(let index) = tokens.first, tokens.dropFirst().first == .comma {
+            variables.append(index)
+            tokens.removeFirst(2)
+        }
+        var (over, declares) = (try expression(tokens, after: "range"), true)
+        if case .assign(let item, let value, let isDeclaration) = over.term {
+            variables.append(item)
+            (over, declares) = (value, isDeclaration)
+        } else if !variables.isEmpty {
+            throw fault("expected a variable and ':=' after ','")
+        }
         loops += 1
-        let (parts, end) = try block()
+        let (parts, end) = try body("range", start)
         loops -= 1
-        guard let end else { throw TemplateFault(file, start, "'range' has no 'end'") }
-        var loop = Part.Loop(
-            over: over, place: names.count == 2 ? names[0] : nil, item: names.last, parts: parts,
-            otherwise: [])
-        if end.word == "else", end.rest.isEmpty {
-            loop.otherwise = try last("range", start)
-        } else {
-            try close(end)
-        }
-        return .loop(loop)
+        guard end.rest.isEmpty else { throw fault("expected '}}' after the 'else' of 'range'") }
+        return .loop(
+            Part.Loop(
+                over: over, variables: variables, declares: declares, parts: parts,
+                otherwise: end.word == "else" ? try lastBody("range", start) : []))
     }
 
-    /// `$a, $b := expression`, or the expression alone.
-    private mutating func declaring(
-        _ words: [Token], after word: String, atMost limit: Int
-    ) throws(TemplateFault) -> ([String], Expression) {
-        guard !words.isEmpty else { throw fault("missing value after '\(word)'") }
-        guard let sign = words.firstIndex(of: .declare) else { return ([], try expression(words)) }
-        var names: [String] = []
-        for (place, part) in words[..<sign].enumerated() {
-            if place % 2 == 1, part == .comma { continue }
-            guard place % 2 == 0, case .variable(let name) = part, !name.isEmpty else {
-                throw fault("expected a variable such as '$name' before ':='")
-            }
-            names.append(name)
-        }
-        guard (1...limit).contains(names.count), sign == names.count * 2 - 1 else {
-            throw fault(
-                "'\(word)' takes at most \(limit) variable\(limit == 1 ? "" : "s") before ':='")
-        }
-        return (names, try expression(Array(words[(sign + 1)...])))
-    }
+    // MARK: Named templates
 
-    private mutating func simple(_ words: [Token]) throws(TemplateFault) -> Part {
-        if case .name(let name) = words.first, Parser.foreign.contains(name) {
-            throw fault("'\(name)' is not supported: a template is a single file")
-        }
-        guard words.count > 1, case .variable(let name) = words[0], !name.isEmpty,
-            words[1] == .declare || words[1] == .assign
-        else { return .output(try expression(words)) }
-        return .assign(name, try expression(Array(words.dropFirst(2))), isNew: words[1] == .declare)
-    }
-
-    // MARK: Expressions
-
-    private mutating func expression(_ words: [Token]) throws(TemplateFault) -> Expression {
-        var rest = words[...]
-        let expression = try pipeline(&rest)
-        if let next = rest.first { throw fault("unexpected \(Parser.shown(next))") }
-        return expression
-    }
-
-    /// `a b | c d` is `c d (a b)`.
-    private mutating func pipeline(_ words: inout ArraySlice<Token>) throws(TemplateFault)
-        -> Expression
+    private func name(_ word: String, _ tokens: ArraySlice<Token>) throws(TemplateFault) -> [UInt8]
     {
-        brackets += 1
-        defer { brackets -= 1 }
-        guard brackets <= Limits.nesting else {
-            throw fault("parentheses are nested more than \(Limits.nesting) deep")
+        guard case .value(.text(let name)) = tokens.first else {
+            throw fault("expected a quoted name after '\(word)'")
         }
-        var expression = try command(&words, with: nil)
-        var stages = 0
-        while words.first == .pipe {
-            words.removeFirst()
-            stages += 1
-            guard stages <= Limits.nesting else {
-                throw fault("more than \(Limits.nesting) '|' in a row")
-            }
-            expression = try command(&words, with: expression)
-        }
-        return expression
+        return name
     }
 
-    /// A function with what it is given, or one value.
-    private mutating func command(
-        _ words: inout ArraySlice<Token>, with last: Expression?
-    ) throws(TemplateFault) -> Expression {
-        guard case .name(let name) = words.first else {
-            let value = try operand(&words)
-            guard last == nil else { throw fault("expected a function name after '|'") }
-            return value
+    private mutating func include(
+        _ word: String, _ tokens: ArraySlice<Token>
+    ) throws(TemplateFault) -> Part {
+        let name = try name(word, tokens)
+        guard tokens.count > 1 || word == "block" else {
+            return .include(name, Expression(term: .value(.nothing), line: line))
         }
-        words.removeFirst()
-        var given: [Expression] = []
-        while let next = words.first, next != .pipe, next != .close {
-            given.append(try operand(&words))
-        }
-        return try call(name, given + (last.map { [$0] } ?? []))
+        return .include(name, try expression(tokens.dropFirst(), after: word))
     }
 
-    private mutating func call(
-        _ name: String, _ given: [Expression]
-    ) throws(TemplateFault) -> Expression {
-        guard let function = Function.named[name] else {
-            throw fault("function '\(name)' is not defined; see martlet-template(1)")
-        }
-        guard function.takes.contains(given.count) else {
-            let least = function.takes.lowerBound
-            let most = function.takes.upperBound
-            let wanted = least == most ? "\(least)" : "\(least) to \(most)"
-            throw fault(
-                "'\(name)' takes \(wanted) argument\(most == 1 ? "" : "s"), not \(given.count)")
-        }
-        called.insert(name)
-        return Expression(term: .call(name, given), line: line)
-    }
-
-    private mutating func operand(_ words: inout ArraySlice<Token>) throws(TemplateFault)
-        -> Expression
+    /// As in Go, a definition that has only white space can be replaced, and replaces no other.
+    private mutating func define(_ word: String, _ tokens: ArraySlice<Token>) throws(TemplateFault)
     {
-        guard let word = words.popFirst() else { throw fault("missing value") }
-        var value: Expression
-        switch word {
-        case .value(let known): value = Expression(term: .value(known), line: line)
-        case .variable(let name): value = Expression(term: .variable(name), line: line)
-        case .name(let name): value = try call(name, [])
-        case .field(let name, _):
-            value = Expression(term: .dot, line: line)
-            if !name.isEmpty { value = Expression(term: .field(value, name), line: line) }
-        case .open:
-            value = try pipeline(&words)
-            guard words.popFirst() == .close else { throw fault("missing ')'") }
-        case .close, .pipe, .comma, .declare, .assign:
-            throw fault("unexpected \(Parser.shown(word))")
+        let (name, start, outerLoops) = (try name(word, tokens), line, loops)
+        loops = 0
+        let parts = try lastBody(word, start)
+        loops = outerLoops
+        if Parser.isBlank(definitions[name] ?? []) {
+            definitions[name] = parts
+        } else if !Parser.isBlank(parts) {
+            throw TemplateFault(file, start, "template '\(name.text)' is already defined")
         }
-        var fields = 0
-        while case .field(let name, isJoined: true) = words.first, !name.isEmpty {
-            words.removeFirst()
-            fields += 1
-            guard fields <= Limits.nesting else {
-                throw fault("more than \(Limits.nesting) fields in a row")
-            }
-            value = Expression(term: .field(value, name), line: line)
-        }
-        return value
     }
 
-    private static func shown(_ word: Token) -> String {
-        switch word {
-        case .name(let name): "'\(name)'"
-        case .variable(let name): "'$\(name)'"
-        case .field(let name, _): "'.\(name)'"
-        case .value(let value): "value (\(value.kind))"
-        case .open: "'('"
-        case .close: "')'"
-        case .pipe: "'|'"
-        case .comma: "','"
-        case .declare: "':='"
-        case .assign: "'='"
+    static func isBlank(_ parts: [Part]) -> Bool {
+        parts.allSatisfy {
+            if case .text(let text) = $0 { text.allSatisfy(Scanner.isBlank) } else { false }
+        }
+    }
+
+    private mutating func expression(
+        _ tokens: ArraySlice<Token>, after word: String? = nil
+    ) throws(TemplateFault) -> Expression {
+        if tokens.isEmpty, let word { throw fault("missing value after '\(word)'") }
+        var parser = ExpressionParser(tokens, line: line)
+        do throws(EvaluationError) {
+            let expression = try parser.whole()
+            called.formUnion(parser.called)
+            return expression
+        } catch {
+            throw fault(error.message)
         }
     }
 }

@@ -43,7 +43,9 @@ struct Scanner {
 
     private var next: UInt8? { at < bytes.count ? bytes[at] : nil }
 
-    static func isBlank(_ byte: UInt8) -> Bool { [0x20, 0x09, 0x0A, 0x0D].contains(byte) }
+    static func isBlank(_ byte: UInt8) -> Bool {
+        byte == 0x20 || byte == 9 || byte == 10 || byte == 13
+    }
 
     private func isBlank(at place: Int) -> Bool {
         place < bytes.count && Scanner.isBlank(bytes[place])
@@ -132,12 +134,13 @@ struct Scanner {
             at += 1
             return .declare
         case UInt8(ascii: "$"): return .variable(name())
-        case UInt8(ascii: "."): return .field(name(), isJoined: isJoined)
-        case UInt8(ascii: "\""): return .value(.text(try quoted()))
+        case UInt8(ascii: ".") where next?.isDigit != true:
+            return .field(name(), isJoined: isJoined)
+        case UInt8(ascii: "\""): return .value(.text(try quoted("\"")))
+        case UInt8(ascii: "'"): return .value(try character())
         case UInt8(ascii: "`"): return .value(.text(try raw()))
-        case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
-            at -= 1
-            return .value(.number(try number()))
+        case UInt8(ascii: "-"), UInt8(ascii: "+"), UInt8(ascii: "."), 0x30...0x39:
+            return .value(try number())
         case _ where Scanner.isOfName(byte):
             at -= 1
             return Scanner.constant(name())
@@ -173,39 +176,45 @@ struct Scanner {
         return String(decoding: bytes[start..<at], as: UTF8.self)
     }
 
-    private mutating func number() throws(TemplateFault) -> Int64 {
-        let start = at
-        at += 1
-        while at < bytes.count, Scanner.isOfName(bytes[at]) || bytes[at] == UInt8(ascii: ".") {
-            at += 1
-        }
-        let digits = String(decoding: bytes[start..<at], as: UTF8.self)
-        guard let number = Int64(digits) else {
-            throw fault("'\(digits)' is not an integer")
+    /// The first byte has been read.
+    private mutating func number() throws(TemplateFault) -> Value {
+        let start = at - 1
+        while let byte = next, Scanner.isOfName(byte) || byte == 0x2E || isExponentSign { at += 1 }
+        guard let number = Literals.number(bytes[start..<at]) else {
+            throw fault("'\(bytes[start..<at].text)' is not a number, or is out of range")
         }
         return number
     }
 
-    private mutating func quoted() throws(TemplateFault) -> [UInt8] {
-        var text: [UInt8] = []
-        while let byte = next, byte != 0x0A {
-            at += 1
-            if byte == UInt8(ascii: "\"") { return text }
-            text.append(byte == UInt8(ascii: "\\") ? try escaped() : byte)
-        }
-        throw fault("unterminated quoted string")
+    private var isExponentSign: Bool {
+        "+-".utf8.contains(bytes[at]) && "eEpP".utf8.contains(bytes[at - 1])
     }
 
-    private mutating func escaped() throws(TemplateFault) -> UInt8 {
-        let letter = next ?? 0
-        at += 1
-        switch letter {
-        case UInt8(ascii: "n"): return 0x0A
-        case UInt8(ascii: "t"): return 0x09
-        case UInt8(ascii: "r"): return 0x0D
-        case UInt8(ascii: "\""), UInt8(ascii: "\\"): return letter
-        default: throw fault("invalid escape; expected n, t, r, '\"' or '\\' after '\\'")
+    private mutating func quoted(_ quote: Unicode.Scalar) throws(TemplateFault) -> [UInt8] {
+        var (text, rest) = ([UInt8](), bytes[at...])
+        defer { at = rest.startIndex }
+        while !rest.pop(quote) {
+            if rest.pop("\\") {
+                guard let escaped = Literals.escape(&rest, quote: quote) else {
+                    throw fault("invalid escape sequence; write '\\\\' for a backslash")
+                }
+                text += escaped
+            } else if let byte = rest.popFirst(), byte != 0x0A {
+                text.append(byte)
+            } else {
+                throw fault("unterminated quoted string")
+            }
         }
+        return text
+    }
+
+    /// A character constant is the number of its code point.
+    private mutating func character() throws(TemplateFault) -> Value {
+        var rest = try quoted("'")[...]
+        guard let rune = rest.popRune(), rest.isEmpty else {
+            throw fault("single quotes hold one character; use double quotes for a string")
+        }
+        return .number(Int64(rune.scalar?.value ?? UInt32(rune.bytes.first!)))
     }
 
     private mutating func raw() throws(TemplateFault) -> [UInt8] {
@@ -213,7 +222,7 @@ struct Scanner {
         let start = at
         while let byte = next {
             at += 1
-            if byte == UInt8(ascii: "`") { return Array(bytes[start..<(at - 1)]) }
+            if byte == UInt8(ascii: "`") { return bytes[start..<(at - 1)].filter { $0 != 0x0D } }
             if byte == 0x0A { line += 1 }
         }
         throw TemplateFault(file, first, "unterminated raw string")

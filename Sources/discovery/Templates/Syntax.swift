@@ -1,27 +1,29 @@
 /// A part of a template.
 indirect enum Part: Equatable, Sendable {
     case text([UInt8])
-    case output(Expression)
-    case assign(String, Expression, isNew: Bool)
+    /// Prints the value, unless the expression is a declaration or an assignment.
+    case action(Expression)
     /// `if` and `with`: the first branch whose condition holds.
     case choice([Branch], otherwise: [Part])
     case loop(Loop)
-    case leave(isForGood: Bool, line: Int)
+    /// `break` or `continue`.
+    case leave(isBreak: Bool, line: Int)
+    /// `template` and `block`.
+    case include([UInt8], Expression)
 
     struct Branch: Equatable, Sendable {
         var condition: Expression
-        /// `if $x := …` and `with $x := …`.
-        var name: String?
-        /// Within `with`, '.' is what the condition came to.
+        /// Within `with`, '.' is the value of the condition.
         var setsDot: Bool
         var parts: [Part]
     }
 
     struct Loop: Equatable, Sendable {
         var over: Expression
-        /// `range $place, $item := …`; the place alone is not to be had.
-        var place: String?
-        var item: String?
+        /// The item, or the index and the item.
+        var variables: [String]
+        /// `:=`, not `=`.
+        var declares: Bool
         var parts: [Part]
         var otherwise: [Part]
     }
@@ -33,8 +35,10 @@ struct Expression: Equatable, Sendable {
         case value(Value)
         case dot
         case variable(String)
-        case field(Expression, String)
+        /// A chain of fields. The last may be a method, which takes the arguments.
+        case fields(Expression, [String], arguments: [Expression])
         case call(String, [Expression])
+        case assign(String, Expression, declares: Bool)
     }
 
     var term: Term
@@ -54,4 +58,20 @@ enum Token: Equatable, Sendable {
     case comma
     case declare
     case assign
+
+    /// For error messages.
+    var shown: String {
+        switch self {
+        case .name(let name): "'\(name)'"
+        case .variable(let name): "'$\(name)'"
+        case .field(let name, _): "'.\(name)'"
+        case .value(let value): "value (\(value.kind))"
+        case .open: "'('"
+        case .close: "')'"
+        case .pipe: "'|'"
+        case .comma: "','"
+        case .declare: "':='"
+        case .assign: "'='"
+        }
+    }
 }

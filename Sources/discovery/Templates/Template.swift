@@ -1,228 +1,95 @@
-/// A text with gaps, read and found to be in order.
+/// A parsed template.
 package struct Template: Equatable, Sendable {
-    /// What faults name.
+    /// The two dialects differ only where confd's result is rarely what the author wants.
+    package enum Dialect: Equatable, Sendable {
+        /// JSON numbers keep their digits, printing nil is an error, and some functions accept
+        /// more types.
+        case martlet
+        /// JSON numbers are floats, so that 1000000 prints as 1e+06, and nil prints as
+        /// "<no value>".
+        case confd
+    }
+
+    package enum Outcome: Equatable, Sendable {
+        case rendered([UInt8])
+        /// Add the answers to `HostData.answers`, and evaluate again.
+        case needs([HostData.Query])
+    }
+
+    /// The name in error messages.
     package let file: String
-    private let parts: [Part]
-    /// Services are looked up somewhere in it.
+    let dialect: Dialect
+    let parts: [Part]
+    let definitions: [[UInt8]: [Part]]
+    /// It reads the service catalog.
     package let asksForServices: Bool
 
-    package init(_ bytes: [UInt8], file: String) throws(TemplateFault) {
+    package init(_ bytes: [UInt8], file: String, dialect: Dialect = .martlet) throws(TemplateFault)
+    {
         self.file = file
+        self.dialect = dialect
         var parser = try Parser(bytes, file: file)
-        parts = try parser.whole()
+        let body = try parser.whole()
+        // As in Go, the file is itself a template, named by its base name.
+        let name = SlashPath.base(Array(file.utf8))
+        parts = Parser.isBlank(body) ? parser.definitions[name] ?? body : body
+        definitions = parser.definitions.merging([name: parts]) { $1 }
         asksForServices = !parser.called.isDisjoint(with: ["service", "services"])
     }
 
-    /// The file that it makes of `facts`, in at most so many `steps`.
-    package func render(
-        with facts: TemplateData, steps: Int = Limits.steps
-    ) throws(TemplateFault) -> [UInt8] {
-        var filling = Evaluator(file, facts, steps)
-        _ = try filling.add(parts)
-        return filling.output
+    package func evaluate(
+        with data: TemplateData, steps: Int = Limits.steps
+    ) throws(TemplateFault) -> Outcome {
+        let context = RenderContext(data, dialect, maxSteps: steps)
+        do throws(TemplateFault) {
+            let output = try Evaluator.render(self, dot: .nothing, context)
+            if context.unanswered.isEmpty { return .rendered(output) }
+        } catch {
+            // The error may be a result of the empty placeholder for an answer.
+            if context.unanswered.isEmpty { throw error }
+        }
+        return .needs(context.unanswered)
+    }
+
+    /// Renders a short template, such as a command line, in which `.NAME` is one of `fields`.
+    package func render(fields: KeyValuePairs<String, String>) throws(TemplateFault) -> String {
+        let entries = fields.map { Record.Field(name: Array($0.utf8), value: .string($1)) }
+        let context = RenderContext(TemplateData(), dialect, maxSteps: Limits.steps)
+        return try Evaluator.render(self, dot: .record(Record(map: entries)), context).text
     }
 }
 
-/// One rendering of a template: its output so far and its variables.
-private struct Evaluator {
-    private let file: String
-    private let facts: TemplateData
-    private(set) var output: [UInt8] = []
-    private var dot = Value.nothing
-    private var variables: [(name: String, value: Value)] = [("", .nothing)]
+/// What the evaluator and the functions share during one rendering.
+final class RenderContext {
+    let data: TemplateData
+    let dialect: Template.Dialect
     private let maxSteps: Int
     private var steps = 0
-    /// The line of the last step, since text between actions has no line number.
-    private var line = 1
+    private(set) var unanswered: [HostData.Query] = []
 
-    /// Control flow after a part: normal, `continue` or `break`.
-    enum Flow { case normal, continueLoop, breakLoop }
-
-    init(_ file: String, _ facts: TemplateData, _ mostSteps: Int) {
-        self.file = file
-        self.facts = facts
-        self.maxSteps = mostSteps
+    init(_ data: TemplateData, _ dialect: Template.Dialect, maxSteps: Int) {
+        (self.data, self.dialect, self.maxSteps) = (data, dialect, maxSteps)
     }
 
-    private mutating func step(_ line: Int, weight: Int = 1) throws(TemplateFault) {
-        self.line = line
-        steps += weight
+    func spend(_ count: Int) throws(EvaluationError) {
+        steps += count
         guard steps <= maxSteps else {
-            throw TemplateFault(file, line, "rendering takes more than \(maxSteps) steps")
+            throw EvaluationError("rendering takes more than \(maxSteps) steps")
         }
     }
 
-    // MARK: Parts
-
-    mutating func add(_ parts: [Part]) throws(TemplateFault) -> Flow {
-        let known = variables.count
-        defer { variables.removeSubrange(known...) }
-        for part in parts {
-            let flow = try add(part)
-            if flow != .normal { return flow }
+    /// Nil if the query has yet to be answered.
+    func answer(to query: HostData.Query) throws(EvaluationError) -> HostData.Answer? {
+        if let answer = data.host.answers[query] { return answer }
+        guard data.host.answers.count < Limits.hostQueries else {
+            throw EvaluationError("more than \(Limits.hostQueries) names and files are looked up")
         }
-        return .normal
-    }
-
-    private mutating func add(_ part: Part) throws(TemplateFault) -> Flow {
-        switch part {
-        case .text(let text): try write(text)
-        case .output(let expression): try write(expression)
-        case .assign(let name, let expression, let isNew):
-            let value = try value(of: expression)
-            guard !isNew else {
-                variables.append((name, value))
-                break
-            }
-            variables[try place(of: name, expression.line)].value = value
-        case .choice(let branches, let otherwise): return try choose(branches, otherwise)
-        case .loop(let loop): return try go(through: loop)
-        case .leave(let isForGood, let line):
-            try step(line)
-            return isForGood ? .breakLoop : .continueLoop
+        try spend(unanswered.count / Limits.perStep)
+        if data.host.answers.count + unanswered.count < Limits.hostQueries,
+            !unanswered.contains(query)
+        {
+            unanswered.append(query)
         }
-        return .normal
-    }
-
-    private mutating func write(_ expression: Expression) throws(TemplateFault) {
-        let value = try value(of: expression)
-        guard let text = value.written else {
-            let advice = value == .nothing ? "" : "; select a field, or use 'range' or 'join'"
-            throw TemplateFault(
-                file, expression.line, "cannot print \(value.kind)\(advice)")
-        }
-        try write(text)
-    }
-
-    private mutating func write(_ text: [UInt8]) throws(TemplateFault) {
-        guard output.count + text.count <= Limits.output else {
-            throw TemplateFault(file, line, "the file would be longer than \(Limits.output) bytes")
-        }
-        output += text
-    }
-
-    private mutating func choose(
-        _ branches: [Part.Branch], _ otherwise: [Part]
-    ) throws(TemplateFault) -> Flow {
-        let known = variables.count
-        defer { variables.removeSubrange(known...) }
-        for branch in branches {
-            let value = try value(of: branch.condition)
-            if let name = branch.name { variables.append((name, value)) }
-            guard value.isTrue else { continue }
-            let outer = dot
-            defer { dot = outer }
-            if branch.setsDot { dot = value }
-            return try add(branch.parts)
-        }
-        return try add(otherwise)
-    }
-
-    private mutating func go(through loop: Part.Loop) throws(TemplateFault) -> Flow {
-        let items = try items(of: loop.over)
-        guard !items.isEmpty else { return try add(loop.otherwise) }
-        let outer = dot
-        let known = variables.count
-        defer {
-            dot = outer
-            variables.removeSubrange(known...)
-        }
-        for (place, item) in items {
-            try step(loop.over.line)
-            variables.removeSubrange(known...)
-            dot = item
-            if let name = loop.place { variables.append((name, place)) }
-            if let name = loop.item { variables.append((name, item)) }
-            if try add(loop.parts) == .breakLoop { break }
-        }
-        return .normal
-    }
-
-    /// The index or key and the value of each item; lazy, because a loop may exit early.
-    private mutating func items(
-        of expression: Expression
-    ) throws(TemplateFault) -> LazyMapSequence<Range<Int>, (Value, Value)> {
-        let value = try value(of: expression)
-        let places = (0..<value.size).lazy
-        switch value {
-        case .nothing: return places.map { _ in (.nothing, .nothing) }
-        case .list(let items): return places.map { (.number(Int64($0)), items[$0]) }
-        case .record(let record):
-            return places.map { (.string(record.fields[$0].name), record.fields[$0].value) }
-        case .text, .number, .truth:
-            throw TemplateFault(
-                file, expression.line, "'range' cannot iterate over \(value.kind)")
-        }
-    }
-
-    // MARK: Expressions
-
-    private mutating func place(of name: String, _ line: Int) throws(TemplateFault) -> Int {
-        guard let place = variables.lastIndex(where: { $0.name == name }) else {
-            throw TemplateFault(
-                file, line, "undefined variable '$\(name)'; declare it with '$\(name) := …'")
-        }
-        try step(line, weight: (variables.count - place) / Limits.perStep)
-        return place
-    }
-
-    private mutating func value(of expression: Expression) throws(TemplateFault) -> Value {
-        try step(expression.line)
-        switch expression.term {
-        case .value(let value): return value
-        case .dot: return dot
-        case .variable(let name): return variables[try place(of: name, expression.line)].value
-        case .field(let whole, let name):
-            let value = try value(of: whole)
-            try step(expression.line, weight: value.size / Limits.perStep)
-            return try located(expression.line) { () throws(EvaluationError) in
-                guard case .record(let record) = value else {
-                    throw EvaluationError("\(value.kind) has no field '.\(name)'")
-                }
-                return try record.value(of: name)
-            }
-        case .call("and", let given): return try first(of: given, thatIs: false)
-        case .call("or", let given): return try first(of: given, thatIs: true)
-        case .call(let name, let given):
-            var values: [Value] = []
-            for expression in given { values.append(try value(of: expression)) }
-            return try call(name, values, expression.line)
-        }
-    }
-
-    /// The sizes of the arguments and of the result count towards the step limit.
-    private mutating func call(
-        _ name: String, _ values: [Value], _ line: Int
-    ) throws(TemplateFault) -> Value {
-        let function = Function.named[name]!
-        let size = values.reduce(function.searches ? facts.pairs.count : 0) { $0 + $1.size }
-        try step(line, weight: size / Limits.perStep)
-        let made = try located(line) { () throws(EvaluationError) in
-            try function.body(FunctionArguments(name: name, values: values, facts: facts))
-        }
-        try step(line, weight: made.weight)
-        return made
-    }
-
-    /// Short-circuits, so that `and (exists $k) (getv $k)` is safe.
-    private mutating func first(
-        of given: [Expression], thatIs wanted: Bool
-    ) throws(TemplateFault) -> Value {
-        var last = Value.nothing
-        for expression in given {
-            last = try value(of: expression)
-            if last.isTrue == wanted { break }
-        }
-        return last
-    }
-
-    private func located(
-        _ line: Int, _ body: () throws(EvaluationError) -> Value
-    ) throws(TemplateFault) -> Value {
-        do throws(EvaluationError) {
-            return try body()
-        } catch {
-            throw TemplateFault(file, line, error.message)
-        }
+        return nil
     }
 }

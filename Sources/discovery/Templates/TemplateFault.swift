@@ -1,3 +1,5 @@
+internal import Base
+
 /// What is wrong with a template, and where.
 package struct TemplateFault: Error, Equatable, Sendable, CustomStringConvertible {
     package var file: String
@@ -10,7 +12,7 @@ package struct TemplateFault: Error, Equatable, Sendable, CustomStringConvertibl
         self.message = message
     }
 
-    package var description: String { "\(file):\(line): \(message)" }
+    package var description: String { TerminalText.escape("\(file):\(line): \(message)") }
 }
 
 /// An evaluation error that has no file and line yet.

@@ -1,7 +1,8 @@
-/// The template language: a subset of Go's text/template with confd's functions.
+/// The template language: Go's text/template with confd's functions.
 ///
 /// - `Template` is parsed once and rendered many times, as in `{{getv "/key"}}`.
-/// - `TemplateData` is a snapshot of keys and services.
+/// - `TemplateData` is a snapshot of keys, services and the host.
+/// - Functions/ has the functions, and Formatting/ prints values as Go's `fmt` and `time` do.
 /// - `Difference` produces a unified diff of a file.
 /// - `RenderSchedule` debounces changes and backs off after failures.
 ///

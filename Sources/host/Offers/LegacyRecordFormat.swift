@@ -21,6 +21,35 @@ package enum LegacyRecordFormat: Equatable, Sendable {
         }
     }
 
+    // MARK: Node records
+
+    /// As in `NodeRecord.imports`.
+    package var importName: String {
+        switch self {
+        case .registrator: "registrator:\(root)"
+        case .skydns(let domain): "skydns:\(domain)"
+        }
+    }
+
+    /// The formats that any of the machines imports, each once.
+    package static func imported(by nodes: [NodeRecord]) -> [LegacyRecordFormat] {
+        Set(nodes.flatMap(\.imports)).sorted().compactMap { name -> LegacyRecordFormat? in
+            let parts = name.split(separator: ":", maxSplits: 1).map(String.init)
+            guard parts.count == 2 else { return nil }
+            return [
+                "registrator": .registrator(prefix: parts[1]), "skydns": .skydns(domain: parts[1]),
+            ][parts[0]]
+        }
+        // No machine can make a reader follow a path that the store refuses.
+        .filter { $0.isCanonical }
+    }
+
+    private var isCanonical: Bool {
+        let names = root.split(separator: "/")
+        return root.utf8.count <= Limits.value && names.count <= Limits.labels
+            && !names.contains { $0 == "." || $0 == ".." }
+    }
+
     // MARK: Writing
 
     package func path(of instance: Instance) -> String {
@@ -75,7 +104,7 @@ package enum LegacyRecordFormat: Equatable, Sendable {
     private var isRegistrator: Bool { if case .registrator = self { true } else { false } }
 
     private func readHostPort(_ value: [UInt8], _ instance: inout Instance) -> Bool {
-        let text = String(decoding: value, as: UTF8.self)
+        let text = String(decoding: value, as: UTF8.self).filter { !$0.isWhitespace }
         guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst())
         else { return false }
         instance.address = String(text[..<colon].filter { $0 != "[" && $0 != "]" })
@@ -84,7 +113,10 @@ package enum LegacyRecordFormat: Equatable, Sendable {
     }
 
     private func readJSON(_ value: [UInt8], _ instance: inout Instance) -> Bool {
-        guard let json = try? JSON(parsing: value), let host = json["host"]?.text,
+        guard case .object(let members)? = try? JSON(parsing: value) else { return false }
+        // Go matches field names in any case, and the last one wins.
+        let json = JSON.object(members.reversed().map { .init($0.name.lowercased(), $0.value) })
+        guard let host = json["host"]?.text,
             case .integer(let port)? = json["port"], let port = UInt16(exactly: port)
         else { return false }
         instance.address = host

@@ -17,6 +17,8 @@ package enum Limits {
     package static let text = 1 << 20
     /// Sections `[X-Service…]` of one unit.
     package static let offers = 32
+    /// Errors that are reported for one unit.
+    static let faults = 100
     /// Bytes of a service's name: it must be a label of DNS.
     package static let name = 63
     package static let tags = 32

@@ -173,6 +173,7 @@ extension ServiceRegistration {
     fileprivate mutating func addTags(_ value: String) -> Bool {
         // As in systemd's list options, an empty value resets the list.
         guard !value.isEmpty else { return assign([], to: \.tags) }
+        guard tags.count <= Limits.tags else { return false }
         let more = value.split { $0 == " " || $0 == "," }.map(String.init)
         tags += more.filter { !tags.contains($0) }
         return more.allSatisfy(ServiceRegistration.isName) && tags.count <= Limits.tags

@@ -1,3 +1,4 @@
+internal import Base
 internal import UnitFiles
 internal import Wire
 
@@ -18,7 +19,7 @@ package struct ServiceSections {
         package var file: String
         package var line: Int
         package var message: String
-        package var description: String { "\(file):\(line): \(message)" }
+        package var description: String { TerminalText.escape("\(file):\(line): \(message)") }
     }
 
     package private(set) var services: [ServiceRegistration] = []
@@ -35,6 +36,7 @@ package struct ServiceSections {
         var hasCheck = false
     }
     private var sections: [Section] = []
+    private var placeByTitle: [String: Int] = [:]
     private let unit: String
 
     /// Reads the files of `unit` in systemd's order: the fragment, then its drop-ins.
@@ -60,14 +62,21 @@ package struct ServiceSections {
                 services.count < Limits.offers
                 ? nil : "a unit can declare at most \(Limits.offers) services"
         }
-        guard let why else { return services.append(offer) }
-        faults.append(Fault(file: section.place.file, line: section.place.line, message: why))
+        if let why { report(why, at: section.place) } else { services.append(offer) }
+    }
+
+    private mutating func report(_ message: String, at place: (file: String, line: Int)) {
+        guard faults.count < Limits.faults else { return }
+        faults.append(Fault(file: place.file, line: place.line, message: message))
     }
 
     // MARK: Lines
 
     private mutating func read(_ file: String, _ text: [UInt8]) {
-        guard text.count <= Limits.text else { return }
+        guard text.count <= Limits.text else {
+            let message = "the file is larger than \(Limits.text) bytes, and declares no services"
+            return report(message, at: (file, 1))
+        }
         var current: Int?
         for line in UnitLines(String(decoding: text, as: UTF8.self)).all {
             if line.text.hasPrefix("[") {
@@ -81,7 +90,8 @@ package struct ServiceSections {
     private mutating func open(_ line: String, _ place: (file: String, line: Int)) -> Int? {
         let title = String(line.dropFirst().prefix { $0 != "]" })
         guard title == "X-Service" || title.hasPrefix("X-Service ") else { return nil }
-        if let known = sections.firstIndex(where: { $0.title == title }) { return known }
+        if let known = placeByTitle[title] { return known }
+        placeByTitle[title] = sections.count
         let plain = unit.prefix { $0 != "@" && $0 != "." }
         sections.append(
             Section(title: title, service: ServiceRegistration(name: String(plain)), place: place))
@@ -98,6 +108,6 @@ package struct ServiceSections {
         }
         guard let complaint else { return }
         sections[index].isBroken = true
-        faults.append(Fault(file: place.file, line: place.line, message: complaint))
+        report(complaint, at: place)
     }
 }

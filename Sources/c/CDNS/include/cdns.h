@@ -22,6 +22,9 @@ int cdns_read_record(ns_msg *message, ns_sect section, int index, struct cdns_re
 // The length of the name at `start`, whose uncompressed form goes to `name`; -1 when it is broken.
 int cdns_name(const ns_msg *message, const uint8_t *start, uint8_t name[NS_MAXCDNAME]);
 
+// Queries the name servers of resolv.conf, and blocks. The length of the response, or -1.
+int cdns_search(const char *name, uint16_t type, uint8_t *answer, int limit);
+
 // A message that is being written: names are shortened to where they stood before.
 struct cdns_pen {
     uint8_t *base;

@@ -107,10 +107,16 @@ struct  Martlet__Catalog__Node
   size_t n_addresses;
   char **addresses;
   char *zone;
+  /*
+   * The keys of the v2 tree that this machine adds to its catalog, so that other readers can do
+   * the same: "registrator:PATH" or "skydns:DOMAIN". Unknown kinds are ignored.
+   */
+  size_t n_imports;
+  char **imports;
 };
 #define MARTLET__CATALOG__NODE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__catalog__node__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 /* Martlet__Catalog__Label methods */

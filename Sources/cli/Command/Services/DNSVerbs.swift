@@ -49,10 +49,11 @@ package struct ResolveVerb: Verb {
         var response = try inquiry.overUDP()
         if response.isCut { response = try inquiry.overTCP() }
         guard response.code == ResponseCode.noError.rawValue else {
-            throw .failed(ResolveVerb.words(response.code, question))
+            throw .failed(TerminalText.escape(ResolveVerb.words(response.code, question)))
         }
         guard !response.records.isEmpty else {
-            throw .failed("'\(question.name)' has no \(question.type) records. Try --type any")
+            let name = TerminalText.escape("\(question.name)")
+            throw .failed("'\(name)' has no \(question.type) records. Try --type any")
         }
         session.print(ResolveVerb.json(question, response), or: ResolveVerb.words(response))
     }
@@ -60,7 +61,7 @@ package struct ResolveVerb: Verb {
     private func question() throws(CommandError) -> Question {
         let address = IPAddress(name)
         guard let asked = address.map({ DomainName(back: $0) }) ?? DomainName(name) else {
-            throw .usage("'\(name)' is neither a DNS name nor an IP address")
+            throw .usage("'\(TerminalText.escape(name))' is neither a DNS name nor an IP address")
         }
         guard let type = RecordType(type ?? (address == nil ? "a" : "ptr")) else {
             throw .usage(
@@ -92,7 +93,9 @@ package struct ResolveVerb: Verb {
         var table = Table(["NAME", "TTL", "TYPE", "DATA"], right: [1])
         for record in response.records {
             let content = record.content
-            table.add(["\(record.name)", "\(record.timeToLive)", "\(content.type)", "\(content)"])
+            table.addEscaped([
+                "\(record.name)", "\(record.timeToLive)", "\(content.type)", "\(content)",
+            ])
         }
         return table.text
     }

@@ -21,28 +21,15 @@ package struct ServiceNoun: ParsableCommand {
 }
 
 extension CommandContext {
-    fileprivate func catalog() throws(CommandError) -> Catalog {
-        var catalog = Catalog()
-        let request = RangeRequest(
-            key: SystemKeys.services, rangeEnd: SystemKeys.end(of: SystemKeys.services))
-        let _: RangeResponse = try call("read the service catalog") { client, then in
-            client.scan(
-                request, retryPolicy,
-                onPart: { part in
-                    for pair in part.kvs { catalog.note(pair.key, pair.value) }
-                }, then: then)
-        }
-        return catalog
-    }
-
     /// Reads one service, and throws if it is not in the catalog.
     fileprivate func service(_ name: String) throws(CommandError) -> Service {
-        let catalog = try catalog()
+        let catalog = try CatalogReader(self).catalog()
         guard catalog.names.contains(name) else {
             let near = Suggestion.nearest(to: name, among: catalog.names)
             throw .failed(
-                "service '\(name)' not found. "
-                    + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet service list'"))
+                TerminalText.escape(
+                    "service '\(name)' not found. "
+                        + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet service list'")))
         }
         return catalog[name]
     }
@@ -58,7 +45,7 @@ package struct ServiceListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let catalog = try session.catalog()
+        let catalog = try CatalogReader(session).catalog()
         let services = catalog.names.map { ($0, catalog[$0]) }
         session.print(
             .array(services.map { Rendering.json($0, $1) }), or: Rendering.plainText(services))
@@ -111,7 +98,8 @@ package struct ServiceCheckVerb: Verb {
         guard well > 0 else {
             let why = service.instances.first { !$0.reason.isEmpty }?.reason
             throw .failed(
-                "service '\(name)' has no healthy instance" + (why.map { ": \($0)" } ?? ""))
+                TerminalText.escape(
+                    "service '\(name)' has no healthy instance" + (why.map { ": \($0)" } ?? "")))
         }
         session.print(
             Rendering.json(name, service),
@@ -121,7 +109,13 @@ package struct ServiceCheckVerb: Verb {
     private func read(_ file: String, _ session: CommandContext) throws(CommandError) {
         guard name == nil else { throw .usage("specify a service or --file, not both") }
         let unit = String(file.split(separator: "/").last ?? "")
-        let text = ServiceSections([(file, try Descriptor.readAll(path: file))], unit: unit)
+        var bytes = try Descriptor.readAll(path: file)
+        do throws(TextFile.Fault) {
+            bytes = try TextFile.removingByteOrderMark(bytes)
+        } catch {
+            throw .failed("cannot read '\(file)': \(error)")
+        }
+        let text = ServiceSections([(file, bytes)], unit: unit)
         if let fault = text.faults.first { throw .failed("\(fault)") }
         guard !text.services.isEmpty else {
             throw .failed("'\(file)' has no [X-Service] section")
@@ -165,14 +159,36 @@ package struct ServiceWatchVerb: Verb {
         let prefix = SystemKeys.services + Array((name.map { "\($0)/" } ?? "").utf8)
         let listening = StreamPrinter(session)
         var rest = limit ?? .max
-        let request = WatchRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        try listening.follow("watch the services", request) { event in
-            guard rest > 0, let pair = event.kv else { return }
+        func show(_ id: String, _ instance: Instance?) {
+            guard rest > 0 else { return }
             rest -= 1
-            let id = String(decoding: pair.key.dropFirst(SystemKeys.services.count), as: UTF8.self)
-            let instance = event.type == .put ? try? Instance(decoding: pair.value.span) : nil
             listening.show(Rendering.json(id, instance), or: Rendering.plainText(id, instance))
             listening.hasReachedLimit = rest == 0
+        }
+        let imports = try watchImports(session, show)
+        defer { for replica in imports { replica.cancel() } }
+        let request = WatchRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        try listening.follow("watch the services", request) { event in
+            guard let pair = event.kv else { return }
+            let id = String(decoding: pair.key.dropFirst(SystemKeys.services.count), as: UTF8.self)
+            show(id, event.type == .put ? try? Instance(decoding: pair.value.span) : nil)
+        }
+    }
+
+    /// The id of a registrator or SkyDNS instance is the path of its key.
+    private func watchImports(
+        _ session: CommandContext, _ show: @escaping (String, Instance?) -> Void
+    ) throws(CommandError) -> [TreeReplica] {
+        let (client, formats) = (try session.client(), try CatalogReader(session).formats())
+        return formats.map { format in
+            var imported = ImportedInstances(format)
+            return client.treeReplica(Array(format.root.utf8)) { notice in
+                if case .whole(let nodes) = notice { _ = imported.replace(with: nodes) }
+                guard case .changed(let event) = notice else { return }
+                for change in imported.apply(event) where name ?? change.service == change.service {
+                    show(change.id, change.instance)
+                }
+            }
         }
     }
 }
@@ -232,7 +248,7 @@ package struct ServiceRegisterVerb: Verb {
             more: """
                 martlet-discovery on the machine publishes and health-checks the instance until \
                 it is deregistered. --set accepts every option of a unit's [X-Service] section, \
-                except exec health checks.
+                except exec health checks. Values are taken literally: '%' is not a specifier.
                 """)
     }
 
@@ -256,20 +272,32 @@ package struct ServiceRegisterVerb: Verb {
             throw .usage(
                 "cannot register '\(unit)': declare a unit's services in its [X-Service] section")
         }
-        let lines = ["[X-Service]", "Name=\(name)", "Port=\(port)"] + set
-        let text = Array(lines.joined(separator: "\n").utf8)
-        let read = ServiceSections([("--set", text)], unit: unit)
-        if let fault = read.faults.first { throw .usage(fault.message) }
-        if case .exec? = read.services.first?.check {
-            throw .usage("exec health checks are allowed only in unit files")
-        }
+        let (text, service) = try section(unit)
         let request = PutRequest(key: try machine.key("offer", unit), value: text)
         let answer: PutResponse = try session.call("register '\(name)'") {
             $0.put(request, session.retryPolicy, then: $1)
         }
         session.print(
             Rendering.json(answer),
-            or: "registered service '\(name)' on '\(machine.name)', port \(port), as '\(unit)'")
+            or: "registered service '\(service.name)' on '\(machine.name)', port \(service.port), "
+                + "as '\(TerminalText.escape(unit))'")
+    }
+
+    private func section(_ unit: String) throws(CommandError) -> ([UInt8], ServiceRegistration) {
+        let text: [UInt8]
+        do throws(ManualRegistration.Fault) {
+            text = try ManualRegistration.section(["Name=\(name)", "Port=\(port)"] + set)
+        } catch {
+            throw .usage(error.message)
+        }
+        let read = ServiceSections([("--set", text)], unit: unit)
+        guard let service = read.services.first else {
+            throw .usage(TerminalText.escape(read.faults.map(\.message).joined(separator: "; ")))
+        }
+        if case .exec = service.check {
+            throw .usage("exec health checks are allowed only in unit files")
+        }
+        return (text, service)
     }
 }
 
@@ -383,7 +411,7 @@ extension Rendering {
         var table = Table(["SERVICE", "HEALTHY", "TOTAL", "ADDRESSES"], right: [1, 2])
         for (name, service) in services {
             let all = service.instances
-            table.add([
+            table.addEscaped([
                 name, Formatting.count(all.count { $0.condition == .healthy }),
                 Formatting.count(all.count),
                 all.prefix(3).map(place).joined(separator: ", ") + (all.count > 3 ? ", …" : ""),
@@ -395,7 +423,7 @@ extension Rendering {
     static func plainText(_ service: Service) -> String {
         var table = Table(["MACHINE", "UNIT", "ADDRESS", "STATE", "REASON"])
         for one in service.instances {
-            table.add([one.machine, one.unit, place(one), label(one.condition), one.reason])
+            table.addEscaped([one.machine, one.unit, place(one), label(one.condition), one.reason])
         }
         return table.text
     }
@@ -408,8 +436,13 @@ extension Rendering {
     }
 
     static func plainText(_ id: String, _ instance: Instance?) -> String {
-        guard let instance else { return "\(id)\tremoved" }
-        let reason = instance.reason.isEmpty ? "" : "\t\(instance.reason)"
-        return "\(id)\t\(place(instance))\t\(label(instance.condition))\(reason)"
+        let fields = instance.map { [place($0), label($0.condition), $0.reason] } ?? ["removed"]
+        return ([id] + fields).filter { !$0.isEmpty }.map { TerminalText.escape($0) }
+            .joined(separator: "\t")
     }
+}
+
+extension Table {
+    /// Adds a row of text from the catalog or from DNS.
+    mutating func addEscaped(_ row: [String]) { add(row.map { TerminalText.escape($0) }) }
 }

@@ -38,19 +38,33 @@ package struct TemplateNoun: ParsableCommand {
 
                 timeout = 30s: the time limit for each command.
 
-                Templates use confd's syntax: {{getv "/key"}}, {{getv "/key" "default"}}, {{range \
+                confd's resources work unchanged: conf.d/NAME.toml in that directory, with the \
+                template in templates/. They have src, dest, keys, prefix, mode, uid, gid, owner, \
+                group, check_cmd and reload_cmd, and read both kinds of keys. Of a confd.toml \
+                beside conf.d, prefix, sync-only and backend (etcd or etcdv3) apply.
+
+                Templates are Go's text/template with confd's functions: {{getv "/key"}}, {{getv "/key" "default"}}, {{range \
                 gets "/dir/*"}}{{.Key}} {{.Value}}{{end}}, {{if exists "/key"}} … {{else}} … \
-                {{end}}, {{with}}, {{$name := …}}, {{a | b}}, {{/* comments */}}, and {{- -}} to \
+                {{end}}, {{with}}, {{define}}, {{template}}, {{$name := …}}, {{a | b}}, {{/* comments */}}, and {{- -}} to \
                 trim whitespace.
 
                 {{range service "web"}}{{.Address}}:{{.Port}}{{end}} iterates over the healthy \
                 instances of a service; each has .Name, .Address, .Port, .Machine, .Unit, .Zone, \
                 .Weight, .Tags and .Meta. {{range services}} iterates over the service names.
 
-                Functions: getv get gets getvs exists ls lsdir service services base dir split \
-                join toUpper toLower contains replace trimSuffix base64Encode base64Decode json \
-                atoi add sub mul div mod seq len index reverse and or not eq ne lt le gt ge. A \
+                Keys and services: getv get gets getvs exists ls lsdir service services. A \
                 missing key is an error, never an empty string.
+
+                Strings and data: base dir split join toUpper toLower contains replace trimSuffix \
+                base64Encode base64Decode atoi parseBool json jsonArray map seq reverse \
+                sortByLength sortKVByLength add sub mul div mod.
+
+                The machine: getenv fileExists lookupIP lookupIPV4 lookupIPV6 lookupSRV datetime. \
+                A time has the methods Format, String, UTC, Local, Unix, UnixMilli, UnixMicro, \
+                UnixNano, Year, Month, Day, YearDay, Weekday, Hour, Minute, Second and Nanosecond.
+
+                Go's: printf print println len index slice and or not eq ne lt le gt ge html js \
+                urlquery.
 
                 Limits: \(Templates::Limits.template >> 20) MiB per template, \
                 \(Templates::Limits.output >> 20) MiB of output and \(Templates::Limits.steps) \
@@ -73,10 +87,11 @@ package struct TemplateRenderVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "render", "Render a template to standard output.",
-            more: "Does not write the target, and runs neither the check nor the reload command.")
+            more: "Does not write the target, and runs neither the check nor the reload command. "
+                + "In a diff and on a terminal, control characters are shown as \\xNN.")
     }
 
-    @Argument(help: "The template's .conf file.") package var file: String
+    @Argument(help: "The template's .conf file, or confd's .toml file.") package var file: String
     @Flag(help: "Print a diff against the current target instead.") package var diff = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -88,10 +103,11 @@ package struct TemplateRenderVerb: Verb {
         } catch {
             throw .failed(error.lines.joined(separator: "\nmartlet: "))
         }
+        for warning in order.warnings { session.note(TerminalText.escape(warning)) }
         do {
             let template = try order.readTemplate()
             let new = try filled(template, order, session)
-            let old = try order.current()
+            let old = diff || session.isJSON ? try order.current() : []
             let names = (order.target, "\(order.target) (new)")
             let text = diff ? Difference.unified(old, new, names: names) : new
             guard !session.isJSON else {
@@ -101,7 +117,9 @@ package struct TemplateRenderVerb: Verb {
                         Rendering.bytes(diff ? "diff" : "text", text),
                     ]))
             }
-            session.terminal.print(text)
+            let isForPeople = diff || session.terminal.out.isTerminal
+            session.terminal.print(
+                isForPeople ? Array(TerminalText.escape(text, keepingLayout: true).utf8) : text)
         } catch {
             throw .failed(error.message)
         }
@@ -123,7 +141,14 @@ package struct TemplateRenderVerb: Verb {
                     + (gathering.staleness ?? "timed out"))
         }
         do throws(TemplateFault) {
-            return try template.render(with: gathering.data)
+            var data = gathering.snapshot()
+            while true {
+                switch try template.evaluate(with: data) {
+                case .rendered(let bytes): return bytes
+                case .needs(let queries):
+                    data.host.answers.merge(HostReader.answers(to: queries)) { $1 }
+                }
+            }
         } catch {
             throw TemplateResourceError(message: error.description)
         }

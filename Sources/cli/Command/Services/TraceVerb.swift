@@ -2,7 +2,6 @@ package import ArgumentParser
 internal import Balance
 internal import Base
 internal import Catalog
-internal import Client
 internal import EventLoop
 internal import Wire
 
@@ -29,13 +28,7 @@ package struct TraceVerb: Verb {
         guard !name.isEmpty, !name.contains("/") else {
             throw .usage("invalid service name '\(name)': it must not be empty or contain '/'")
         }
-        let prefix = SystemKeys.services + Array("\(name)/".utf8)
-        let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        let answer: RangeResponse = try session.call("look up service '\(name)'") {
-            $0.range(request, session.retryPolicy, then: $1)
-        }
-        var catalog = Catalog()
-        for pair in answer.kvs { catalog.note(pair.key, pair.value) }
+        let catalog = try CatalogReader(session).catalog(service: name)
         var trace = Trace(name, catalog[name])
         trace.connect(on: session.loop)
         session.print(trace.json, or: trace.words(session.terminal.paint))
@@ -104,6 +97,7 @@ private struct Trace {
     // MARK: Words
 
     func words(_ paint: (String, Terminal.Colour) -> String) -> String {
+        let name = TerminalText.escape(name)
         guard !service.instances.isEmpty else {
             return
                 "catalog    service '\(name)' not found. Try 'martlet service list'"
@@ -111,13 +105,14 @@ private struct Trace {
         let count = Formatting.count(service.instances.count, "instance")
         var lines = ["catalog    \(count) of '\(name)'", instances]
         lines.append("health     \(condition)")
-        lines.append("route      \(route)")
-        lines.append("selected   \(choice)")
+        lines.append("route      \(TerminalText.escape(route))")
+        lines.append("selected   \(TerminalText.escape(choice))")
         lines += attempts.map { attempt in
             let time = Trace.milliseconds(attempt.took)
+            let address = TerminalText.escape(attempt.address)
             return attempt.failure.map {
-                "connect    " + paint("\(attempt.address) failed: \($0)", .red)
-            } ?? "connect    " + paint("\(attempt.address) connected in \(time) ms", .green)
+                "connect    " + paint("\(address) failed: \($0)", .red)
+            } ?? "connect    " + paint("\(address) connected in \(time) ms", .green)
         }
         return lines.joined(separator: "\n")
     }
@@ -126,7 +121,7 @@ private struct Trace {
         var table = Table(["             MACHINE", "UNIT", "ADDRESS", "STATE"])
         for instance in service.instances {
             let reason = instance.reason.isEmpty ? "" : ": \(instance.reason)"
-            table.add([
+            table.addEscaped([
                 "             \(instance.machine)", instance.unit, Trace.address(instance),
                 Rendering.label(instance.condition) + reason,
             ])

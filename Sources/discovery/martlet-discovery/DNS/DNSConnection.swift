@@ -13,6 +13,9 @@ final class DNSConnection {
 
     private let stream: Stream
     private let timer: Timer
+    private var unanswered = 0
+    /// The client has closed its side, but still gets the answers that it waits for.
+    private var isHalfClosed = false
     var onEnd: (() -> Void)?
 
     init(_ stream: Stream, _ take: @escaping (Bytes, @escaping ([UInt8]) -> Void) -> Void) {
@@ -21,7 +24,7 @@ final class DNSConnection {
         timer = Timer(on: stream.loop) { _ in end?() }
         end = { [weak self] in self?.close() }
         timer.start(after: DNSConnection.idleTimeout)
-        stream.onEnd = { _ in end?() }
+        stream.onEnd = { [weak self] in self?.ended($0) }
         stream.onRead = { [weak self] bytes in self?.read(bytes, take) ?? bytes.count }
         stream.resumeReading()
     }
@@ -33,16 +36,27 @@ final class DNSConnection {
         while bytes.count - used >= 2, stream.buffered < DNSConnection.maxUnsentBytes {
             let size = Int(bytes[used]) << 8 | Int(bytes[used + 1])
             guard bytes.count - used >= 2 + size else { break }
-            take(bytes.extracting(used + 2..<used + 2 + size)) { [weak stream] answer in
-                stream?.send {
-                    $0 += [UInt8(answer.count >> 8), UInt8(answer.count & 255)] + answer
-                }
-            }
+            unanswered += 1
+            take(bytes.extracting(used + 2..<used + 2 + size)) { [weak self] in self?.send($0) }
             used += 2 + size
         }
         if used > 0 { timer.start(after: DNSConnection.idleTimeout) }
         if stream.buffered >= DNSConnection.maxUnsentBytes { pauseUntilFlushed() }
         return used
+    }
+
+    /// An empty answer sends nothing.
+    private func send(_ answer: [UInt8]) {
+        unanswered -= 1
+        if !answer.isEmpty {
+            stream.send { $0 += [UInt8(answer.count >> 8), UInt8(answer.count & 255)] + answer }
+        }
+        if isHalfClosed, unanswered == 0 { close() }
+    }
+
+    private func ended(_ end: Stream.End) {
+        isHalfClosed = true
+        if end != .finished || unanswered == 0 { close() }
     }
 
     private func pauseUntilFlushed() {

@@ -28,11 +28,12 @@ final class DNSServer {
         self.feed = feed
         resolver = NameResolver(domain: options.domain, skyDomain: options.skyDomain)
         resolver.serial = UInt32(truncatingIfNeeded: Loop.wallClock.nanoseconds / 1_000_000_000)
-        forwarder = Forwarder(on: loop, options)
+        forwarder = Forwarder(on: loop, options, log)
         open(options.listen, given)
+        if !hostView.sockets.isEmpty { forwarder.refreshServers() }
         feed.onChange { [weak self] in self?.changed($0) }
         feed.onNodes { [weak self] in self?.answerCache.invalidate() }
-        sky = SkyFeed(client) { [weak self] change in self?.changed(change) }
+        sky = SkyFeed(client, log) { [weak self] change in self?.changed(change) }
     }
 
     private func changed(_ service: String) {
@@ -41,8 +42,11 @@ final class DNSServer {
 
     private func changed(_ change: SkyFeed.Change) {
         switch change {
-        case .anew: resolver.sky = SkyTree()
-        case .set(let path, let value): resolver.sky.set(path, value.flatMap { SkyRecord($0) })
+        case .replace(let path, let entries):
+            resolver.sky.replace(path, with: entries)
+            // No cached answer depends on a hidden name.
+            if SkyTree.isHidden(path) { return }
+        case .set(let path, let record): resolver.sky.set(path, record)
         }
         resolver.serial &+= 1
         answerCache.invalidate(.sky)
@@ -154,66 +158,106 @@ final class DNSServer {
         answer += known
     }
 
-    /// Calls `reply` once, now or later; never for a message that is not a query.
+    /// A query on its way to an answer.
+    private struct Request {
+        var question: Question
+        var message: [UInt8]
+        var byStream: Bool
+        var view: DNSView
+        var reply: ([UInt8]) -> Void
+        var skyReadings: [String: SkyTree.Reading] = [:]
+
+        var limit: Int { byStream ? DNS.Limits.message : question.datagram }
+
+        func send(_ answer: Answer) { reply(answer.encoded(to: question, limit: limit)) }
+        func fail() { send(Answer(code: .failed, isAuthoritative: false)) }
+    }
+
+    /// Calls `reply` once, now or later; at once with no bytes for a message that is not a query.
     private func handleQuery(
         _ message: Bytes, byStream: Bool, _ view: DNSView,
         _ reply: @escaping ([UInt8]) -> Void
     ) {
         do throws(Question.Fault) {
-            let question = try Question(reading: message)
-            switch view.restrict(resolver).resolve(question, in: feed.catalog) {
-            case .answer(let answer, let subject):
-                let subject = view.isUnrestricted ? subject : nil
-                reply(encode(answer, question, message, byStream, subject))
-            case .follow(let answer, let target):
-                follow(answer, target, question, byStream, view, reply)
-            case .forward: forward(question, message.array, byStream, view, reply)
-            }
+            resolve(
+                Request(
+                    question: try Question(reading: message), message: message.array,
+                    byStream: byStream, view: view, reply: reply))
         } catch {
-            if case .refused(let code) = error { reply(Question.refusal(of: message, code)) }
+            guard case .refused(let code) = error else { return reply([]) }
+            reply(Question.refusal(of: message, code))
         }
     }
 
-    /// Encodes the answer with its records rotated, and caches the rotations for UDP.
-    private func encode(
-        _ answer: Answer, _ question: Question, _ message: Bytes, _ byStream: Bool,
-        _ subject: NameResolver.Subject?
-    ) -> [UInt8] {
-        guard !byStream, let subject else {
+    private func resolve(_ request: Request) {
+        switch outcome(of: request) {
+        case .answer(let answer, let subject):
+            send(answer, to: request, about: request.view.isUnrestricted ? subject : nil)
+        case .follow(let answer, let target): follow(answer, to: target, request)
+        case .read(let path): readSkyDNS(path, request)
+        case .forward:
+            forward(request.question, request) {
+                request.reply($0.encoded(to: request.question, limit: request.limit))
+            }
+        }
+    }
+
+    /// The copy of the resolver ends here, so that a later change does not copy its records.
+    private func outcome(of request: Request) -> NameResolver.Outcome {
+        var names = request.view.restrict(resolver)
+        names.skyReadings = request.skyReadings
+        return names.resolve(request.question, in: feed.catalog)
+    }
+
+    /// Sends the answer with its records rotated, and caches the rotations for UDP.
+    private func send(_ answer: Answer, to request: Request, about subject: NameResolver.Subject?) {
+        guard !request.byStream, let subject else {
             rotation &+= 1
-            let limit = byStream ? DNS.Limits.message : question.datagram
-            return answer.turned(by: rotation).encoded(to: question, limit: limit)
+            return request.send(answer.turned(by: rotation))
         }
         let turns = max(1, min(answer.records.count, NameResolver.rotations))
         let messages = (0..<turns).map {
-            answer.turned(by: $0).encoded(to: question, limit: question.datagram)
+            answer.turned(by: $0).encoded(to: request.question, limit: request.limit)
         }
-        answerCache.store(message, messages, about: subject)
-        return messages[0]
+        let query = request.message
+        answerCache.store(query.span, messages, about: subject)
+        request.reply(messages[0])
     }
 
-    private func follow(
-        _ answer: Answer, _ target: DomainName, _ question: Question, _ byStream: Bool,
-        _ view: DNSView, _ reply: @escaping ([UInt8]) -> Void
-    ) {
-        let further = Question(target, question.type, id: 0)
-        forward(further, further.encoded, byStream, view) { message in
-            var whole = answer
-            whole.records += Response(reading: message.span)?.records ?? []
-            let limit = byStream ? DNS.Limits.message : question.datagram
-            reply(whole.encoded(to: question, limit: limit))
+    private func readSkyDNS(_ path: String, _ request: Request) {
+        guard !request.view.isBusy else { return request.fail() }
+        request.view.pendingQueries += 1
+        sky?.read(path) { [weak self] reading in
+            request.view.pendingQueries -= 1
+            var request = request
+            request.skyReadings[path] = reading
+            self?.resolve(request)
         }
     }
 
+    private func follow(_ alias: Answer, to target: DomainName, _ request: Request) {
+        let further = Question(target, request.question.type, id: 0)
+        forward(further, request) { relayed in
+            let message = relayed.encoded(to: further, limit: DNS.Limits.message)
+            guard let response = Response(reading: message.span),
+                let code = ResponseCode(rawValue: response.code),
+                code == .noError || code == .noSuchName
+            else { return request.fail() }
+            let authority = response.authority.filter { $0.content.type == .soa }
+            request.send(
+                alias.continued(by: Answer(response.records, code: code, authority: authority)))
+        }
+    }
+
+    /// If there is no answer, the client gets SERVFAIL, and `then` is not called.
     private func forward(
-        _ question: Question, _ message: [UInt8], _ byStream: Bool, _ view: DNSView,
-        _ reply: @escaping ([UInt8]) -> Void
+        _ question: Question, _ request: Request, then: @escaping (RelayedAnswer) -> Void
     ) {
-        guard !view.isBusy else { return reply(Question.refusal(of: message.span, .failed)) }
-        view.forwardedQueries += 1
-        forwarder.ask(question, message, byStream: byStream) {
-            view.forwardedQueries -= 1
-            reply($0)
+        guard !request.view.isBusy else { return request.fail() }
+        request.view.pendingQueries += 1
+        forwarder.ask(question, byStream: request.byStream) { answer in
+            request.view.pendingQueries -= 1
+            if let answer { then(answer) } else { request.fail() }
         }
     }
 

@@ -19,8 +19,8 @@ final class DNSView {
     var sockets: [Datagrams] = []
     var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: DNSConnection] = [:]
-    /// The number of forwarded queries in flight.
-    var forwardedQueries = 0
+    /// The number of queries that wait for an upstream server or for the store.
+    var pendingQueries = 0
 
     init(_ tenant: Tenant?) {
         self.tenant = tenant
@@ -29,7 +29,7 @@ final class DNSView {
         isUnrestricted = tenant?.services == nil && seesSkyDNS
     }
 
-    var isBusy: Bool { tenant != nil && forwardedQueries >= DNSView.tenantLimit }
+    var isBusy: Bool { tenant != nil && pendingQueries >= DNSView.tenantLimit }
 
     func restrict(_ names: NameResolver) -> NameResolver {
         isUnrestricted ? names : names.restricted(to: tenant?.services, withSky: seesSkyDNS)

@@ -13,25 +13,23 @@ final class LegacyRecordBridge {
     private let format: LegacyRecordFormat
     private let log: Log
     private var exported: [String: [UInt8]] = [:]
-    private var imported: [String: String] = [:]
-    private var watch: TreeWatch?
+    private var imported: ImportedInstances
+    private var replica: TreeReplica?
     private var refreshTimer: Timer?
-    private var retryTimer: Timer?
 
     /// The TTL of an exported key in seconds. It is refreshed three times per TTL, which does not
     /// trigger watches.
     private static let ttlSeconds: UInt64 = 60
-    private static let retryInterval = Instant.Span.seconds(1)
 
     init(_ client: Client, _ feed: CatalogFeed, _ form: LegacyRecordFormat, _ log: Log) {
         self.client = client
         self.feed = feed
         self.format = form
         self.log = log
+        imported = ImportedInstances(form)
         refreshTimer = Timer(on: client.loop) { [weak self] _ in self?.keepAlive() }
         refreshTimer?.start(every: .seconds(LegacyRecordBridge.ttlSeconds / 3))
-        retryTimer = Timer(on: client.loop) { [weak self] _ in self?.read() }
-        read()
+        replica = client.treeReplica(Array(form.root.utf8)) { [weak self] in self?.received($0) }
     }
 
     // MARK: Export
@@ -78,53 +76,21 @@ final class LegacyRecordBridge {
 
     // MARK: Import
 
-    private func read() {
-        let root = Array(format.root.utf8)
-        client.list(TreeRequest(path: root, recursive: true)) { [weak self] outcome in
-            guard let self else { return }
-            guard case .success(let answer) = outcome else { return scheduleRetry() }
-            let found = Set(answer.nodes.map { String(decoding: $0.key, as: UTF8.self) })
-            for path in imported.keys.sorted() where !found.contains(path) {
-                importRecord(path, nil)
-            }
-            for node in answer.nodes { importRecord(node) }
-            follow(from: answer.index + 1)
+    private func received(_ notice: TreeReplica.Notice) {
+        switch notice {
+        case .whole(let nodes): publish(imported.replace(with: nodes))
+        case .changed(let event): publish(imported.apply(event))
+        case .stale(let why): log.warning("cannot follow the keys under '\(format.root)': \(why)")
+        case .fresh: break
         }
     }
 
-    private func scheduleRetry() { retryTimer?.start(after: LegacyRecordBridge.retryInterval) }
-
-    private func follow(from index: UInt64) {
-        let request = TreeWatchRequest(
-            path: Array(format.root.utf8), recursive: true, waitIndex: index)
-        watch = client.watchTree(
-            request, CallPolicy(timeout: nil, rounds: nil),
-            onAnswer: { [weak self] event in
-                guard let node = event.node else { return }
-                self?.importRecord(node)
-            }, then: { [weak self] _ in self?.scheduleRetry() })
-    }
-
-    private func importRecord(_ node: TreeNode) {
-        let path = String(decoding: node.key, as: UTF8.self)
-        if !node.hasValue {
-            // Deleting a directory deletes the keys in it.
-            for inner in imported.keys.sorted() where inner.hasPrefix(path + "/") {
-                importRecord(inner, nil)
-            }
-        }
-        importRecord(path, node.hasValue ? format.instance(at: path, node.value) : nil)
-    }
-
-    private func importRecord(_ path: String, _ instance: Instance?) {
-        if let old = imported[path], old != instance?.service { feed.set(path, of: old, nil) }
-        imported[path] = instance?.service
-        if let instance { feed.set(path, of: instance.service, instance) }
+    private func publish(_ changes: [ImportedInstances.Change]) {
+        for change in changes { feed.set(change.id, of: change.service, change.instance) }
     }
 
     func close() {
-        watch?.cancel()
+        replica?.cancel()
         refreshTimer?.close()
-        retryTimer?.close()
     }
 }

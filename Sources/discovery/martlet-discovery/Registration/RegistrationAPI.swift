@@ -66,7 +66,7 @@ final class RegistrationAPI {
             exchange.answer(200, .array(feed.catalog.names.map(json)))
         case ("GET", 2) where path[0] == "services": exchange.answer(200, json(path[1]))
         case ("PUT", 2) where path[0] == "units":
-            storeRequest("offer", path[1], exchange.body, exchange)
+            register(path[1], exchange)
         case ("DELETE", 2) where path[0] == "units": storeRequest("offer", path[1], nil, exchange)
         case ("PUT", 3) where path[0] == "units" && path[2] == "drain":
             storeRequest("drain", path[1], [], exchange)
@@ -87,6 +87,21 @@ final class RegistrationAPI {
                         "not found; the paths are /services and /units, see martlet-discovery(8)"
                 ])
         }
+    }
+
+    /// A body in which no section is valid is refused, and the earlier registration stays.
+    private func register(_ unit: String, _ exchange: Exchange) {
+        let text: [UInt8]
+        do throws(TextFile.Fault) {
+            text = try TextFile.decode(exchange.body)
+        } catch {
+            return exchange.answer(400, ["message": "cannot read the body: \(error)"])
+        }
+        let sections = ServiceSections([("body", text)], unit: unit)
+        if sections.services.isEmpty, let fault = sections.faults.first {
+            return exchange.answer(400, ["message": fault.description])
+        }
+        storeRequest("offer", unit, text, exchange)
     }
 
     private func report(_ unit: String, failure: String?, _ exchange: Exchange) {

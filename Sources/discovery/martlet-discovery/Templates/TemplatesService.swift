@@ -1,6 +1,7 @@
 import Client
 import Daemon
 import DaemonMain
+import EventLoop
 import TemplateFiles
 
 /// Keeps the files that a folder of templates describes up to date.
@@ -11,12 +12,14 @@ final class TemplatesService: Service {
     private let folder: String
     private let context: DaemonContext
     private let client: Client
+    private let lookups: Worker<Void>
     private var updaters: [FileUpdater] = []
 
     init(_ options: Options, folder: String, _ context: DaemonContext) throws {
         self.folder = folder
         self.context = context
         client = context.connect(options.store, keyring: try context.keyring(options.store))
+        lookups = Worker(on: context.loop, name: "lookups") {}
         context.onReload = { [weak self] in self?.load() }
         load()
     }
@@ -24,9 +27,11 @@ final class TemplatesService: Service {
     /// An error in one file is logged, and the others are loaded.
     private func load() {
         for keeper in updaters { keeper.close() }
-        let (orders, mistakes) = TemplateResource.all(in: folder)
-        for mistake in mistakes { context.log.warning(mistake) }
-        updaters = orders.map { FileUpdater(client, $0, context.log) }
+        let directory = ResourceDirectory(folder)
+        for warning in directory.warnings { context.log.warning(warning) }
+        updaters = directory.resources.map {
+            FileUpdater(client, $0, lookups: lookups, context.log)
+        }
         let status =
             "managing \(updaters.count) file\(updaters.count == 1 ? "" : "s") from '\(folder)'"
         context.log.info(status)

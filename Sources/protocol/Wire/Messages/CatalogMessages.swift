@@ -213,13 +213,19 @@ package struct NodeRecord: WireMessage {
     package var name: String
     package var addresses: [String]
     package var zone: String
+    /// The keys of the v2 tree that this machine adds to its catalog, so that other readers can do
+    /// the same: "registrator:PATH" or "skydns:DOMAIN". Unknown kinds are ignored.
+    package var imports: [String]
 
     package init() { self.init(name: "") }
 
-    package init(name: String = "", addresses: [String] = [], zone: String = "") {
+    package init(
+        name: String = "", addresses: [String] = [], zone: String = "", imports: [String] = []
+    ) {
         self.name = name
         self.addresses = addresses
         self.zone = zone
+        self.imports = imports
     }
 }
 
@@ -244,6 +250,7 @@ extension NodeRecord: @unsafe Packed {
         name = unsafe String(unpacking: raw.name)
         addresses = unsafe Array(unpacking: raw.addresses, raw.n_addresses)
         zone = unsafe String(unpacking: raw.zone)
+        imports = unsafe Array(unpacking: raw.imports, raw.n_imports)
     }
 
     func pack(into raw: inout Martlet__Catalog__Node, _ arena: Arena) {
@@ -251,5 +258,7 @@ extension NodeRecord: @unsafe Packed {
         unsafe raw.n_addresses = addresses.count
         unsafe raw.addresses = arena.copy(addresses)
         unsafe raw.zone = arena.copy(zone)
+        unsafe raw.n_imports = imports.count
+        unsafe raw.imports = arena.copy(imports)
     }
 }
