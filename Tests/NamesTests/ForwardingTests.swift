@@ -47,8 +47,9 @@ import Testing
         var cache = UpstreamCache()
         let answer = Answer([Self.address(90), Self.address(60, 2)])
         cache.store(try relayed(encoded(answer)), for: question, at: .zero)
-        let hit = cache.answer(question, at: .zero + .seconds(20))
-        let response = try #require(read(try #require(hit).encoded(to: question, limit: 512)))
+        let hit = cache.answer(question, at: .zero + .seconds(20))?.encoded(
+            to: question, limit: 512)
+        let response = try #require(hit.flatMap(read))
         #expect(response.records.map(\.timeToLive) == [40, 40] && !response.isAuthoritative)
         let expired = cache.answer(question, at: .zero + .seconds(60))
         let other = cache.answer(Question(Self.name, .aaaa, id: 1), at: .zero)

@@ -11,7 +11,10 @@ import Testing
     }
 
     @Test(arguments: [
-        (#"{"Host":"10.0.0.1","PORT":80,"Priority":3}"#, RecordType.srv, "3 100 80 x.skydns.local."),
+        (
+            #"{"Host":"10.0.0.1","PORT":80,"Priority":3}"#, RecordType.srv,
+            "3 100 80 x.skydns.local."
+        ),
         (#"{"host":"10.0.0.1","Host":"10.0.0.2","HOST":null}"#, .a, "10.0.0.2"),
         (#"{"host":"a.b.example","targetstrip":1}"#, .srv, "10 100 0 b.example."),
         (#"{"host":"10.0.0.1","TargetStrip":3}"#, .srv, "10 100 0 x.skydns.local."),
@@ -25,7 +28,9 @@ import Testing
     }
 
     @Test func problemsAreNamed() {
-        #expect(SkyRecord(Array(#"{"host":"a","Port":"80"}"#.utf8))?.problem?.contains("'Port'") == true)
+        #expect(
+            SkyRecord(Array(#"{"host":"a","Port":"80"}"#.utf8))?.problem?.contains("'Port'") == true
+        )
         #expect(SkyRecord(Array(#"{"ip":"10.0.0.1"}"#.utf8))?.problem?.contains("'host'") == true)
         #expect(SkyRecord(Array(#"{"host":"a","ttl":5,"other":1}"#.utf8))?.problem == nil)
     }
@@ -71,7 +76,8 @@ import Testing
 
     @Test(arguments: [
         ("_tcp.service.martlet", ""), ("_v1.service.east.martlet", ""), ("api.service.martlet", ""),
-        ("east.martlet", ""), ("_udp.service.martlet", "noSuchName"), ("north.martlet", "noSuchName"),
+        ("east.martlet", ""), ("_udp.service.martlet", "noSuchName"),
+        ("north.martlet", "noSuchName"),
     ])
     func aNameWithNamesBelowItExists(_ name: String, _ expected: String) {
         #expect(fixture.ask(name) == expected)

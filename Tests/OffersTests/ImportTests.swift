@@ -18,7 +18,10 @@ import Wire
         #expect(summary(imported.replace(with: keys)) == ["/s/a/1 10.0.0.1", "/s/b/1 ::1"])
         let directory = TreeNode(key: Array("/s/a".utf8), directory: true)
         #expect(summary(imported.apply(TreeResponse(action: .update, node: directory))) == [])
-        #expect(summary(imported.apply(TreeResponse(action: .delete, node: directory))) == ["/s/a/1 gone"])
+        #expect(
+            summary(imported.apply(TreeResponse(action: .delete, node: directory))) == [
+                "/s/a/1 gone"
+            ])
         #expect(summary(imported.replace(with: [])) == ["/s/b/1 gone"])
     }
 

@@ -15,7 +15,8 @@ import Testing
         case .bool(let flag): .bool(flag)
         case .float(let number):
             .array([
-                .string("float"), .string(number.isNaN ? "nan" : String(number.bitPattern, radix: 16)),
+                .string("float"),
+                .string(number.isNaN ? "nan" : String(number.bitPattern, radix: 16)),
             ])
         case .dateTime: .array([.string("dateTime")])
         case .array(let items): .array(items.map { json($0.value) })

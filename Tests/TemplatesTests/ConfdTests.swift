@@ -11,15 +11,20 @@ import Testing
                 ("/app/name", "shop"), ("/app/db/host", "db1"), ("/app/db/port", "5432"),
                 ("/app/up/a", "10.0.0.9:80"), ("/app/up/b", "10.0.0.2:80"), ("/app/up/c/d", "deep"),
                 ("/app/up/c-e", "dash"), ("/app/up/é", "accent"), ("/empty", ""),
-                ("/json", #"{"z":1,"a":[1,{"b":"x"}],"n":null,"f":1.5,"big":1000000,"z":2,"B":true}"#),
+                (
+                    "/json",
+                    #"{"z":1,"a":[1,{"b":"x"}],"n":null,"f":1.5,"big":1000000,"z":2,"B":true}"#
+                ),
             ].map { .init(Array($0.utf8), Array($1.utf8)) })
-        data.host.time = LocalTime(nanoseconds: 1_422_048_896_093_250_200, offset: -28_800, zone: "PST")
+        data.host.time = LocalTime(
+            nanoseconds: 1_422_048_896_093_250_200, offset: -28_800, zone: "PST")
         data.host.environment = [Array("SET".utf8): Array("1".utf8), Array("EMPTY".utf8): []]
         return data
     }()
 
     private func evaluate(_ text: String, _ data: TemplateData = data) throws -> Template.Outcome {
-        try Template(Array(text.utf8), file: "dir/t", dialect: .confd).evaluate(with: data)
+        try Template(Array(text.utf8), file: "dir/t", dialect: .confd).evaluate(
+            with: data, steps: 100_000)
     }
 
     /// Each line has a template, and what Go 1.26's text/template made of it, with the standard
@@ -32,7 +37,9 @@ import Testing
         for line in lines {
             let row = try #require(try JSON(parsing: Array(line)).items)
             var result = JSON.null
-            if case .rendered(let bytes) = try? evaluate(row[0].text!) { result = .string(bytes.text) }
+            if case .rendered(let bytes) = try? evaluate(row[0].text!) {
+                result = .string(bytes.text)
+            }
             #expect(result.line == row[1].line, "\(row[0].line)")
         }
     }
@@ -73,8 +80,11 @@ import Testing
     @Test(arguments: [
         (#"{{define "a"}}{{template "a"}}{{end}}{{template "a"}}"#, "nested more than 200 deep"),
         (#"{{$m := 1}}{{range 999}}{{$m = map "k" $m}}{{end}}"#, "nested more than 200 deep"),
-        (#"{{$m := 1}}{{range 99}}{{$m = map "a" $m "b" $m}}{{end}}"#, "more than 2000000 steps"),
-        (#"{{printf "%999999v" (split "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r" ",")}}"#, "longer than"),
+        (#"{{$m := 1}}{{range 99}}{{$m = map "a" $m "b" $m}}{{end}}"#, "more than 100000 steps"),
+        (
+            #"{{printf "%999999v" (split "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r" ",")}}"#,
+            "longer than"
+        ),
         (#"{{cgetv "/a"}}"#, "PGP keyring"), (#"{{getv "\x1b[2J"}}"#, #"key '\x1b[2J' not found"#),
     ])
     func errorsAndLimits(_ text: String, _ expected: String) throws {

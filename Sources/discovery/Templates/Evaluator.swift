@@ -63,6 +63,10 @@ struct Evaluator {
         switch part {
         case .text(let text): try write(text)
         case .action(let expression):
+            guard expression.term != .value(.nothing) else {
+                line = expression.line
+                throw EvaluationError("nil is not a command")
+            }
             let value = try value(of: expression)
             if case .assign = expression.term { break }
             try write(value)

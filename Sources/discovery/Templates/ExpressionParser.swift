@@ -55,7 +55,6 @@ struct ExpressionParser {
         }
         if let piped { arguments.append(piped) }
         switch head.term {
-        case .value(.nothing): throw EvaluationError("nil is not a command")
         case _ where arguments.isEmpty: return head
         case .call(let name, _) where !isParenthesized: return located(.call(name, arguments))
         case .fields(let receiver, let names, let given) where given.isEmpty:

@@ -90,7 +90,13 @@ struct Formatter {
     private func wrongVerb(_ value: Value) -> [UInt8] {
         guard value != .nothing else { return Array("%!\(verb)(<nil>)".utf8) }
         var fallback = self
-        (fallback.verb, fallback.sharp, fallback.plus) = ("v", false, false)
+        fallback.verb =
+            switch value {
+            case .number: "d"
+            case .float: "g"
+            case .truth: "t"
+            default: "s"
+            }
         return Array("%!\(verb)(\(value.goType)=".utf8) + (fallback.scalar(value) ?? []) + ")".utf8
     }
 

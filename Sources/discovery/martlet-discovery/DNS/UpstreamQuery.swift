@@ -53,9 +53,9 @@ final class UpstreamQuery {
         send(Attempt(server: server, question: question, overTCP: byStream))
     }
 
-    /// A server that lacks only TCP still counts as responding.
+    /// A failure of the retry over TCP does not count: the server has just responded over UDP.
     private func fail(_ reason: String) {
-        if let attempt, !attempt.overTCP {
+        if let attempt, attempt.overTCP == byStream {
             onContact(attempt.server, .failed(reason, since: attempt.start))
         }
         tryNextServer()
