@@ -90,7 +90,7 @@ def main(names):
                 try:
                     names[name](host)
                     print("ok", name, flush=True)
-                except Exception:
+                except (AssertionError, OSError, subprocess.SubprocessError):
                     failed = True
                     print("FAILED", name, traceback.format_exc(), flush=True)
         subprocess.run(["umount", "/etc/resolv.conf"], check=True)
