@@ -64,13 +64,13 @@ def test_the_service_keeps_a_confd_directory_up_to_date(host):
 def test_lookups_use_the_resolver_of_the_machine(host):
     root = host.folder / "lookups"
     os.environ["TOWN"] = "Exampleton"
-    file = resource(root, "dns", """{{lookupIP "db.skydns.local"}} {{getenv "TOWN"}} {{fileExists "/"}} """
-                    """{{range lookupSRV "pg" "tcp" "skydns.local"}}{{.Target}}:{{.Port}}{{end}} """
+    file = resource(root, "dns", """{{lookupIP "db.sky.test"}} {{getenv "TOWN"}} {{fileExists "/"}} """
+                    """{{range lookupSRV "pg" "tcp" "sky.test"}}{{.Target}}:{{.Port}}{{end}} """
                     "{{gt datetime.Year 2000}}")
-    expected = "[192.0.2.5] Exampleton true db.skydns.local.:5432 true"
-    with host.discovery():
-        host.keys("PUT", "/skydns/local/skydns/db", value='{"host":"192.0.2.5"}')
-        host.keys("PUT", "/skydns/local/skydns/_tcp/_pg", value='{"host":"db.skydns.local","port":5432}')
+    expected = "[192.0.2.5] Exampleton true db.sky.test.:5432 true"
+    with host.discovery("--skydns-domain", "sky.test"):
+        host.keys("PUT", "/skydns/test/sky/db", value='{"host":"192.0.2.5"}')
+        host.keys("PUT", "/skydns/test/sky/_tcp/_pg", value='{"host":"db.sky.test","port":5432}')
         until("the CLI renders it", lambda: host.martlet("template", "render", file) == expected)
         with host.discovery("--templates", root):
             until("the service renders it", lambda: read(root / "dns.out") == expected)

@@ -19,12 +19,11 @@ package enum ManualRegistration {
                 message: "'\(shown)' contains a line break or another control character; remove "
                     + "it, and give each option its own --set")
         }
-        let bytes = Array(setting.utf8)
-        guard setting.first?.isLetter == true, let equals = bytes.firstIndex(of: UInt8(ascii: "="))
+        guard setting.first?.isLetter == true, let equals = setting.firstIndex(of: "=")
         else { throw Fault(message: "invalid setting '\(shown)'; expected 'Option=value'") }
-        let value = bytes[equals...].flatMap { $0 == UInt8(ascii: "%") ? [$0, $0] : [$0] }
+        let value = setting[equals...].map { $0 == "%" ? "%%" : String($0) }.joined()
         // A blank after a final backslash keeps the next line from being joined to this one.
-        let end = bytes.last == UInt8(ascii: "\\") ? " " : ""
-        return String(decoding: bytes[..<equals] + value, as: UTF8.self) + end
+        let end = setting.utf8.last == UInt8(ascii: "\\") ? " " : ""
+        return setting[..<equals] + value + end
     }
 }
