@@ -20,7 +20,7 @@ def until(what, question):
     deadline = time.monotonic() + PATIENCE
     while not (answer := question()):
         assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        time.sleep(0.02)
+        os.sched_yield()
     return answer
 
 

@@ -89,17 +89,13 @@ final class RegistrationAPI {
         }
     }
 
-    /// A body in which no section is valid is refused, and the earlier registration stays.
+    /// The registrar logs and skips an invalid section, as it does for a unit file.
     private func register(_ unit: String, _ exchange: Exchange) {
         let text: [UInt8]
         do throws(TextFile.Fault) {
-            text = try TextFile.decode(exchange.body)
+            text = try TextFile.removingByteOrderMark(exchange.body)
         } catch {
             return exchange.answer(400, ["message": "cannot read the body: \(error)"])
-        }
-        let sections = ServiceSections([("body", text)], unit: unit)
-        if sections.services.isEmpty, let fault = sections.faults.first {
-            return exchange.answer(400, ["message": fault.description])
         }
         storeRequest("offer", unit, text, exchange)
     }
