@@ -13,35 +13,6 @@ import Wire
     }
 }
 
-@Suite struct LinesTests {
-    @Test func blocksMayCutLinesAnywhere() throws {
-        let text = Array("one\ntwo\r\n\nfour".utf8)
-        for size in 1...text.count {
-            var lines = LineSplitter()
-            var found: [String] = []
-            for start in stride(from: 0, to: text.count, by: size) {
-                lines.add(Array(text[start..<min(start + size, text.count)]))
-                while let line = try lines.next() {
-                    found.append("\(line.number):\(String(decoding: line.bytes, as: UTF8.self))")
-                }
-            }
-            lines.finish()
-            let last = try lines.next()
-            #expect(found == ["1:one", "2:two", "3:"])
-            #expect(last?.bytes == Array("four".utf8) && last?.end == Int64(text.count))
-            #expect(try lines.next() == nil)
-        }
-    }
-
-    @Test func aLineHasALimit() throws {
-        var lines = LineSplitter()
-        lines.add([UInt8](repeating: 0x20, count: Limits.importLine))
-        #expect(try lines.next() == nil)
-        lines.add([0x20])
-        #expect(throws: CommandError.self) { try lines.next() }
-    }
-}
-
 @Suite struct TransactionTests {
     @Test func theTextIsUnderstood() throws {
         let request = try Transaction.parse(

@@ -244,7 +244,9 @@ struct SessionTests {
 
     @Test(arguments: [
         ([0x4D, 0x01, 0x01, 0x00] as [UInt8], Failure.plainMartlet), ([0x4D], .plainMartlet),
-        (Array("GET / HTTP/1.1\r\n".utf8), .notTLS), ([0], .notTLS), ([0x16, 0x40], .notTLS),
+        (Array("GET / HTTP/1.1\r\n".utf8), .foreign(.http)),
+        (Array("PRI * HTTP/2.0\r\n".utf8), .foreign(.http2)), ([0], .notTLS),
+        ([0x16, 0x40], .notTLS),
         (Array("SSH-2.0-OpenSSH".utf8), .notTLS),
     ]) func plainTextIsNamed(bytes: [UInt8], failure: Failure) throws {
         let talk = SessionPair(try client(), try server())

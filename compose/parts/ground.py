@@ -3,6 +3,7 @@ and a Python that has the library of the tests' client."""
 
 import importlib.util
 import os
+import shutil
 import subprocess
 import sys
 
@@ -28,6 +29,8 @@ def prepare(*programs):
     for program in programs:
         if not os.access(os.path.join(BINARIES, program), os.X_OK):
             sys.exit(f"{os.path.basename(sys.argv[0])}: {program} is missing. Run 'swift build -c release'.")
+    if not shutil.which("protoc"):
+        from_parts("make_state; install_packages protoc; echo done")
     if importlib.util.find_spec("google") and importlib.util.find_spec("google.protobuf"):
         return
     python = from_parts("""make_state; (install_packages figures) || say "continuing without the comparison tools"

@@ -21,6 +21,14 @@ internal import Glibc
         return String(name.dropFirst(Certificate.workerPrefix.count))
     }
 
+    /// The prefix of the common name of a machine that was set up without martlet-provision.
+    package static let machinePrefix = "machine:"
+
+    /// Whether it is for a machine that runs units, but has no store member and never schedules.
+    package var isForUnitsOnly: Bool {
+        workerName != nil || commonName?.hasPrefix(Certificate.machinePrefix) == true
+    }
+
     /// The user, if it names just one that can be printed.
     package var commonName: String? { unsafe Certificate.commonName(X509_get_subject_name(raw)) }
 
@@ -124,7 +132,7 @@ internal import Glibc
     package var notBefore: Int64 { unsafe Certificate.seconds(X509_get0_notBefore(raw)) }
     package var notAfter: Int64 { unsafe Certificate.seconds(X509_get0_notAfter(raw)) }
 
-    private static func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int64 {
+    static func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int64 {
         let zero = unsafe ASN1_TIME_set(nil, 0)
         defer { unsafe ASN1_STRING_free(zero) }
         var days: Int32 = 0
@@ -132,6 +140,8 @@ internal import Glibc
         unsafe ASN1_TIME_diff(&days, &rest, zero, time)
         return Int64(days) * 86_400 + Int64(rest)
     }
+
+    var hasExpired: Bool { unsafe X509_cmp_current_time(X509_get0_notAfter(raw)) <= 0 }
 
     /// It may sign others.
     package var isAuthority: Bool { unsafe X509_check_ca(raw) == 1 }

@@ -23,7 +23,7 @@ extension CertificateError: CustomStringConvertible {
         case .badCertificate(let number): "certificate \(number) in the file is malformed"
         case .noRevocationList: "no PEM revocation list found"
         case .noKey: "no PEM private key found"
-        case .encryptedKey: "the key is encrypted; store it without a password, with mode 0600"
+        case .encryptedKey: "the key is encrypted; store it without a password"
         case .keyMismatch: "the key does not match the certificate"
         case .rejected(let words): words
         }

@@ -4,6 +4,10 @@ package enum CertificateRejection: Equatable, Sendable {
     case notYetValid
     /// Its CA has revoked it.
     case revoked
+    /// Our own revocation list, described here, has expired.
+    case expiredRevocationList(String)
+    /// Our own revocation list, described here, is not valid yet.
+    case futureRevocationList(String)
     /// It is not signed by a trusted CA.
     case unknownAuthority
     /// It is for another name than expected.
@@ -28,6 +32,8 @@ package enum Failure: Error, Equatable, Sendable {
     case plainMartlet
     /// What they say is not TLS at all.
     case notTLS
+    /// The client speaks HTTP or gRPC, with or without TLS.
+    case foreign(ForeignProtocol)
     /// They speak TLS, but no version or no protocol that we do.
     case noCommonGround(String)
     /// They broke the rules of TLS, or somebody changed what they said.
@@ -38,6 +44,8 @@ package enum Failure: Error, Equatable, Sendable {
 package enum Alert: Equatable, Sendable {
     case certificateRequired
     case certificateExpired
+    /// The alert says "expired", but our certificate is valid. TLS has no alert for revocation lists.
+    case somethingElseExpired
     case certificateRevoked
     case unknownAuthority
     case badCertificate
@@ -67,6 +75,10 @@ extension CertificateRejection: CustomStringConvertible {
         case .notYetValid:
             "its certificate is not valid yet; compare the clocks of both machines"
         case .revoked: "its certificate was revoked"
+        case .expiredRevocationList(let list):
+            "\(list) has expired, so no certificate of its CA is accepted; install a current list"
+        case .futureRevocationList(let list):
+            "\(list) is not valid yet, so no certificate of its CA is accepted; check the clock"
         case .unknownAuthority: "its certificate is signed by an unknown CA"
         case .nameMismatch(let expected, let found):
             "its certificate is for \(found), not for \(expected)"
@@ -87,6 +99,7 @@ extension Failure: CustomStringConvertible {
         case .plainMartlet:
             "the peer does not use TLS; enable TLS on both sides or on neither"
         case .notTLS: "the peer sent data that is not TLS; check the address"
+        case .foreign(let other): other.description
         case .noCommonGround(let words): words
         case .broken(let words): "TLS error: \(words)"
         }
@@ -99,6 +112,9 @@ extension Alert: CustomStringConvertible {
         case .certificateRequired:
             "the peer requires a client certificate, and none was sent"
         case .certificateExpired: "the peer reports that our certificate has expired"
+        case .somethingElseExpired:
+            "the peer reports an expiry, but our certificate is valid: the peer's revocation list "
+                + "(crl-file) or CA certificate has expired, or a clock is wrong; see the peer's log"
         case .certificateRevoked: "the peer reports that our certificate was revoked"
         case .unknownAuthority:
             "the peer does not trust the CA of our certificate"

@@ -56,6 +56,13 @@ package struct Issuer {
                 commonName: Certificate.workerPrefix + name, addresses: addresses,
                 servesClients: true, callsServers: true)
         }
+
+        /// Like a worker, but with fixed permissions, so that it needs no martlet-provision.
+        package static func machine(_ name: String, addresses: [String]) -> Subject {
+            var subject = worker(name, addresses: addresses)
+            subject.commonName = Certificate.machinePrefix + name
+            return subject
+        }
     }
 
     /// Creates a self-signed CA.

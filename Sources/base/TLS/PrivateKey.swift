@@ -51,11 +51,11 @@ internal import CTLS
         unsafe asked.initialize(to: false)
     }
 
+    /// For reading a PEM file.
     convenience init(reading bytes: Bytes) {
         self.init()
-        unsafe bytes.withUnsafeBytes {
-            _ = unsafe BIO_write(raw, $0.baseAddress, Int32(clamping: $0.count))
-        }
+        let text = PEMText.normalize(bytes.array)
+        _ = unsafe BIO_write(raw, text, Int32(clamping: text.count))
     }
 
     deinit {

@@ -5,6 +5,8 @@ internal import Glibc
 /// Certificates that their authority takes back before their time.
 @safe package final class RevocationList {
     let raw: OpaquePointer
+    /// The file that it was read from, for messages.
+    package var path: String?
 
     init(owning raw: OpaquePointer) { unsafe self.raw = raw }
 
@@ -27,6 +29,12 @@ internal import Glibc
         let memory = MemoryBIO()
         unsafe PEM_write_bio_X509_CRL(memory.raw, raw)
         return memory.content
+    }
+
+    /// When it expires, in seconds since 1970; nil if never.
+    package var nextUpdate: Int64? {
+        guard let time = unsafe X509_CRL_get0_nextUpdate(raw) else { return nil }
+        return unsafe Certificate.seconds(time)
     }
 
     /// Whether one of these authorities has signed it.

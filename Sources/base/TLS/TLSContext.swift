@@ -5,7 +5,7 @@ internal import CTLS
     let raw: OpaquePointer
     package let certifiedKey: CertifiedKey?
     package let authorities: [Certificate]
-    private let revoked: [RevocationList]
+    package let revoked: [RevocationList]
     let requiresClientCertificate: Bool
     let alpnProtocol: String
 
@@ -53,6 +53,8 @@ internal import CTLS
         revoked.contains { $0.revokes(certificate) }
     }
 
+    var revocationListPath: String? { revoked.first?.path }
+
     deinit { unsafe SSL_CTX_free(raw) }
 
     private func setRules() {
@@ -69,6 +71,7 @@ internal import CTLS
         let offers = [UInt8(alpnProtocol.utf8.count)] + alpnProtocol.utf8
         unsafe SSL_CTX_set_alpn_protos(raw, offers, UInt32(offers.count))
         unsafe SSL_CTX_set_alpn_select_cb(raw, TLSContext.choose, nil)
+        unsafe SSL_CTX_set_client_hello_cb(raw, Verifier.clientHelloCallback, nil)
     }
 
     /// The ALPN callback: selects our protocol, or fails.
@@ -100,6 +103,8 @@ internal import CTLS
                 throw .badCertificate(number: place + 1)
             }
         }
+        // Every listed CA is a trust anchor, also an intermediate one without its root.
+        unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_PARTIAL_CHAIN))
         guard !revoked.isEmpty else { return }
         for list in revoked {
             guard list.isOf(authorities), unsafe X509_STORE_add_crl(store, list.raw) == 1 else {

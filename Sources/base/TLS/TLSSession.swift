@@ -50,7 +50,7 @@ internal import CTLS
 
     private init(_ context: TLSContext, _ expectation: ExpectedPeer) {
         self.context = context
-        verifier = Verifier(expectation)
+        verifier = Verifier(expectation, revocationListPath: context.revocationListPath)
         unsafe raw = SSL_new(context.raw)!
         let bio = unsafe buffers.makeBIO()
         unsafe SSL_set_bio(raw, bio, bio)
@@ -114,7 +114,8 @@ internal import CTLS
         let second = bytes.count > 1 ? bytes[1] : nil
         if first == 0x16 || first == 0x15, second == nil || second == 3 { return true }
         let isMartlet = first == 0x4D && (second == nil || second == 1)
-        state = .failed(isMartlet ? .plainMartlet : .notTLS)
+        let foreign = ForeignProtocol(opening: bytes).map(Failure.foreign)
+        state = .failed(isMartlet ? .plainMartlet : foreign ?? .notTLS)
         return false
     }
 
@@ -174,10 +175,19 @@ internal import CTLS
         }
     }
 
+    private func alert(_ number: UInt8) -> Alert {
+        let alert = Alert(number: number)
+        guard alert == .certificateExpired, let chain = context.certifiedKey?.chain,
+            !chain.contains(where: \.hasExpired)
+        else { return alert }
+        return .somethingElseExpired
+    }
+
     /// Translates OpenSSL's error.
     private func failure() -> Failure {
         let reason = ctls_reason(ERR_peek_error())
         defer { ERR_clear_error() }
+        if let other = verifier.foreignProtocol { return .foreign(other) }
         switch reason {
         case SSL_R_CERTIFICATE_VERIFY_FAILED:
             return .refused(verifier.rejection ?? .other("it cannot be verified"))
@@ -188,7 +198,7 @@ internal import CTLS
             return .noCommonGround(
                 "the peer uses TLS, but not '\(context.alpnProtocol)'; check the address")
         case SSL_AD_REASON_OFFSET...(SSL_AD_REASON_OFFSET + 255):
-            return .refusedByThem(Alert(number: UInt8(reason - SSL_AD_REASON_OFFSET)))
+            return .refusedByThem(alert(UInt8(reason - SSL_AD_REASON_OFFSET)))
         default: return .broken(OpenSSLErrors.takeLastReason())
         }
     }

@@ -34,8 +34,31 @@ extension ExpectedPeer {
 @safe final class Verifier {
     let expectation: ExpectedPeer
     private(set) var rejection: CertificateRejection?
+    /// The protocol that the client asked for instead of ours.
+    private(set) var foreignProtocol: ForeignProtocol?
+    private let revocationListPath: String?
 
-    init(_ expectation: ExpectedPeer) { self.expectation = expectation }
+    init(_ expectation: ExpectedPeer, revocationListPath: String?) {
+        self.expectation = expectation
+        self.revocationListPath = revocationListPath
+    }
+
+    /// Reads ALPN before the version is negotiated, because many gRPC clients offer only TLS 1.2.
+    static let clientHelloCallback:
+        @convention(c) (OpaquePointer?, UnsafeMutablePointer<Int32>?, UnsafeMutableRawPointer?) ->
+            Int32 = { session, _, _ in
+                var bytes: UnsafePointer<UInt8>?
+                var count = 0
+                let alpn = UInt32(TLSEXT_TYPE_application_layer_protocol_negotiation)
+                if unsafe SSL_client_hello_get0_ext(session, alpn, &bytes, &count) == 1,
+                    let me = unsafe SSL_get_ex_data(session, 0)
+                {
+                    let offer = unsafe Array(UnsafeBufferPointer(start: bytes, count: count))
+                    let verifier = unsafe Unmanaged<Verifier>.fromOpaque(me).takeUnretainedValue()
+                    verifier.foreignProtocol = ForeignProtocol(alpnExtension: offer)
+                }
+                return SSL_CLIENT_HELLO_SUCCESS
+            }
 
     /// OpenSSL has this verifier's conversation call it for each certificate of a chain.
     static let callback: @convention(c) (Int32, OpaquePointer?) -> Int32 = { isWell, store in
@@ -52,7 +75,8 @@ extension ExpectedPeer {
         let isListless = unsafe X509_STORE_CTX_get_error(store) == X509_V_ERR_UNABLE_TO_GET_CRL
         guard isWell || isListless else {
             if rejection == nil {
-                rejection = unsafe CertificateRejection(X509_STORE_CTX_get_error(store))
+                rejection = unsafe CertificateRejection(
+                    X509_STORE_CTX_get_error(store), revocationListPath: revocationListPath)
             }
             return false
         }
@@ -70,8 +94,11 @@ extension ExpectedPeer {
 
 extension CertificateRejection {
     /// From an X509_V_ERR.
-    init(_ error: Int32) {
+    init(_ error: Int32, revocationListPath: String? = nil) {
+        let list = "the revocation list" + (revocationListPath.map { " '\($0)'" } ?? "")
         switch error {
+        case X509_V_ERR_CRL_HAS_EXPIRED: self = .expiredRevocationList(list)
+        case X509_V_ERR_CRL_NOT_YET_VALID: self = .futureRevocationList(list)
         case X509_V_ERR_CERT_HAS_EXPIRED: self = .expired
         case X509_V_ERR_CERT_NOT_YET_VALID: self = .notYetValid
         case X509_V_ERR_CERT_REVOKED: self = .revoked
@@ -101,6 +128,7 @@ extension Certificate {
             unsafe OPENSSL_sk_free(others)
         }
         for authority in authorities { unsafe X509_STORE_add_cert(store, authority.raw) }
+        unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_PARTIAL_CHAIN))
         for certificate in between {
             unsafe OPENSSL_sk_push(others, UnsafeRawPointer(certificate.raw))
         }

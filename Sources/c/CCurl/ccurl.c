@@ -6,7 +6,7 @@
 #define CALLS(X)                                                                                   \
     X(global_init) X(easy_init) X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)    \
     X(multi_init) X(multi_setopt) X(multi_add_handle) X(multi_remove_handle) X(multi_cleanup)      \
-    X(multi_socket_action) X(multi_info_read)
+    X(multi_socket_action) X(multi_info_read) X(easy_perform) X(slist_append) X(slist_free_all)
 
 #define DECLARE(name) __typeof__(&curl_##name) name;
 static struct { CALLS(DECLARE) } curl;
@@ -103,3 +103,53 @@ void ccurl_end(CURLM *multi, CURL *easy) {
 }
 
 const char *ccurl_words(CURLcode code) { return curl.easy_strerror(code); }
+
+CURL *ccurl_session(const char *agent, long seconds) {
+    if (load() != 0 || curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return NULL;
+    CURL *easy = curl.easy_init();
+    if (!easy) return NULL;
+    curl.easy_setopt(easy, CURLOPT_USERAGENT, agent);
+    curl.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl.easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    curl.easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl.easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl.easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
+    curl.easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 2L);
+    curl.easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, seconds);
+    curl.easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl.easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, seconds);
+    return easy;
+}
+
+void ccurl_session_close(CURL *easy) {
+    if (easy) curl.easy_cleanup(easy);
+}
+
+void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t size) {
+    struct curl_blob blob = {(void *)pem, size, CURL_BLOB_COPY};
+    curl.easy_setopt(easy, option, &blob);
+    if (option != CURLOPT_CAINFO_BLOB) return;
+    curl.easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    curl.easy_setopt(easy, CURLOPT_CAPATH, NULL);
+}
+
+CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
+                               size_t (*take)(char *, size_t, size_t, void *), void *context,
+                               long *status, void *error) {
+    struct curl_slist *headers = *header ? curl.slist_append(NULL, header) : NULL;
+    curl.easy_setopt(easy, CURLOPT_URL, url);
+    if (*body)
+        curl.easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);
+    else
+        curl.easy_setopt(easy, CURLOPT_HTTPGET, 1L);
+    curl.easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
+    curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, take);
+    curl.easy_setopt(easy, CURLOPT_WRITEDATA, context);
+    curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, error);
+    CURLcode code = curl.easy_perform(easy);
+    curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, status);
+    curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, NULL);
+    curl.easy_setopt(easy, CURLOPT_HTTPHEADER, NULL);
+    curl.slist_free_all(headers);
+    return code;
+}

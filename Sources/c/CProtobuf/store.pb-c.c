@@ -4351,7 +4351,7 @@ const ProtobufCMessageDescriptor martlet__store__status_request__descriptor =
   (ProtobufCMessageInit) martlet__store__status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[24] =
+static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[25] =
 {
   {
     "header",
@@ -4641,6 +4641,18 @@ static const ProtobufCFieldDescriptor martlet__store__status_response__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "plaintext_addresses",
+    48,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Store__StatusResponse, n_plaintext_addresses),
+    offsetof(Martlet__Store__StatusResponse, plaintext_addresses),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__store__status_response__field_indices_by_name[] = {
   20,   /* field[20] = alarms */
@@ -4657,6 +4669,7 @@ static const unsigned martlet__store__status_response__field_indices_by_name[] =
   4,   /* field[4] = leader_id */
   10,   /* field[10] = leases */
   2,   /* field[2] = name */
+  24,   /* field[24] = plaintext_addresses */
   14,   /* field[14] = proposals */
   17,   /* field[17] = quota_bytes */
   13,   /* field[13] = resident_bytes */
@@ -4668,11 +4681,12 @@ static const unsigned martlet__store__status_response__field_indices_by_name[] =
   11,   /* field[11] = watchers */
   23,   /* field[23] = without_room */
 };
-static const ProtobufCIntRange martlet__store__status_response__number_ranges[2 + 1] =
+static const ProtobufCIntRange martlet__store__status_response__number_ranges[3 + 1] =
 {
   { 1, 0 },
   { 32, 17 },
-  { 0, 24 }
+  { 48, 24 },
+  { 0, 25 }
 };
 const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
 {
@@ -4682,10 +4696,10 @@ const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
   "Martlet__Store__StatusResponse",
   "martlet.store",
   sizeof(Martlet__Store__StatusResponse),
-  24,
+  25,
   martlet__store__status_response__field_descriptors,
   martlet__store__status_response__field_indices_by_name,
-  2,  martlet__store__status_response__number_ranges,
+  3,  martlet__store__status_response__number_ranges,
   (ProtobufCMessageInit) martlet__store__status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

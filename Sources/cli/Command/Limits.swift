@@ -22,8 +22,6 @@ package enum Limits {
     static let shownReasons = 20
     /// How long `store scrub --now` waits unless told otherwise.
     package static let scrub = Instant.Span.seconds(600)
-    /// The longest line of an import: a key and a value at their limits, every byte escaped, or so.
-    package static let importLine = 8 * 1024 * 1024
     /// Bytes that are read from a file or a pipe at once.
     package static let inputBlock = 256 * 1024
     /// The largest value or transaction that is read from a file or standard input.
@@ -36,6 +34,17 @@ package enum Limits {
     package static let maximumPutsInFlight = 10_000
     /// How long one put of an import may take, over any number of tries, unless told otherwise.
     package static let importTimeout = Instant.Span.seconds(60)
+    /// Keys of one page that is read from etcd, and the size that a page should have.
+    static let etcdPageKeys = 16...10_000
+    static let etcdPageBytes = 8 << 20
+    /// Bytes of one response of etcd. The v2 tree is one response.
+    static let etcdResponse = 1 << 30
+    /// Leases whose TTL is read from etcd before they are granted.
+    static let etcdLeaseBatch = 100
+    /// Longer TTLs are copied, but count as this many seconds when times are computed from them.
+    static let longestImportedTTL: Int64 = 1 << 32
+    /// Writes that an import spends on advancing the v2 index past the copied in-order keys.
+    static let importIndexGap: UInt64 = 10_000_000
     /// How long a backup may bring nothing, unless told otherwise; beside the time that one part takes
     /// at the rate that is asked for.
     package static let backupIdleTimeout = Instant.Span.seconds(60)

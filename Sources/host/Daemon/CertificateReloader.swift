@@ -19,6 +19,8 @@ package final class CertificateReloader {
         var stamps: [FileStamp?]
         /// When the last expiry warning was logged.
         var lastWarning: Int64?
+        /// When an expired revocation list was last logged.
+        var lastListError: Int64?
     }
 
     private let log: Log
@@ -71,7 +73,7 @@ package final class CertificateReloader {
         entry.stamps = entry.files.paths.map { FileStamp(of: $0) }
         do throws(TLSFiles.Fault) {
             entry.keyring.context = try entry.files.load(entry.use, at: Loop.wallClock)
-            entry.lastWarning = nil
+            (entry.lastWarning, entry.lastListError) = (nil, nil)
             let end =
                 entry.keyring.context.certifiedKey.map { Day.text($0.certificate.notAfter) } ?? ""
             onReloaded()
@@ -81,9 +83,21 @@ package final class CertificateReloader {
         }
     }
 
+    private func reportExpiredList(_ entry: inout Entry, at now: Int64) {
+        guard let path = entry.files.revoked,
+            let end = entry.keyring.context.revoked.compactMap(\.nextUpdate).min(), end <= now,
+            now - (entry.lastListError ?? 0) >= CertificateReloader.day
+        else { return }
+        entry.lastListError = now
+        log.error(
+            "revocation list '\(path)' expired on \(Day.text(end)), so no certificate of its CA is "
+                + "accepted; install a current list (the file is reloaded automatically)")
+    }
+
     private func warnOfExpiry(_ entry: inout Entry) {
         guard let own = entry.keyring.context.certifiedKey?.certificate else { return }
         let now = Int64(Loop.wallClock.nanoseconds / 1_000_000_000)
+        reportExpiredList(&entry, at: now)
         let days = (own.notAfter - now) / CertificateReloader.day
         guard days < CertificateReloader.warningDays,
             now - (entry.lastWarning ?? 0) >= CertificateReloader.day

@@ -1,4 +1,5 @@
 package import Base
+internal import Glibc
 package import TLS
 
 /// The paths of a certificate, its key and the trusted CAs.
@@ -84,7 +85,9 @@ package struct TLSFiles: Equatable {
         guard let revoked else { return [] }
         let text = try read("revocation list", revoked)
         do throws(CertificateError) {
-            return try RevocationList.all(pem: text.span)
+            let lists = try RevocationList.all(pem: text.span)
+            for list in lists { list.path = revoked }
+            return lists
         } catch {
             throw Fault(what: "revocation list", path: revoked, why: error.description)
         }
@@ -117,7 +120,12 @@ package struct TLSFiles: Equatable {
         do throws(SmallFile.Fault) {
             return try SmallFile.read(path, limit: TLS::Limits.file)
         } catch {
-            throw Fault(what: what, path: path, why: error.description)
+            guard case .system(EACCES) = error else {
+                throw Fault(what: what, path: path, why: error.description)
+            }
+            throw Fault(
+                what: what, path: path,
+                why: "\(error); \(TLSFiles.permissionAdvice(path)), and check its directories")
         }
     }
 
@@ -127,7 +135,14 @@ package struct TLSFiles: Equatable {
         let mode = String(mark.mode, radix: 8)
         throw Fault(
             what: "key", path: key,
-            why: "other users can read or change it (mode \(mode)); run 'chmod 600 \(key)'")
+            why: "other users can read or change it (mode \(mode)); "
+                + TLSFiles.permissionAdvice(key))
+    }
+
+    /// The store and discovery run as 'martlet', and the scheduler as a root that has to obey file
+    /// modes. Only this owner and mode suit all of them.
+    private static func permissionAdvice(_ path: String) -> String {
+        "run 'chmod 640 \(path)' and, for Martlet's systemd units, 'chown root:martlet \(path)'"
     }
 
     private func check(_ own: Certificate, at now: Instant) throws(Fault) {

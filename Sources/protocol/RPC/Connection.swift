@@ -173,14 +173,20 @@ package final class Connection {
                 used += body.upperBound
                 take(header, rest.extracting(body))
             } catch {
-                let isTLS =
-                    tls == nil && session.phase == .opening && rest.count > 1 && rest[0] == 0x16
-                    && rest[1] == 3
-                part(session.fault(error.code, isTLS ? Connection.wantsNoTLS : error.message))
+                part(session.fault(error.code, wrongProtocol(rest) ?? error.message))
                 return bytes.count
             }
         }
         return used
+    }
+
+    /// The advice for a peer whose first bytes are of a protocol that we recognise.
+    private func wrongProtocol(_ bytes: Bytes) -> String? {
+        guard session.phase == .opening else { return nil }
+        if tls == nil, bytes.count > 1, bytes[0] == 0x16, bytes[1] == 3 {
+            return Connection.wantsNoTLS
+        }
+        return ForeignProtocol(opening: bytes)?.description
     }
 
     @inline(__always)

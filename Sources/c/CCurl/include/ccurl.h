@@ -26,4 +26,17 @@ void ccurl_run(CURLM *multi, int epoll);
 CURL *ccurl_next(CURLM *multi, void **context, CURLcode *code, long *status);
 const char *ccurl_words(CURLcode code);
 
+// A handle for blocking requests that verifies TLS and keeps its connection. A request fails after
+// `seconds` without progress. NULL without libcurl.
+CURL *ccurl_session(const char *agent, long seconds);
+void ccurl_session_close(CURL *easy);
+
+// Sets one of the CURLOPT_*_BLOB options. With CURLOPT_CAINFO_BLOB, only those CAs are trusted.
+void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t size);
+
+// A POST of `body`, or a GET if that is empty. `header` may be empty. `error` has CURL_ERROR_SIZE bytes.
+CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
+                               size_t (*take)(char *, size_t, size_t, void *), void *context,
+                               long *status, void *error);
+
 #endif

@@ -844,10 +844,15 @@ struct  Martlet__Store__StatusResponse
    */
   size_t n_without_room;
   char **without_room;
+  /*
+   * The member's client and peer listeners that other machines can reach without TLS.
+   */
+  size_t n_plaintext_addresses;
+  char **plaintext_addresses;
 };
 #define MARTLET__STORE__STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__store__status_response__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL }
+    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL }
 
 
 /*

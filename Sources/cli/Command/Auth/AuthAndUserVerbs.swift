@@ -86,7 +86,8 @@ package struct UserAddVerb: Verb {
 
     @Argument(
         help: ArgumentHelp(
-            "The user name. A password given here is visible in the process list.",
+            "The user name. A password given here is visible in the process list. "
+                + "member:NAME, worker:NAME and machine:NAME are whole names, of machines.",
             valueName: "name[:password]"))
     package var name: String
     @OptionGroup package var secret: NewPasswordOptions
@@ -95,7 +96,7 @@ package struct UserAddVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         // The names of machines have a colon of their own.
-        let isMachine = name.hasPrefix("member:") || name.hasPrefix("worker:")
+        let isMachine = ["member:", "worker:", "machine:"].contains(where: name.hasPrefix)
         let (name, given) = isMachine ? (name, nil) : NewPasswordOptions.split(name)
         let password = try secret.resolve(session, name, given)
         let request = UserAddRequest(

@@ -70,7 +70,8 @@ package struct PermissionOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Access to machines, instead of a key range: journal, exec or shell. "
-                + "'exec=shop-' limits it to units whose names start with 'shop-'.",
+                + "'exec=shop-' limits it to units whose names start with 'shop-'. "
+                + "exec and shell can give root on the machines.",
             valueName: "kind[=prefix]"))
     package var machineAccess: String?
 
@@ -106,14 +107,10 @@ package struct PermissionOptions: ParsableArguments {
             )
         }
         let tickets = SystemKeys.tickets + Array("\(kind)/\(halves.dropFirst().first ?? "")".utf8)
-        func permission(_ prefix: [UInt8], _ mode: PermissionMode) -> Permission {
-            Permission(
-                space: .keys, mode: mode, key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        }
         // Access that is limited to one namespace does not reveal the units of others.
         let owner = halves.count > 1 ? halves[1].split(separator: ":").first.map(String.init) : nil
         let seen = SchedulerState.prefixes(of: halves.last!.contains(":") ? owner : nil)
-        return [permission(tickets, .write)] + seen.map { permission($0, .read) }
+        return [Permission(prefix: tickets, .write)] + seen.map { Permission(prefix: $0, .read) }
     }
 
     private func range() throws(CommandError) -> Permission {
@@ -141,8 +138,7 @@ package struct PermissionOptions: ParsableArguments {
 enum Password {
     /// The first line of a file.
     static func line(of path: String) throws(CommandError) -> String {
-        let bytes = try Descriptor.readAll(path: path)
-        let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }
+        let line = try Descriptor.readFirstLine(path: path)
         guard !line.isEmpty else { throw .failed("no password in the first line of '\(path)'") }
         return String(decoding: line, as: UTF8.self)
     }
@@ -151,20 +147,28 @@ enum Password {
 extension CommandContext {
     /// Who is asking, if anybody is named: `--user`, else `MARTLET_USER`.
     func credentials() throws(CommandError) -> Credentials? {
-        guard let text = globalOptions.user ?? variable("MARTLET_USER"), !text.isEmpty else {
-            return nil
-        }
+        try credentials(
+            user: globalOptions.user ?? variable("MARTLET_USER"),
+            passwordFile: globalOptions.passwordFile ?? variable("MARTLET_PASSWORD_FILE"),
+            flags: "--")
+    }
+
+    /// From the values of a pair of options, whose names start with `flags`.
+    func credentials(
+        user text: String?, passwordFile: String?, flags: String
+    ) throws(CommandError) -> Credentials? {
+        guard let text, !text.isEmpty else { return nil }
         let (user, given) = NewPasswordOptions.split(text)
         guard !user.isEmpty else {
-            throw .usage("invalid --user: the name before the colon is empty")
+            throw .usage("invalid \(flags)user: the name before the colon is empty")
         }
         if let given { return Credentials(user: user, password: given) }
-        if let file = globalOptions.passwordFile ?? variable("MARTLET_PASSWORD_FILE") {
-            return Credentials(user: user, password: try Password.line(of: file))
+        if let passwordFile {
+            return Credentials(user: user, password: try Password.line(of: passwordFile))
         }
         guard terminal.canAsk else {
             throw .usage(
-                "missing password for user '\(user)': use --password-file or --user "
+                "missing password for user '\(user)': use \(flags)password-file or \(flags)user "
                     + "\(user):PASSWORD, or run in a terminal"
             )
         }
@@ -191,7 +195,7 @@ extension CommandContext {
         if isJSON {
             return print(Rendering.object([(title, .array(names.map { .string($0) }))]))
         }
-        for name in names { terminal.print(name) }
+        for name in names { terminal.print(TerminalText.escape(name)) }
     }
 }
 

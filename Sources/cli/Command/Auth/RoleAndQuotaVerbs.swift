@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import Client
 internal import Fleet
+internal import Join
 internal import Wire
 
 package struct RoleAddVerb: Verb {
@@ -10,6 +11,7 @@ package struct RoleAddVerb: Verb {
         Example(
             "Add a role that manages the units in the namespace 'shop'",
             "martlet store role add shop --units-of shop"),
+        Example("Add the role of the machine 'w1'", "martlet store role add w1 --machine w1"),
     ]
     package static var configuration: CommandConfiguration { entry("add", "Add a role.") }
 
@@ -17,35 +19,63 @@ package struct RoleAddVerb: Verb {
     @Option(
         help: ArgumentHelp(
             "Grant permission to view and manage only the units in this namespace, "
-                + "including their logs and exec.",
+                + "including their logs and exec. Units can run as root on any machine, so this "
+                + "role is root on the machines and can read every secret.",
             valueName: "namespace"))
     package var unitsOf: String?
+    @Option(
+        help: ArgumentHelp(
+            "Grant what the scheduler and discovery of this machine need with a certificate from "
+                + "'martlet cert machine'. That includes reading every secret.", valueName: "name"))
+    package var machine: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        if let fault = machine.flatMap(Join.fault(inName:)) { throw .usage(fault) }
         var answer: RoleResponse = try session.call("add role '\(name)'") {
             $0.addRole(RoleAddRequest(name: name), session.retryPolicy, then: $1)
         }
-        guard let unitsOf else {
+        let permissions =
+            (unitsOf.map(RoleAddVerb.permissions) ?? [])
+            + (machine.map(MachineRolePermissions.all) ?? [])
+        guard !permissions.isEmpty else {
             return session.print(
                 Rendering.json(answer), or: "role '\(name)' added, with no permissions")
         }
-        // Also to read what they say, and to run commands beside them.
-        let calls = ["journal", "exec"].map { SystemKeys.tickets + Array("\($0)/\(unitsOf):".utf8) }
-        for prefix in SchedulerState.prefixes(of: unitsOf) + calls {
-            let mode: PermissionMode =
-                prefix.starts(with: SystemKeys.units)
-                ? .readWrite : prefix.starts(with: SystemKeys.tickets) ? .write : .read
-            let request = RoleGrantRequest(
-                name: name,
-                permission: Permission(
-                    space: .keys, mode: mode, key: prefix, rangeEnd: SystemKeys.end(of: prefix)))
-            answer = try session.call("grant the permission to role '\(name)'") {
-                $0.grantPermission(request, session.retryPolicy, then: $1)
+        answer = try session.grant(permissions, to: name)
+        session.print(Rendering.json(answer), or: Rendering.plainText(answer))
+        guard unitsOf != nil else { return }
+        session.note(
+            "warning: role '\(name)' is root on the machines: its units can run as root on a "
+                + "member, and read every secret there. Grant it only to users whom you trust "
+                + "with the whole cluster")
+    }
+
+    /// To manage a namespace's units, read their logs and run commands in them.
+    private static func permissions(unitsOf namespace: String) -> [Permission] {
+        let tickets = ["journal", "exec"].map {
+            Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
+        }
+        return SchedulerState.prefixes(of: namespace).map {
+            Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
+        } + tickets
+    }
+}
+
+extension CommandContext {
+    /// Returns the role as it is after the last permission.
+    fileprivate func grant(
+        _ permissions: [Permission], to role: String
+    ) throws(CommandError) -> RoleResponse {
+        var answer = RoleResponse()
+        for permission in permissions {
+            let request = RoleGrantRequest(name: role, permission: permission)
+            answer = try call("grant the permission to role '\(role)'") {
+                $0.grantPermission(request, retryPolicy, then: $1)
             }
         }
-        session.print(Rendering.json(answer), or: Rendering.plainText(answer))
+        return answer
     }
 }
 
@@ -140,13 +170,7 @@ package struct RoleGrantVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        var answer = RoleResponse()
-        for permission in try permissionOptions.permissions() {
-            let request = RoleGrantRequest(name: name, permission: permission)
-            answer = try session.call("grant the permission to role '\(name)'") {
-                $0.grantPermission(request, session.retryPolicy, then: $1)
-            }
-        }
+        let answer = try session.grant(try permissionOptions.permissions(), to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
     }
 }

@@ -1,5 +1,6 @@
 package import ArgumentParser
 internal import Base
+internal import Join
 internal import TLS
 
 package struct CertNoun: ParsableCommand {
@@ -7,7 +8,8 @@ package struct CertNoun: ParsableCommand {
         noun(
             "cert", "Create, inspect and revoke TLS certificates (works offline).",
             [
-                CertAuthorityVerb.self, CertMemberVerb.self, CertServerVerb.self,
+                CertAuthorityVerb.self, CertMemberVerb.self, CertMachineVerb.self,
+                CertServerVerb.self,
                 CertClientVerb.self, CertShowVerb.self, CertRevokeVerb.self,
             ])
     }
@@ -103,6 +105,9 @@ package struct CertMemberVerb: Verb {
                 The member uses it on all its listeners and when it connects to its peers. Peers \
                 verify the member's name (the URI urn:martlet:member:NAME). Clients verify the \
                 address that they connect to, so list every address with --address.
+
+                Install the key with owner root:martlet and mode 0640, so that all daemons of the \
+                machine can read it.
                 """)
     }
 
@@ -116,6 +121,37 @@ package struct CertMemberVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         session.print(
             try options.issue(.member(name, addresses: address), as: "member-\(name)"))
+    }
+}
+
+package struct CertMachineVerb: Verb {
+    package static let examples = [
+        Example(
+            "Issue a certificate for a machine that runs units",
+            "martlet cert machine w1 --dir ./pki --address 10.0.0.4")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "machine", "Issue a certificate for a machine without a store member.",
+            more: """
+                It is for clusters that were set up without 'martlet cluster init'. The machine's \
+                scheduler and discovery use it as the store user machine:NAME, who needs a role \
+                from 'martlet store role add --machine NAME'. Install the key with owner \
+                root:martlet and mode 0640.
+                """)
+    }
+
+    @Argument(help: "The machine's name, as in martlet-scheduler --machine.")
+    package var name: String
+    @Option(help: "A DNS name or IP address to include in the certificate. May be repeated.")
+    package var address: [String] = []
+    @OptionGroup package var options: CertificateOptions
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        if let fault = Join.fault(inName: name) { throw .usage(fault) }
+        session.print(try options.issue(.machine(name, addresses: address), as: "machine-\(name)"))
     }
 }
 
@@ -237,6 +273,9 @@ extension Rendering {
     static func kind(_ certificate: Certificate) -> String {
         if certificate.isAuthority { return "CA" }
         if certificate.memberName != nil { return "certificate for" }
+        if certificate.servesClients, certificate.isForUnitsOnly {
+            return "certificate for machine"
+        }
         return certificate.servesClients ? "certificate for server" : "certificate for client"
     }
 

@@ -101,9 +101,7 @@ package struct ClusterInitVerb: Verb {
     }
 
     private static func publicKeys(in path: String) throws(CommandError) -> [String] {
-        let bytes = try Descriptor.readAll(path: path)
-        let text = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? bytes.dropFirst(3) : bytes[...]
-        let lines = text.split { $0 == 0x0A || $0 == 0x0D }
+        let lines = try Descriptor.readText(path: path).split(separator: 0x0A)
             .map { String(decoding: $0.drop { $0 == 0x20 || $0 == 0x09 }, as: UTF8.self) }
             .filter { !$0.isEmpty && !$0.hasPrefix("#") }
         // The key itself is a word in Base64 that begins with the length of the key type's name.

@@ -11,6 +11,8 @@ package final class CommandContext {
     package let globalOptions: GlobalOptions
     private let environment: [String: String]
     private var cachedClient: Client?
+    /// Those that `client` has authenticated with.
+    private(set) var usedCredentials: Client::Credentials?
 
     package init(
         _ terminal: Terminal, _ reach: GlobalOptions, environment: [String: String], on loop: Loop
@@ -32,10 +34,11 @@ package final class CommandContext {
 
     package func client() throws(CommandError) -> Client {
         if let client = cachedClient { return client }
-        let hosts = try hosts()
+        let (hosts, keyring) = (try hosts(), try keyring())
+        usedCredentials = try credentials()
         let client = Client(
             on: loop, hosts, software: "martlet/\(Command.version)",
-            keyring: try keyring(), credentials: try credentials())
+            keyring: keyring, credentials: usedCredentials)
         cachedClient = client
         return client
     }
@@ -61,6 +64,12 @@ package final class CommandContext {
         return [.unix(Command.socket)]
     }
 
+    /// Whether `hosts` come from a config file.
+    var usesConfiguredHosts: Bool {
+        globalOptions.host ?? variable("MARTLET_HOST") == nil
+            && (try? ClientConfig.find(globalOptions, environment))?.store != nil
+    }
+
     private static func hosts(_ list: String, from source: String) throws(CommandError) -> [Address]
     {
         var addresses: [Address] = []
@@ -81,11 +90,13 @@ package final class CommandContext {
     }
 
     /// A client with the same certificates for the cluster in `flag`. The caller closes it.
-    package func client(of list: String, from flag: String) throws(CommandError) -> Client {
+    package func client(of list: String, from flag: String, as credentials: Client::Credentials?)
+        throws(CommandError) -> Client
+    {
         let hosts = try CommandContext.hosts(list, from: flag)
         return Client(
             on: loop, hosts, software: "martlet/\(Command.version)",
-            keyring: try keyring())
+            keyring: try keyring(), credentials: credentials)
     }
 
     package func close() { cachedClient?.close() }
@@ -202,11 +213,11 @@ package final class CommandContext {
 
     // MARK: Output
 
-    package func print(_ json: JSON) { terminal.print(json.line) }
+    package func print(_ json: JSON) { terminal.print(json: Array(json.line.utf8) + [0x0A]) }
 
     /// Prints the JSON with `--json`, and otherwise the text.
     package func print(_ json: @autoclosure () -> JSON, or text: @autoclosure () -> String) {
-        terminal.print(isJSON ? json().line : text())
+        if isJSON { print(json()) } else { terminal.print(text()) }
     }
 
     /// Prints a diagnostic to standard error.

@@ -1,7 +1,11 @@
+internal import Base
 internal import EventLoop
 internal import Glibc
 
 /// Standard output, error and input: buffered results, diagnostics, prompts and colour.
+///
+/// Text can come from other users and machines, so control characters in it are always escaped.
+/// Data and JSON are exact in a pipe or file, and escaped only on a terminal.
 package final class Terminal {
     /// Standard output or standard error.
     package struct Output {
@@ -28,6 +32,8 @@ package final class Terminal {
     private var isFull = false
     private let allowsColour: Bool
     private let isCapable: Bool
+    /// Stands for "ESC [" in painted text until that is printed. Other text cannot guess it.
+    private let colourMarker = "\u{E000}\(UInt64.random(in: .min ... .max)):"
     /// What Ctrl-C does now; nil when it simply ends the process.
     package var interrupt: (() -> Void)?
     private var kept: [UInt8] = []
@@ -66,10 +72,39 @@ package final class Terminal {
 
     // MARK: Results
 
-    package func print(_ line: String) { print(Array(line.utf8) + [0x0A]) }
+    /// Prints text and a newline.
+    package func print(_ line: String) { write(Array(displayed(line).utf8) + [0x0A]) }
 
-    /// Keeps small pieces together. `flush` writes them out.
+    /// Prints data, such as a value or a file.
     package func print(_ bytes: [UInt8]) {
+        write(out.isTerminal ? Array(TerminalText.escape(bytes, keepingLayout: true).utf8) : bytes)
+    }
+
+    /// Prints JSON, or a part of it. JSON's own escapes keep its meaning on a terminal.
+    package func print(json bytes: [UInt8]) {
+        guard out.isTerminal else { return write(bytes) }
+        var text = ""
+        for scalar in String(decoding: bytes, as: UTF8.self).unicodeScalars {
+            if scalar != "\n", TerminalText.isControl(scalar) {
+                text += "\\u" + ("000" + String(scalar.value, radix: 16)).suffix(4)
+            } else {
+                text.unicodeScalars.append(scalar)
+            }
+        }
+        write(Array(text.utf8))
+    }
+
+    /// Escapes control characters, and turns the markers of `paint` into escape sequences.
+    private func displayed(_ text: String) -> String {
+        let escaped = TerminalText.escape(text, keepingLayout: true)
+        guard out.isTerminal else { return escaped }
+        return String(
+            decoding: Array(escaped.utf8).replacing(colourMarker.utf8, with: "\u{1B}[".utf8),
+            as: UTF8.self)
+    }
+
+    /// Buffers small pieces until `flush`.
+    private func write(_ bytes: [UInt8]) {
         guard writeError == nil else { return }
         kept += bytes
         if kept.count >= Limits.outputBlock || out.isTerminal { flush() }
@@ -88,14 +123,14 @@ package final class Terminal {
     package func printError(_ line: String) {
         flush()
         eraseBar()
-        _ = err.write(Array(line.utf8) + [0x0A])
+        _ = err.write(Array(displayed(line).utf8) + [0x0A])
     }
 
     /// The one line that changes: on a terminal only.
     package func show(bar: String) {
         guard err.isTerminal else { return }
         flush()
-        _ = err.write(Array(("\r\u{1B}[K" + bar.prefix(columns - 1)).utf8))
+        _ = err.write(Array(("\r\u{1B}[K" + TerminalText.escape(bar).prefix(columns - 1)).utf8))
         hasBar = true
     }
 
@@ -131,7 +166,7 @@ package final class Terminal {
     package func beginKeys() -> Bool {
         guard isCapable, let keyboard, keyboard.begin() else { return false }
         isFull = true
-        print(Array("\u{1B}[?1049h\u{1B}[?25l".utf8))
+        write(Array("\u{1B}[?1049h\u{1B}[?25l".utf8))
         flush()
         return true
     }
@@ -141,7 +176,7 @@ package final class Terminal {
     package func endKeys() {
         guard isFull else { return }
         isFull = false
-        print(Array("\u{1B}[?25h\u{1B}[?1049l".utf8))
+        write(Array("\u{1B}[?25h\u{1B}[?1049l".utf8))
         flush()
         keyboard?.end()
     }
@@ -156,8 +191,8 @@ package final class Terminal {
 
     /// Writes these lines over what was there.
     package func paintScreen(_ lines: [String]) {
-        let text = lines.map { $0 + "\u{1B}[K" }.joined(separator: "\r\n")
-        print(Array(("\u{1B}[H" + text + "\u{1B}[J").utf8))
+        let text = lines.map { displayed($0) + "\u{1B}[K" }.joined(separator: "\r\n")
+        write(Array(("\u{1B}[H" + text + "\u{1B}[J").utf8))
         flush()
     }
 
@@ -170,7 +205,7 @@ package final class Terminal {
     package func confirm(_ question: String) -> Bool {
         flush()
         eraseBar()
-        _ = err.write(Array((question + " [y/N] ").utf8))
+        _ = err.write(Array(displayed(question + " [y/N] ").utf8))
         let answer = Descriptor.readLine(from: input) ?? ""
         return ["y", "yes"].contains(answer.lowercased())
     }
@@ -179,7 +214,7 @@ package final class Terminal {
     package func ask(secret question: String) -> String {
         flush()
         eraseBar()
-        _ = err.write(Array(question.utf8))
+        _ = err.write(Array(displayed(question).utf8))
         let answer = Descriptor.readSecret(from: input) ?? ""
         _ = err.write([0x0A])
         return answer
@@ -194,9 +229,9 @@ package final class Terminal {
         case bold = "1"
     }
 
-    /// In colour on a terminal that wants it; the words are the same everywhere.
+    /// Marks text that `print` shows in colour, if the terminal allows it.
     package func paint(_ text: String, _ colour: Colour) -> String {
         guard out.isTerminal, allowsColour else { return text }
-        return "\u{1B}[\(colour.rawValue)m\(text)\u{1B}[0m"
+        return "\(colourMarker)\(colour.rawValue)m\(text)\(colourMarker)0m"
     }
 }

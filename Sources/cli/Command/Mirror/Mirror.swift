@@ -177,10 +177,8 @@ final class Mirror {
     /// What an earlier run left in the file; nil when there is none.
     static func revision(savedIn path: String) throws(CommandError) -> Int64? {
         guard Descriptor.exists(path) else { return nil }
-        let text = String(decoding: try Descriptor.readAll(path: path), as: UTF8.self)
-        guard let line = text.split(separator: "\n").first, let revision = Int64(line),
-            revision > 0
-        else {
+        let line = try Descriptor.readFirstLine(path: path).filter { $0 != 0x20 && $0 != 0x09 }
+        guard let revision = Int64(String(decoding: line, as: UTF8.self)), revision > 0 else {
             throw .failed(
                 "invalid state file '\(path)': it contains no revision. Remove it to "
                     + "start a full copy"

@@ -34,6 +34,15 @@ package struct MirrorVerb: Verb {
             "The addresses of the destination cluster, in the format of --host.",
             valueName: "addresses"))
     package var to: String
+    @Option(
+        help: ArgumentHelp(
+            "The user in the destination. Default: that of --user, if the destination needs one.",
+            valueName: "name[:password]"))
+    package var destUser: String?
+    @Option(
+        help: ArgumentHelp(
+            "Read that user's password from the first line of this file.", valueName: "file"))
+    package var destPasswordFile: String?
     @Option(help: ArgumentHelp("Mirror only keys with this prefix.", valueName: "prefix"))
     package var prefix: String?
     @Option(
@@ -61,7 +70,7 @@ package struct MirrorVerb: Verb {
         guard !(once && start > 0) else {
             throw .usage("--once and --from-revision are mutually exclusive")
         }
-        let target = try session.client(of: to, from: "--to")
+        let target = try connectToDestination(session)
         defer { target.close() }
         let source = try notation.bytes(prefix ?? "", "prefix")
         let mirror = Mirror(
@@ -82,6 +91,25 @@ package struct MirrorVerb: Verb {
             )
         }
         tell(mirror, session)
+    }
+
+    /// The source's password goes only to a destination that would otherwise refuse the mirror.
+    private func connectToDestination(_ session: CommandContext) throws(CommandError) -> Client {
+        let given = try session.credentials(
+            user: destUser, passwordFile: destPasswordFile, flags: "--dest-")
+        let target = try session.client(of: to, from: "--to", as: given)
+        _ = try session.client()
+        guard given == nil, let own = session.usedCredentials else { return target }
+        let status: Result<AuthStatusResponse, ClientFailure> = target.wait {
+            target.accessStatus(session.retryPolicy, then: $0)
+        }
+        switch status {
+        case .success(let status) where status.enabled && status.caller.isEmpty: break
+        case .failure(let failure) where failure.code == .unauthenticated: break
+        default: return target
+        }
+        target.close()
+        return try session.client(of: to, from: "--to", as: own)
     }
 
     private func run(_ mirror: Mirror, _ start: Int64) throws(CommandError) {

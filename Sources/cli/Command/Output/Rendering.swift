@@ -224,7 +224,7 @@ package struct Table {
     }
 
     /// A row may be shorter than the head; its last cell then runs on.
-    package mutating func add(_ row: [String]) { rows.append(row) }
+    package mutating func add(_ row: [String]) { rows.append(row.map { TerminalText.escape($0) }) }
 
     package var text: String {
         let widths = rows[0].indices.map { column in

@@ -9,6 +9,8 @@ package struct ClusterReport: Equatable, Sendable {
         case status(StatusResponse, at: Address)
         /// The member is unreachable, for this reason.
         case unreachable(String)
+        /// It asks for a certificate that we lack, and a member that answered is connected to it.
+        case behindTLS
     }
 
     package struct Row: Equatable, Sendable {
@@ -53,6 +55,8 @@ package struct ClusterReport: Equatable, Sendable {
         }
     }
 
+    private var reachable: Int { statuses.count + rows.count { $0.response == .behindTLS } }
+
     /// The reachable member that reports itself as leader in the highest term.
     package var leader: StatusResponse? {
         statuses.filter { $0.role == .leader }
@@ -63,7 +67,7 @@ package struct ClusterReport: Equatable, Sendable {
         if statuses.isEmpty { return .unreachable }
         if let (one, other) = difference { return .inconsistent(one, other) }
         guard leader != nil || followsUnreachableLeader else { return .leaderless }
-        guard statuses.count == rows.count else { return .degraded }
+        guard reachable == rows.count else { return .degraded }
         return alarms.alarms.isEmpty ? .healthy : .alarmed
     }
 
@@ -75,7 +79,7 @@ package struct ClusterReport: Equatable, Sendable {
         let newest = statuses.filter { $0.leaderID != 0 }
             .max { ($0.header?.raftTerm ?? 0) < ($1.header?.raftTerm ?? 0) }
         return rows.first { row in
-            if case .unreachable = row.response { row.id == newest?.leaderID } else { false }
+            if case .status = row.response { false } else { row.id == newest?.leaderID }
         }
     }
 
@@ -120,9 +124,20 @@ extension ClusterReport {
         let raised = alarms.alarms.map {
             "  " + paint(Rendering.plainText($0, at: alarms.clusterTime), .red)
         }
-        let warnings = diskSpaceWarnings.map { "  " + paint($0, .yellow) }
+        let warnings = (plaintextWarnings + diskSpaceWarnings).map { "  " + paint($0, .yellow) }
         return ([headline(paint)] + raised + warnings + ["", table, "", tail]).joined(
             separator: "\n")
+    }
+
+    private var plaintextWarnings: [String] {
+        let addresses = statuses.filter { !$0.plaintextAddresses.isEmpty }.map {
+            "'\(ClusterReport.name($0))' on \($0.plaintextAddresses.joined(separator: ", "))"
+        }
+        guard !addresses.isEmpty else { return [] }
+        return [
+            "warning: no TLS (\(addresses.joined(separator: "; "))): anyone who can connect can "
+                + "read all secrets and run code as root on every machine; see 'martlet cert'"
+        ]
     }
 
     /// A warning for each member that, according to the leader, lacks the space for a snapshot.
@@ -158,7 +173,7 @@ extension ClusterReport {
     }
 
     private var count: String {
-        "\(statuses.count) of \(Formatting.count(rows.count, "member")) reachable"
+        "\(reachable) of \(Formatting.count(rows.count, "member")) reachable"
     }
 
     private var table: String {
@@ -168,6 +183,8 @@ extension ClusterReport {
         for row in rows {
             switch row.response {
             case .unreachable(let why): table.add(["  \(row.name)", "unreachable: \(why)"])
+            case .behindTLS:
+                table.add(["  \(row.name)", "connected; for details, add --ca, --cert and --key"])
             case .status(let status, let address): table.add(cells(row, status, address))
             }
         }
@@ -252,6 +269,9 @@ extension ClusterReport {
         switch row.response {
         case .unreachable(let why):
             members += [("answers", .bool(false)), ("why", .string(why))]
+        case .behindTLS:
+            members += [("answers", .bool(false)), ("why", .string("it requires TLS"))]
+            members.append(("connected", .bool(true)))
         case .status(let status, let address):
             members += [("answers", .bool(true)), ("address", .string(address.description))]
             members += facts(row, status)
@@ -278,6 +298,11 @@ extension ClusterReport {
             ("space_bytes", .integer(status.spaceBytes)),
             ("free_bytes", .integer(status.freeBytes)), ("alarms", .integer(Int64(status.alarms))),
             ("cluster_version", .integer(Int64(status.clusterVersion))),
-        ]
+        ] + plaintextFields(status)
+    }
+
+    private func plaintextFields(_ status: StatusResponse) -> [(String, JSON)] {
+        guard !status.plaintextAddresses.isEmpty else { return [] }
+        return [("plaintext_addresses", .array(status.plaintextAddresses.map { .string($0) }))]
     }
 }

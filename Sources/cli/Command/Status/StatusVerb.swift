@@ -24,12 +24,16 @@ package struct StatusVerb: Verb {
                 index.
 
                 Exits with 0 if the cluster is healthy and 1 otherwise. Pending and failed units \
-                are counted, but do not affect the exit code.
+                are counted, but do not affect the exit code. Nor does the warning about members \
+                that listen on the network without TLS.
                 """)
     }
 
-    @Flag(help: "Wait until the cluster is healthy, for up to --timeout (1m by default).") package
-        var wait = false
+    @Flag(
+        help: ArgumentHelp(
+            "Wait until the cluster is healthy and the members in the config file have joined, for "
+                + "up to --timeout (1m by default)."))
+    package var wait = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -60,12 +64,14 @@ package struct StatusVerb: Verb {
         let deadline = loop.now + (globalOptions.timeout?.span ?? Limits.wait)
         var said = ""
         while true {
-            let report = try look(session)
-            if report.condition == .healthy || loop.now >= deadline { return report }
-            if report.headline() != said {
-                said = report.headline()
-                session.note("waiting: \(said)")
-            }
+            let collector = StatusCollector(session, try session.client())
+            let report = try collector.collect()
+            let isJoining = session.usesConfiguredHosts && collector.isMemberJoining
+            let isHealthy = report.condition == .healthy
+            if (isHealthy && !isJoining) || loop.now >= deadline { return report }
+            let reason = isHealthy ? "not all members have joined yet" : report.headline()
+            if reason != said { session.note("waiting: \(reason)") }
+            said = reason
             _ = loop.run(for: Limits.pollInterval) { false }
         }
     }
@@ -152,6 +158,7 @@ final class StatusCollector {
     private var unreachable: [(address: Address, why: String)] = []
     private var members: MemberListResponse?
     private var alarms = AlarmsResponse()
+    private var connectedPeers: [UInt64] = []
     private var open = 0
 
     init(_ session: CommandContext, _ client: Client) {
@@ -181,7 +188,30 @@ final class StatusCollector {
             for address in addresses(of: member) { requestStatus(address) }
         }
         waitForResponses()
+        if unreachable.contains(where: { StatusCollector.asksForTLS($0.why) }) { requestPeers() }
         return report()
+    }
+
+    private static func asksForTLS(_ reason: String) -> Bool { reason.contains("requires TLS") }
+
+    /// On a member's unix socket we need no certificate, so that member vouches for the others.
+    private func requestPeers() {
+        guard let address = statuses.min(by: { $0.key < $1.key })?.value.1 else { return }
+        let result: Result<MetricsResponse, ClientFailure> = client.wait {
+            client.metrics(of: address, patience, then: $0)
+        }
+        let metrics = MetricsText(String(decoding: (try? result.get())?.text ?? [], as: UTF8.self))
+        let peers = metrics.families.first { $0.name == "etcd_network_active_peers" }?.samples ?? []
+        connectedPeers = peers.filter { $0.value == 1 }
+            .compactMap { $0.label("Remote").flatMap { Hex.number($0) } }
+    }
+
+    /// Whether a member is still catching up, or more addresses than members are configured and one
+    /// of them does not answer. A new cluster is healthy from its first member on.
+    var isMemberJoining: Bool {
+        let members = members?.members ?? []
+        return members.contains { $0.learner && !$0.standing }
+            || (members.count < client.addresses.count && !unreachable.isEmpty)
     }
 
     private func addresses(of member: MemberInfo) -> [Address] {
@@ -247,6 +277,7 @@ final class StatusCollector {
         let tried = member.clientAddresses.compactMap { try? Address($0) }
         let whys = unreachable.filter { tried.contains($0.address) }.map(\.why)
         guard let why = whys.last else { return .unreachable("no known client address") }
-        return .unreachable(why)
+        let isConnected = StatusCollector.asksForTLS(why) && connectedPeers.contains(member.id)
+        return isConnected ? .behindTLS : .unreachable(why)
     }
 }

@@ -10,7 +10,7 @@ final class RangePrinter {
     init(_ session: CommandContext, _ request: RangeRequest) {
         self.session = session
         self.request = request
-        if session.isJSON { session.terminal.print(Array("{\"pairs\":[".utf8)) }
+        if session.isJSON { session.terminal.print(json: Array("{\"pairs\":[".utf8)) }
     }
 
     func part(_ part: RangeResponse) {
@@ -27,7 +27,7 @@ final class RangePrinter {
     private func json(_ pair: KeyValue) {
         var bytes: [UInt8] = count > 0 ? [UInt8(ascii: ",")] : []
         Rendering.json(pair, keysOnly: request.keysOnly).write(into: &bytes)
-        session.terminal.print(bytes)
+        session.terminal.print(json: bytes)
     }
 
     func end(_ answer: RangeResponse) {

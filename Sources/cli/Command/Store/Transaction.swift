@@ -21,15 +21,17 @@ package import Wire
 package enum Transaction {
     /// Either form: JSON begins with `{`.
     package static func parse(_ bytes: [UInt8]) throws(CommandError) -> TxnRequest {
-        let first = bytes.first { ![0x20, 0x0A, 0x0D, 0x09].contains($0) }
-        if first == UInt8(ascii: "{") { return try TransactionJSON.parse(bytes) }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        let text: [UInt8]
+        do {
+            text = try TextFile.decode(bytes)
+        } catch {
             throw .usage(
-                "the transaction is not valid UTF-8; write other bytes as \\xNN inside "
-                    + "double quotes"
-            )
+                "cannot read the transaction: \(error). Other bytes are written as \\xNN inside "
+                    + "double quotes")
         }
-        return try parse(text)
+        let first = text.first { ![0x20, 0x0A, 0x0D, 0x09].contains($0) }
+        if first == UInt8(ascii: "{") { return try TransactionJSON.parse(text) }
+        return try parse(String(decoding: text, as: UTF8.self))
     }
 
     package static func parse(_ text: String) throws(CommandError) -> TxnRequest {

@@ -69,7 +69,7 @@ package struct ReleaseBuildVerb: Verb {
         guard let path = globalOptions.key else {
             throw .usage("specify the release key with --key")
         }
-        guard let key = SigningKey(pem: try Descriptor.readAll(path: path)) else {
+        guard let key = SigningKey(pem: try Descriptor.readText(path: path)) else {
             throw .failed(
                 "cannot sign with '\(path)': it is not an Ed25519 private key in PEM form without "
                     + "a password. Try 'openssl genpkey -algorithm ed25519'")
@@ -155,7 +155,7 @@ package struct ReleaseInspectVerb: Verb {
     }
 
     private static func publicKey(_ path: String) throws(CommandError) -> ReleaseKey {
-        guard let key = ReleaseKey(pem: try Descriptor.readAll(path: path)) else {
+        guard let key = ReleaseKey(pem: try Descriptor.readText(path: path)) else {
             throw .failed("cannot trust '\(path)': it is not an Ed25519 public key in PEM form")
         }
         return key

@@ -1930,6 +1930,8 @@ package struct StatusResponse: WireMessage {
     /// From the leader: the names of members that lack disk space for a snapshot they need. The
     /// leader keeps retrying.
     package var withoutRoom: [String]
+    /// The member's client and peer listeners that other machines can reach without TLS.
+    package var plaintextAddresses: [String]
 
     package init() { self.init(header: nil) }
 
@@ -1957,7 +1959,8 @@ package struct StatusResponse: WireMessage {
         alarms: UInt32 = 0,
         clusterVersion: UInt32 = 0,
         supportedVersion: UInt32 = 0,
-        withoutRoom: [String] = []
+        withoutRoom: [String] = [],
+        plaintextAddresses: [String] = []
     ) {
         self.header = header
         self.version = version
@@ -1983,6 +1986,7 @@ package struct StatusResponse: WireMessage {
         self.clusterVersion = clusterVersion
         self.supportedVersion = supportedVersion
         self.withoutRoom = withoutRoom
+        self.plaintextAddresses = plaintextAddresses
     }
 }
 
@@ -2028,6 +2032,7 @@ extension StatusResponse: @unsafe Packed {
         clusterVersion = unsafe raw.cluster_version
         supportedVersion = unsafe raw.supported_version
         withoutRoom = unsafe Array(unpacking: raw.without_room, raw.n_without_room)
+        plaintextAddresses = unsafe Array(unpacking: raw.plaintext_addresses, raw.n_plaintext_addresses)
     }
 
     func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: Arena) {
@@ -2056,6 +2061,8 @@ extension StatusResponse: @unsafe Packed {
         unsafe raw.supported_version = supportedVersion
         unsafe raw.n_without_room = withoutRoom.count
         unsafe raw.without_room = arena.copy(withoutRoom)
+        unsafe raw.n_plaintext_addresses = plaintextAddresses.count
+        unsafe raw.plaintext_addresses = arena.copy(plaintextAddresses)
     }
 }
 

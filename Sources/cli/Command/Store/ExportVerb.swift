@@ -4,76 +4,6 @@ internal import Client
 internal import EventLoop
 internal import Wire
 
-package struct ImportVerb: Verb {
-    package static let examples = [
-        Example("Import from a file", "martlet store import packages.jsonl"),
-        Example(
-            "Import the output of an export", "martlet store export --all | martlet store import"),
-        Example(
-            "Resume an interrupted import", "martlet store import packages.jsonl --from-line 4711"),
-    ]
-    package static var configuration: CommandConfiguration {
-        entry(
-            "import", "Import keys from JSON Lines.",
-            more: """
-                Each line has the form {"key": "…", "value": "…"}. Binary data goes in "key64" and \
-                "value64" as base64; other fields are ignored. Puts run concurrently. If a line \
-                fails, the error names it and the line to resume from. It is safe to run the \
-                import again from the start.
-                """)
-    }
-
-    @Argument(help: "The file to read, or '-' for standard input. Default: standard input.") package
-        var file: String?
-    @Option(
-        name: .customLong("from-line"),
-        help: ArgumentHelp("Start at this line number.", valueName: "number"))
-    package var fromLine = 1
-    @Option(
-        name: .customLong("in-flight"),
-        help: ArgumentHelp("The maximum number of concurrent puts.", valueName: "count"))
-    package var inFlight = Limits.putsInFlight
-    @Option(help: ArgumentHelp("Attach the keys to this lease.", valueName: "lease"))
-    package var lease: IDArgument?
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-
-    package func perform(_ session: CommandContext) throws(CommandError) {
-        guard (1...Limits.maximumPutsInFlight).contains(inFlight) else {
-            throw .usage("--in-flight must be between 1 and \(Limits.maximumPutsInFlight)")
-        }
-        guard fromLine >= 1 else { throw .usage("--from-line must be greater than 0") }
-        let path = file == "-" ? nil : file
-        var descriptor = session.terminal.input
-        if let path { descriptor = try Descriptor.openToRead(path) }
-        let importer = Importer(
-            session, try session.client(), descriptor,
-            name: path.map { "'\($0)'" } ?? "standard input", window: inFlight,
-            firstLine: fromLine, lease: lease?.signed ?? 0)
-        try run(importer, session, total: Descriptor.size(of: descriptor))
-    }
-
-    private func run(
-        _ importer: Importer, _ session: CommandContext, total: Int64?
-    ) throws(CommandError) {
-        let interrupt = Interrupt(session)
-        interrupt.onCome = { importer.isInterrupted = true }
-        defer { interrupt.close() }
-        let progress = ProgressReporter(session, "import") {
-            (importer.safeBytes, total, importer.written)
-        }
-        defer { progress.end() }
-        try importer.run()
-        let seconds = Double(progress.milliseconds / 100) / 10
-        session.print(
-            Rendering.object([
-                ("imported", .integer(Int64(importer.written))),
-                ("lines", .integer(Int64(importer.safeLine))),
-            ]),
-            or: "imported \(Formatting.count(importer.written, "key")) in \(seconds) s")
-    }
-}
-
 package struct ExportVerb: Verb {
     package static let examples = [
         Example("Export all keys to a file", "martlet store export --all --file backup.jsonl"),
@@ -183,7 +113,7 @@ final class ExportSink {
 
     private func write() {
         defer { kept.removeAll(keepingCapacity: true) }
-        guard let descriptor else { return session.terminal.print(kept) }
+        guard let descriptor else { return session.terminal.print(json: kept) }
         if broken == nil { broken = Descriptor.write(kept, to: descriptor) }
     }
 

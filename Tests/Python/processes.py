@@ -1,0 +1,91 @@
+"""Starts Martlet's programs and etcd for a test, in a network namespace of the test's own."""
+
+import contextlib
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+
+PATIENCE = 120
+BINARIES = pathlib.Path(sys.argv[1]).resolve()
+STORE = "127.0.0.1:2390"
+
+
+def until(what, question):
+    end = time.monotonic() + PATIENCE
+    while not (answer := question()):
+        assert time.monotonic() < end, f"not within {PATIENCE} s: {what}"
+        time.sleep(0.05)
+    return answer
+
+
+def run(*words, code=0, stdin=None):
+    """Runs a program. With `code` None, any exit code is accepted."""
+    done = subprocess.run(words, input=stdin, capture_output=True, timeout=PATIENCE, check=False)
+    done.out, done.err = done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
+    assert code in (None, done.returncode), f"{words}: exit code {done.returncode}: {done.out}{done.err}"
+    return done
+
+
+def martlet(*words, host=STORE, **options):
+    return run(BINARIES / "martlet", *words, "--host", host, "--timeout", "60s", **options)
+
+
+class Processes(contextlib.ExitStack):
+    """A temporary folder, and daemons that are killed at the end."""
+
+    def __init__(self):
+        super().__init__()
+        self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="martlet-")))
+
+    def start(self, name, *words):
+        with open(self.folder / f"{name}.log", "ab") as log:
+            process = self.enter_context(subprocess.Popen(words, stdout=log, stderr=log, cwd=self.folder))
+        self.callback(process.kill)
+        return process
+
+    def log(self, name):
+        return (self.folder / f"{name}.log").read_text(errors="replace")
+
+    def await_log(self, name, text):
+        try:
+            until(f"{name} logs '{text}'", lambda: text in self.log(name))
+        except AssertionError:
+            print(self.log(name))
+            raise
+
+    def store(self, *flags, name="m1", listen=STORE, peer="127.0.0.1:2391"):
+        """Starts a member, and returns the address of its unix socket."""
+        path = self.folder / f"{name}.sock"
+        self.start(name, BINARIES / "martlet-store", "--name", name, "--data", name, "--listen", listen,
+                   "--peer-listen", peer, "--listen-unix", path, "--metrics-address", "none", *flags)
+        self.await_log(name, f"member '{name}' (")
+        return f"unix:{path}"
+
+
+def main(tests):
+    """Runs the functions named test_*, each with its own `Processes`."""
+    if "MARTLET_OWN_NETWORK" not in os.environ:
+        network = ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+        if subprocess.run([*network, "true"], check=False).returncode:
+            print(f"skipped {os.path.basename(sys.argv[0])}: cannot make a network namespace")
+            return
+        environment = {key: value for key, value in os.environ.items()
+                       if not key.startswith(("MARTLET_", "ETCD")) and not key.lower().endswith("_proxy")}
+        os.execvpe("unshare", [*network, sys.executable, *sys.argv], {**environment, "MARTLET_OWN_NETWORK": "1"})
+    run("ip", "link", "set", "lo", "up")
+    failed = False
+    for name, test in tests.items():
+        if not name.startswith("test_"):
+            continue
+        try:
+            with Processes() as processes:
+                test(processes)
+            print("ok", name, flush=True)
+        except Exception:  # noqa: BLE001
+            failed = True
+            print("FAILED", name, traceback.format_exc(), flush=True)
+    sys.exit(failed)
