@@ -48,7 +48,7 @@ def assert_logged(processes, name, text, *arguments, **options):
     """The log has at most one rejection per second, so this knocks until it has a new one."""
     before = processes.log(name).count(text)
     until(f"'{text}' is logged", lambda: knock(*arguments, **options) or processes.log(name).count(text) > before)
-    assert "martlet-discovery" in processes.log(name).splitlines()[-1]
+    assert all("martlet-discovery" in line for line in processes.log(name).splitlines() if text in line)
 
 
 def test_a_store_without_tls_warns_and_names_other_protocols(processes):
@@ -56,7 +56,7 @@ def test_a_store_without_tls_warns_and_names_other_protocols(processes):
     assert "run code as root" in processes.log("m1")
     for host in [local, STORE]:
         assert "run code as root" in martlet("status", "--wait", host=host).out
-    assert json.loads(martlet("status", "--json").out)["members"][0]["plaintext_addresses"] == ["0.0.0.0:2390"]
+    assert json.loads(martlet("status", "--wait", "--json").out)["members"][0]["plaintext_addresses"] == ["0.0.0.0:2390"]
     private = processes.store(name="m2", listen="127.0.0.1:3390", peer="127.0.0.1:3391")
     assert "as root" not in martlet("status", "--wait", host=private).out + processes.log("m2")
     assert_logged(processes, "m1", "speaks gRPC", 2390, PREFACE)

@@ -64,7 +64,7 @@ def test_the_machine_is_less_than_root():
     assert "'machine:n2'" in martlet("n2", "store", "auth", "status").stdout
     write("n2", "/root/own.service", UNIT)
     for words in ["unit submit /root/own.service", "store put key value", "store user list"]:
-        assert martlet("n2", *words.split(), check=False).returncode == 1, words
+        assert "permission denied" in martlet("n2", *words.split(), check=False).stderr, words
 
 
 def test_a_key_that_a_daemon_cannot_read_gets_advice():

@@ -19,6 +19,9 @@ package import Wire
 /// `("from", "end")` they must hold for every key in between. Operations: `put`, `get`, `range`,
 /// `delete`, with the options of the verbs of that name.
 package enum Transaction {
+    /// The store's limit.
+    private static let maximumOperations = 128
+
     /// Either form: JSON begins with `{`.
     package static func parse(_ bytes: [UInt8]) throws(CommandError) -> TxnRequest {
         let text: [UInt8]
@@ -45,6 +48,11 @@ package enum Transaction {
                 part += 1
             } else if !line.hasPrefix("#") {
                 try add(line, line: index + 1, part, to: &request)
+            }
+            // Operations are slow to parse, so this does not wait for the store to refuse them.
+            guard max(request.success.count, request.failure.count) <= maximumOperations else {
+                throw .failed(
+                    "the transaction has more than \(maximumOperations) operations; split it")
             }
         }
         return request
