@@ -18,7 +18,7 @@ def until(what, question):
     end = time.monotonic() + PATIENCE
     while not (answer := question()):
         assert time.monotonic() < end, f"not within {PATIENCE} s: {what}"
-        time.sleep(0.05)
+        subprocess.run(["true"], check=True)  # Paces the polling.
     return answer
 
 

@@ -6,7 +6,7 @@ import sys
 from unittest import mock
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "compose" / "parts"))
-import ground  # noqa: E402
+import ground
 
 with mock.patch("shutil.which", return_value=None), mock.patch("os.execv"), \
         mock.patch("ground.from_parts", wraps=lambda words: words) as shell:

@@ -5,7 +5,7 @@ import image_nodes
 from nodes import node, rig, until, write
 from secure_cluster import is_healthy, journal, martlet
 
-SOURCE, PKI = "/root/pki", "/etc/martlet/pki"
+SOURCE, PKI = "/srv/pki", "/etc/martlet/pki"
 FILES = f"cert-file = {PKI}/machine.crt\nkey-file = {PKI}/machine.key\nca-file = {PKI}/ca.crt\n"
 UNIT = """[Service]
 ExecStart=/bin/sleep infinity
@@ -48,8 +48,8 @@ def setup():
 
 
 def test_the_machine_runs_registers_and_removes_a_unit():
-    write("n1", "/root/web.service", UNIT)
-    martlet("n1", "unit", "start", "/root/web.service", "--no-block")
+    write("n1", "/srv/web.service", UNIT)
+    martlet("n1", "unit", "start", "/srv/web.service", "--no-block")
     until("it runs on n2", lambda: node("n2", "systemctl", "is-active", "web.service", check=False).returncode == 0)
     until("it is registered", lambda: "n2" in martlet("n1", "service", "show", "web", check=False).stdout)
     until("its logs can be read", lambda: martlet("n1", "unit", "journal", "web", check=False).returncode == 0)
@@ -62,8 +62,8 @@ def test_the_machine_runs_registers_and_removes_a_unit():
 
 def test_the_machine_is_less_than_root():
     assert "'machine:n2'" in martlet("n2", "store", "auth", "status").stdout
-    write("n2", "/root/own.service", UNIT)
-    for words in ["unit submit /root/own.service", "store put key value", "store user list"]:
+    write("n2", "/srv/own.service", UNIT)
+    for words in ["unit submit /srv/own.service", "store put key value", "store user list"]:
         assert "permission denied" in martlet("n2", *words.split(), check=False).stderr, words
 
 
