@@ -19,17 +19,22 @@ package import Wire
 /// `("from", "end")` they must hold for every key in between. Operations: `put`, `get`, `range`,
 /// `delete`, with the options of the verbs of that name.
 package enum Transaction {
+    /// The store's limit.
+    private static let maximumOperations = 128
+
     /// Either form: JSON begins with `{`.
     package static func parse(_ bytes: [UInt8]) throws(CommandError) -> TxnRequest {
-        let first = bytes.first { ![0x20, 0x0A, 0x0D, 0x09].contains($0) }
-        if first == UInt8(ascii: "{") { return try TransactionJSON.parse(bytes) }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        let text: [UInt8]
+        do {
+            text = try TextFile.decode(bytes)
+        } catch {
             throw .usage(
-                "the transaction is not valid UTF-8; write other bytes as \\xNN inside "
-                    + "double quotes"
-            )
+                "cannot read the transaction: \(error). Other bytes are written as \\xNN inside "
+                    + "double quotes")
         }
-        return try parse(text)
+        let first = text.first { ![0x20, 0x0A, 0x0D, 0x09].contains($0) }
+        if first == UInt8(ascii: "{") { return try TransactionJSON.parse(text) }
+        return try parse(String(decoding: text, as: UTF8.self))
     }
 
     package static func parse(_ text: String) throws(CommandError) -> TxnRequest {
@@ -43,6 +48,11 @@ package enum Transaction {
                 part += 1
             } else if !line.hasPrefix("#") {
                 try add(line, line: index + 1, part, to: &request)
+            }
+            // Operations are slow to parse, so this does not wait for the store to refuse them.
+            guard max(request.success.count, request.failure.count) <= maximumOperations else {
+                throw .failed(
+                    "the transaction has more than \(maximumOperations) operations; split it")
             }
         }
         return request
