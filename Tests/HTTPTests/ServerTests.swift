@@ -84,6 +84,54 @@ private final class Caller {
         #expect(answer.hasSuffix("\r\n\r\nPUT /a%2Fb?c=d hey body"))
     }
 
+    @Test(arguments: [("http://h:1/a?b", "h:1 /a?b"), ("HTTP://h?b", "h /?b"), ("/a", "x /a")])
+    func anAbsoluteTargetGivesTheHost(_ target: String, _ expected: String) throws {
+        let server = try TestServer {
+            $0.answer(200, [], Array("\($0.header("Host") ?? "") \($0.target)".utf8))
+        }
+        let answer = try server.answer(
+            "GET \(target) HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+        #expect(answer.hasSuffix("\r\n\r\n\(expected)"))
+    }
+
+    /// llhttp knows QUERY from version 9.2 on.
+    @Test(arguments: ["QUERY", "BREW"]) func anUnknownMethodIsRefused(_ method: String) throws {
+        let server = try TestServer { $0.answer(405, [], []) }
+        let answer = try server.answer(
+            "\(method) / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+        #expect(answer.hasPrefix("HTTP/1.1 501") || answer.hasPrefix("HTTP/1.1 405"))
+    }
+
+    @Test(arguments: [("application/grpc", "not gRPC"), ("application/json", "505")])
+    func http2IsRefusedAtItsFirstRequest(_ type: String, _ expected: String) throws {
+        let server = try TestServer(Self.echo)
+        var refused: [ForeignProtocol] = []
+        server.server?.onForeignProtocol = { refused.append($0) }
+        let caller = try server.call("PRI * HT")
+        server.turn { caller.stream != nil }
+        caller.say("TP/2.0\r\n\r\nSM\r\n\r\n")
+        server.turn { caller.bytes == HTTP2Refusal.settings }
+        caller.say("\0\0\u{10}\u{1}\u{5}\0\0\0\u{1}\(type)")
+        server.turn { caller.hasEnded }
+        #expect(caller.text.components(expected) == 1)
+        #expect(refused == [.http2])
+    }
+
+    @Test func http2FramesFuzz() {
+        var generator = SeededGenerator(seed: 1, name: "http2")
+        var answered = 0
+        for _ in 0..<5_000 {
+            let frames = (0..<generator.next() % 40).map { _ in
+                [0, 0, 0, 0, 1, 1, 4, 255][Int(generator.next() % 8)] as UInt8
+            }
+            let input = HTTP2Refusal.preface + frames
+            guard let response = HTTP2Refusal.response(to: input, message: "") else { continue }
+            answered += 1
+            #expect(HTTP2Refusal.response(to: input + frames, message: "") == response)
+        }
+        #expect(answered > 0)
+    }
+
     @Test func severalFollowOnOneConnection() throws {
         let house = try TestServer(Self.echo)
         let one = "GET /1 HTTP/1.1\r\nHost: x\r\n\r\n"

@@ -1,7 +1,7 @@
 /// One request and its answer.
 package final class Exchange {
     package let method: String
-    /// As it was sent: path and query, percent signs and all.
+    /// The path and query, not unescaped.
     package let target: String
     package let body: [UInt8]
     /// The number of the listener that accepted the connection, as given to `Server.open`.

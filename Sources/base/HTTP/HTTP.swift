@@ -11,6 +11,7 @@
 /// Invariants:
 /// - An exchange is answered once, in the turn of the request or a later one.
 /// - A request with ambiguous framing is rejected, and its connection is closed.
+/// - HTTP/2 and TLS are refused at once, and reported through `Server.onForeignProtocol`.
 /// - A client that disconnects while waiting is reported through `Exchange.onDisconnect`.
 /// - Connections, header size, body size, and the time to send a request or read a response are
 ///   bounded.

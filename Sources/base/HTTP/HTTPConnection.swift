@@ -4,6 +4,10 @@ internal import EventLoop
 /// One client connection. Requests are handled in order, each answered before the next is read.
 final class HTTPConnection {
     private enum Phase {
+        /// → `reading` if the first bytes may be HTTP/1, → `refusingHTTP2` or `closed` if not.
+        case detecting
+        /// → `closed` when the first request has arrived.
+        case refusingHTTP2
         /// → `handling` when a request is complete, → `closed` if it is malformed.
         case reading
         /// The handler has the request. → `reading` when it is answered, → `closed` if it was the
@@ -19,7 +23,7 @@ final class HTTPConnection {
     private let server: Server
     private let stream: EventLoop.Stream
     private let parser: RequestParser
-    private var phase = Phase.reading
+    private var phase = Phase.detecting
     private var exchange: Exchange?
     /// Whether the streamed response uses chunked encoding.
     private var isChunked = false
@@ -47,6 +51,9 @@ final class HTTPConnection {
     // MARK: Reading
 
     private func read(_ bytes: Bytes) -> Int {
+        if phase == .detecting { detectProtocol(bytes) }
+        if phase == .refusingHTTP2 { refuseHTTP2(bytes) }
+        guard phase != .detecting, phase != .refusingHTTP2 else { return 0 }
         var used = 0
         while phase == .reading, used < bytes.count {
             if parser.isFresh { since = stream.loop.now }
@@ -64,6 +71,34 @@ final class HTTPConnection {
         if used < bytes.count { stream.pauseReading() }
         return used
     }
+
+    private func detectProtocol(_ bytes: Bytes) {
+        let preface = HTTP2Refusal.preface
+        let start = bytes.extracting(first: preface.count).array
+        let tlsHandshake: UInt8 = 0x16
+        if start == preface {
+            server.onForeignProtocol?(.http2)
+            phase = .refusingHTTP2
+            stream.send { $0 += HTTP2Refusal.settings }
+        } else if start.first == tlsHandshake {
+            server.onForeignProtocol?(.tls)
+            reject(400, "this port serves HTTP without TLS")
+        } else if !preface.starts(with: start) {
+            phase = .reading
+        }
+    }
+
+    private func refuseHTTP2(_ bytes: Bytes) {
+        if let response = HTTP2Refusal.response(to: bytes.array, message: server.grpcRefusal) {
+            stream.send { $0 += response }
+            finish()
+        } else if bytes.count > server.limits.head {
+            close()
+        }
+    }
+
+    /// No request is being handled or answered.
+    private var isIdle: Bool { [.detecting, .refusingHTTP2, .reading].contains(phase) }
 
     private static let continueResponse = Array("HTTP/1.1 100 Continue\r\n\r\n".utf8)
 
@@ -93,7 +128,7 @@ final class HTTPConnection {
     private func ended(_ end: EventLoop.Stream.End) {
         guard case .finished = end, exchange?.left == nil else { return close() }
         isHalfClosed = true
-        if phase == .reading { finish() }
+        if isIdle { finish() }
     }
 
     // MARK: Responding
@@ -200,7 +235,7 @@ final class HTTPConnection {
         // The timeout does not run while the handler works or the client is reading.
         if rest != unread || (rest == 0 && phase == .handling) { since = now }
         guard now.since(since) >= patience else { return }
-        guard phase == .reading, !server.keepsAlive else { return close() }
+        guard isIdle, !server.keepsAlive else { return close() }
         reject(408, "request timeout")
     }
 }

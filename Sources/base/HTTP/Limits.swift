@@ -6,6 +6,8 @@ package enum Limits {
     package static let connections = 10_000
     /// Bytes of a request's head; a longer one is answered with 431 or 414.
     package static let head = 32 << 10
+    /// Bytes of an unknown method that is answered with 501; a longer one gets 400.
+    static let method = 32
     /// Headers of a request; more are answered with 431.
     package static let headers = 256
     /// Bytes of a body; a longer one is answered with 413.

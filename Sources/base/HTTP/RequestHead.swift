@@ -4,13 +4,19 @@ internal import Base
 struct RequestHead {
     private var text: [UInt8] = []
     private var targetEnd = 0
+    /// The host and port of a target in absolute form.
+    private var authority: Range<Int>?
     private var fields: [(nameEnd: Int, end: Int)] = []
 
     func exceeds(_ limits: RequestLimits) -> Bool {
         text.count > limits.head || fields.count > limits.headers
     }
 
-    var target: String { String(decoding: text[..<targetEnd], as: UTF8.self) }
+    /// The path and query.
+    var target: String {
+        let target = String(decoding: text[(authority?.upperBound ?? 0)..<targetEnd], as: UTF8.self)
+        return authority == nil || target.utf8.first == UInt8(ascii: "/") ? target : "/" + target
+    }
 
     // MARK: Building
 
@@ -18,6 +24,7 @@ struct RequestHead {
         text.removeAll(keepingCapacity: true)
         fields.removeAll(keepingCapacity: true)
         targetEnd = 0
+        authority = nil
     }
 
     mutating func addToTarget(_ bytes: UnsafeRawBufferPointer) {
@@ -37,10 +44,25 @@ struct RequestHead {
         fields[fields.count - 1].end = text.count
     }
 
+    /// Call when the head is complete. Finds the authority in a target such as `http://host/path`.
+    mutating func splitAbsoluteTarget() {
+        let target = text[..<targetEnd]
+        guard target.first != UInt8(ascii: "/"),
+            let scheme = ["http://", "https://"].first(where: {
+                $0.utf8.count <= target.count && isName($0, at: 0)
+            })
+        else { return }
+        authority = target.dropFirst(scheme.utf8.count).prefix { !"/?".utf8.contains($0) }.indices
+    }
+
     // MARK: Looking up
 
-    /// The value of the first header with this name.
+    /// The value of the first header with this name. The authority of the target takes the place of
+    /// `Host` (RFC 9112, 3.2.2).
     subscript(name: String) -> String? {
+        if let authority, name.lowercased() == "host" {
+            return String(decoding: text[authority], as: UTF8.self)
+        }
         guard let place = place(of: name, from: 0) else { return nil }
         return String(decoding: text[fields[place].nameEnd..<fields[place].end], as: UTF8.self)
     }

@@ -43,10 +43,8 @@ internal import CHTTP
 
     deinit { unsafe parser.deallocate() }
 
-    var method: String { RequestParser.methods[Int(unsafe parser.pointee.method)] }
-
-    private static let methods = (0..<46).map {
-        unsafe String(cString: llhttp_method_name(llhttp_method_t($0)))
+    var method: String {
+        unsafe String(cString: llhttp_method_name(llhttp_method_t(UInt32(parser.pointee.method))))
     }
 
     var isHTTP11: Bool { unsafe parser.pointee.http_minor > 0 }
@@ -93,6 +91,8 @@ internal import CHTTP
             unsafe llhttp_resume(parser)
             isFresh = true
             return (used, .complete)
+        case HPE_INVALID_METHOD where unsafe RequestParser.startsWithMethod(bytes):
+            return (bytes.count, .refused(ParseError(status: 501, message: "unknown method")))
         default:
             let reason = unsafe llhttp_get_error_reason(parser).map { unsafe String(cString: $0) }
             return (
@@ -101,6 +101,13 @@ internal import CHTTP
                     refusal ?? ParseError(status: 400, message: reason ?? "malformed HTTP request"))
             )
         }
+    }
+
+    /// Tells a method that llhttp does not know from bytes that are not HTTP.
+    private static func startsWithMethod(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        let line = unsafe Array(bytes.prefix(Limits.method))
+        let name = line.prefix { (0x41...0x5A).contains($0) || $0 == UInt8(ascii: "-") }
+        return !name.isEmpty && line.dropFirst(name.count).first == UInt8(ascii: " ")
     }
 
     /// Returns the body and clears it.
@@ -174,6 +181,7 @@ internal import CHTTP
         guard head.has("Host", times: 1) || (!isHTTP11 && head["Host"] == nil) else {
             return reject(400, "a request must have exactly one 'Host' header")
         }
+        head.splitAbsoluteTarget()
         expectsContinue = isHTTP11 && head["Expect"]?.lowercased() == "100-continue"
         return 0
     }

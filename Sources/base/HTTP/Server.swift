@@ -17,6 +17,10 @@ package final class Server {
     /// Closes idle connections.
     private var timer: Timer?
     private var isClosed = false
+    /// Called for each connection that is refused because of its protocol.
+    package var onForeignProtocol: ((ForeignProtocol) -> Void)?
+    /// The error message for gRPC clients: up to 254 printable ASCII characters other than '%'.
+    package var grpcRefusal = "this port serves HTTP/1.1, not gRPC"
 
     /// `handler` is called with each complete request, and answers it now or later. If
     /// `keepsAlive` is false, a connection carries one request, and gets 408 if that does
