@@ -27,7 +27,7 @@ import Wire
     @Test(arguments: ["/v3/", "/v3beta/", "/v3alpha/"])
     func oldPrefixes(_ prefix: String) {
         #expect(GatewayPlan("POST", prefix + "lease/leases", []) == .leases)
-        #expect(GatewayPlan("POST", prefix + "kv/lease/leases?x=y", []) == .leases)
+        #expect(GatewayPlan("POST", prefix + "kv/lease/leases", []) == .leases)
     }
 
     @Test(arguments: [
@@ -38,6 +38,9 @@ import Wire
         ("kv/put", #"{"key":"Zm9v""#, 400, "invalid JSON at byte"),
         ("kv/range", #"{"key":"Zm9v","sort_order":"FOO"}"#, 400, "one of NONE, ASCEND, DESCEND"),
         ("cluster/member/add", #"{"peerURLs":["foo"]}"#, 400, "given member URLs are invalid"),
+        ("cluster/member/add", #"{"peerURLs":["http://a"]}"#, 400, "given member URLs are invalid"),
+        ("kv/put", #"{"key":"YQ==","value":"YQ==","ignore_value":true}"#, 400, "value is provided"),
+        ("lock/unlock", "{}", 500, "etcdserver: key is not provided"),
         ("maintenance/snapshot", "{}", 501, "martlet store backup"),
         ("nosuch", "{}", 404, "Not Found"),
     ])

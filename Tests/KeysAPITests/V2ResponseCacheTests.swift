@@ -44,6 +44,14 @@ import Wire
         #expect(index("/a/b") == nil)
     }
 
+    @Test mutating func entriesOlderThanTheWatchAreRemoved() {
+        keep("/a", 5)
+        keep("/b", 6)
+        memory.removeAll(before: 6)
+        #expect(index("/a") == nil)
+        #expect(index("/b") == "6")
+    }
+
     @Test mutating func neverBehindWhatWasAcknowledged() {
         keep("/a", 5)
         memory.acknowledge(Self.response("/b", 8))

@@ -4,6 +4,7 @@
 ///   camelCase.
 /// - `GatewayPlan` is the store call for a request, or the response if no call is needed.
 /// - `GatewayAnswer` is the HTTP status and JSON for a store response or error.
+/// - `TransactionRules` has etcd's checks of a transaction and the revisions in its response.
 /// - `UserKeys` keeps requests away from Martlet's system keys.
 ///
 /// Invariants:
@@ -11,5 +12,5 @@
 /// - No plan names a key that starts with a zero byte, except `UserKeys.nowhere`, which never
 ///   exists. Ranges are clamped to user keys, and lock and election names must be user keys.
 ///
-/// Imports: `Wire`, `Base`. Never: `HTTP`, `Client`.
+/// Imports: `KeysAPI`, `Wire`, `Base`. Never: `HTTP`, `Client`.
 internal import Wire

@@ -3,14 +3,11 @@ package import Base
 /// What is told to a client of the gateway.
 package struct GatewayAnswer: Equatable, Sendable {
     package var status: Int
-    package var contentType: String
     package var body: [UInt8]
-    /// Seconds after which asking again may help.
-    package var retryAfter: Int?
+    private var contentType = "application/json"
 
     package init(_ message: JSON) {
         status = 200
-        contentType = "application/json"
         body = []
         message.write(into: &body)
     }
@@ -18,13 +15,23 @@ package struct GatewayAnswer: Equatable, Sendable {
     package init(_ fault: GatewayFault) {
         self.init(GatewayAnswer.words(fault))
         status = fault.code.status
-        if fault.code == .unavailable { retryAfter = 1 }
     }
 
     init(plain status: Int, _ words: String) {
         self.status = status
         contentType = "text/plain; charset=utf-8"
         body = Array("\(words)\n".utf8)
+    }
+
+    /// The headers of every successful response and stream.
+    package static let successHeaders = [
+        ("Content-Type", "application/json"), ("Grpc-Metadata-Content-Type", "application/grpc"),
+    ]
+
+    package var headers: [(String, String)] {
+        guard status != 200 else { return GatewayAnswer.successHeaders }
+        return [("Content-Type", contentType)] + (status == 503 ? [("Retry-After", "1")] : [])
+            + (contentType.hasPrefix("text/") ? [("X-Content-Type-Options", "nosniff")] : [])
     }
 
     private static func words(_ fault: GatewayFault) -> JSON {

@@ -52,6 +52,39 @@ package struct GatewayFault: Error, Equatable, Sendable {
         .failedPrecondition, "etcdserver: authentication is not enabled")
     package static let noLease = GatewayFault(.notFound, "etcdserver: requested lease not found")
 
+    /// Authentication is enabled, and the request has no credentials.
+    package static let noUser = invalid("user name is empty")
+    package static let tooLarge = invalid("request is too large")
+    static let tooManyOperations = invalid("too many operations in txn request")
+    static let duplicateKey = invalid("duplicate key given in txn request")
+    static let compacted = GatewayFault(
+        .outOfRange, "etcdserver: mvcc: required revision has been compacted")
+
+    static func invalid(_ why: String) -> GatewayFault { malformed("etcdserver: \(why)") }
+
+    package static func unmet(_ why: String) -> GatewayFault {
+        GatewayFault(.failedPrecondition, "etcdserver: \(why)")
+    }
+
+    /// The `cancel_reason` of a watch that this error ends.
+    package var cancelReason: String {
+        let name: String? =
+            switch code {
+            case .invalidArgument: "InvalidArgument"
+            case .permissionDenied: "PermissionDenied"
+            case .unauthenticated: "Unauthenticated"
+            default: nil
+            }
+        return name.map { "rpc error: code = \($0) desc = \(words)" } ?? words
+    }
+
+    /// etcd's lock and election services are clients of the server, and pass on its errors without
+    /// their codes.
+    var ofLockService: GatewayFault {
+        code != .unavailable && words.hasPrefix("etcdserver: ")
+            ? GatewayFault(.unknown, words) : self
+    }
+
     static func malformed(_ why: String) -> GatewayFault { GatewayFault(.invalidArgument, why) }
 
     /// What the store said, as etcd says it.
@@ -65,15 +98,12 @@ package struct GatewayFault: Error, Equatable, Sendable {
         case .keyEmpty: emptyKey
         case .leaseNotFound: noLease
         case .notPermitted: forbidden
-        case .keyTooLong, .valueTooLarge, .frameTooLarge:
-            GatewayFault(.invalidArgument, "etcdserver: request is too large")
-        case .keyNotFound: GatewayFault(.invalidArgument, "etcdserver: key not found")
-        case .tooManyOperations:
-            GatewayFault(.invalidArgument, "etcdserver: too many operations in txn request")
-        case .duplicateKey:
-            GatewayFault(.invalidArgument, "etcdserver: duplicate key given in txn request")
-        case .compacted:
-            GatewayFault(.outOfRange, "etcdserver: mvcc: required revision has been compacted")
+        case .keyTooLong, .valueTooLarge, .frameTooLarge, .badMessage: tooLarge
+        case .keyNotFound: invalid("key not found")
+        case .tooManyOperations: tooManyOperations
+        case .duplicateKey: duplicateKey
+        case .compacted: compacted
+        case .notHeld: GatewayFault(.unknown, "election: not leader")
         case .futureRevision:
             GatewayFault(.outOfRange, "etcdserver: mvcc: required revision is a future revision")
         case .memberNotFound: GatewayFault(.notFound, "etcdserver: member not found")
@@ -101,6 +131,34 @@ package struct GatewayFault: Error, Equatable, Sendable {
             case .roleExists: "role name already exists"
             default: nil
             }
-        return words.map { GatewayFault(.failedPrecondition, "etcdserver: \($0)") }
+        return words.map(unmet)
+    }
+}
+
+extension GatewayPlan {
+    /// etcd's error for the store's refusal of this request.
+    /// - Parameter isAnonymous: the request has no credentials.
+    package func fault(_ error: WireError, isAnonymous: Bool) -> GatewayFault {
+        let fault: GatewayFault =
+            switch (self, error.code) {
+            case (_, .unauthenticated) where isAnonymous: .noUser
+            case (_, .invalidArgument) where error.message.hasPrefix("request is too large"):
+                .tooLarge
+            case (.compact, .invalidArgument): .compacted
+            case (.deleteUser, .invalidArgument), (.deleteRole, .invalidArgument),
+                (.revokeRole, .invalidArgument):
+                .invalid("invalid auth management")
+            case (.revokePermission, .invalidArgument):
+                .unmet("permission is not granted to the role")
+            case (.promoteMember, .quorumAtRisk):
+                .unmet("can only promote a learner member which is in sync with leader")
+            case (.moveLeader, .memberNotFound), (.moveLeader, .invalidArgument):
+                .unmet("bad leader transferee")
+            default: GatewayFault(error)
+            }
+        switch self {
+        case .lock, .unlock, .campaign, .proclaim, .resign, .leader: return fault.ofLockService
+        default: return fault
+        }
     }
 }

@@ -63,12 +63,16 @@ package enum GatewayPlan: Equatable, Sendable {
     package enum WatchCommand: Equatable, Sendable {
         /// An ID of 0 selects an unused one.
         case create(WatchRequest, id: Int64)
+        /// A watch that cannot be created, with the reason.
+        case refuse(String)
         case cancel(Int64)
         case progress
     }
 
     /// The access level that a request needs.
     package enum AccessLevel: Sendable {
+        /// The members and their status.
+        case cluster
         case read
         /// Keys, leases, locks and elections.
         case write
@@ -78,9 +82,8 @@ package enum GatewayPlan: Equatable, Sendable {
 
     package var accessLevel: AccessLevel {
         switch self {
-        case .answer, .range, .watch, .timeToLive, .leases, .leader, .observe, .members, .status,
-            .alarms, .hash, .accessStatus, .authenticate:
-            .read
+        case .answer, .members, .status, .accessStatus, .authenticate: .cluster
+        case .range, .watch, .timeToLive, .leases, .leader, .observe, .alarms, .hash: .read
         case .transact(let request): request.isReadOnly ? .read : .write
         case .put, .delete, .grant, .revoke, .keepAlive, .lock, .unlock, .campaign, .proclaim,
             .resign:
@@ -93,17 +96,13 @@ package enum GatewayPlan: Equatable, Sendable {
         }
     }
 
-    /// Paths begin with one of these; the old ones are as good.
-    private static let prefixes = ["/v3/", "/v3beta/", "/v3alpha/"]
+    /// The version of etcd whose API is served, and which the differential tests compare with.
+    package static let etcdVersion = "3.4.23"
 
-    package static func serves(_ target: String) -> Bool {
-        prefixes.contains { target.hasPrefix($0) }
-    }
-
-    /// - Parameter target: path and query, as they were sent.
-    package init(_ method: String, _ target: String, _ body: [UInt8]) {
-        let path = target.prefix { $0 != "?" }.drop { $0 == "/" }.drop { $0 != "/" }.dropFirst()
-        guard GatewayPlan.serves(target), let read = GatewayPlan.calls[String(path)] else {
+    /// - Parameter path: unescaped and without the query. It starts with /v3/ or an older prefix.
+    package init(_ method: String, _ path: String, _ body: [UInt8]) {
+        let call = String(path.dropFirst().drop { $0 != "/" }.dropFirst())
+        guard let read = GatewayPlan.calls[call] else {
             self = .answer(GatewayAnswer(plain: 404, "Not Found"))
             return
         }
@@ -114,7 +113,8 @@ package enum GatewayPlan: Equatable, Sendable {
         do throws(GatewayFault) {
             self = try read(try GatewayPlan.messages(body))
         } catch {
-            self = .answer(GatewayAnswer(error))
+            let isService = call.hasPrefix("lock/") || call.hasPrefix("election/")
+            self = .answer(GatewayAnswer(isService ? error.ofLockService : error))
         }
     }
 
@@ -150,7 +150,11 @@ package enum GatewayPlan: Equatable, Sendable {
         "kv/range": one { f throws(GatewayFault) in .range(try RangeRequest(f)) },
         "kv/put": one { f throws(GatewayFault) in .put(try PutRequest(f)) },
         "kv/deleterange": one { f throws(GatewayFault) in .delete(try DeleteRangeRequest(f)) },
-        "kv/txn": one { f throws(GatewayFault) in .transact(try TxnRequest(f)) },
+        "kv/txn": one { f throws(GatewayFault) in
+            let request = try TxnRequest(f)
+            try request.checkDuplicates()
+            return .transact(request)
+        },
         "kv/compaction": one { f throws(GatewayFault) in
             .compact(CompactRequest(revision: try f.number("revision")))
         },
@@ -217,8 +221,7 @@ package enum GatewayPlan: Equatable, Sendable {
             .deleteUser(UserDeleteRequest(name: try f.text("name")))
         },
         "auth/user/changepw": one { f throws(GatewayFault) in
-            .setPassword(
-                UserPasswordRequest(name: try f.text("name"), password: try f.text("password")))
+            .setPassword(try UserPasswordRequest(f))
         },
         "auth/user/grant": one { f throws(GatewayFault) in
             .grantRole(UserGrantRoleRequest(name: try f.text("user"), role: try f.text("role")))
@@ -230,9 +233,7 @@ package enum GatewayPlan: Equatable, Sendable {
         "auth/role/get": one { f throws(GatewayFault) in
             .role(RoleGetRequest(name: try f.text("role")))
         },
-        "auth/role/add": one { f throws(GatewayFault) in
-            .addRole(RoleAddRequest(name: try f.text("name")))
-        },
+        "auth/role/add": one { f throws(GatewayFault) in .addRole(try RoleAddRequest(f)) },
         "auth/role/delete": one { f throws(GatewayFault) in
             .deleteRole(RoleDeleteRequest(name: try f.text("role")))
         },

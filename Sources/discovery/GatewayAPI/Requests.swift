@@ -1,3 +1,4 @@
+internal import KeysAPI
 internal import Wire
 
 // Each message as etcd's proto files have it, read into the store's own.
@@ -6,17 +7,20 @@ extension RangeRequest {
     init(_ fields: Fields) throws(GatewayFault) {
         let range = try UserKeys.range(try fields.bytes("key"), try fields.bytes("range_end"))
         self.init(key: range.key, rangeEnd: range.end)
-        limit = try fields.number("limit")
-        revision = try fields.number("revision")
+        // etcd ignores negative values, except that a negative maximum matches no key.
+        limit = max(0, try fields.number("limit"))
+        revision = max(0, try fields.number("revision"))
         serializable = try fields.flag("serializable")
         keysOnly = try fields.flag("keys_only")
         countOnly = try fields.flag("count_only")
         sortOrder = try fields.choice("sort_order", ["NONE", "ASCEND", "DESCEND"])
         sortTarget = try fields.choice("sort_target", ["KEY", "VERSION", "CREATE", "MOD", "VALUE"])
-        minModRevision = try fields.number("min_mod_revision")
+        minModRevision = max(0, try fields.number("min_mod_revision"))
         maxModRevision = try fields.number("max_mod_revision")
-        minCreateRevision = try fields.number("min_create_revision")
+        minCreateRevision = max(0, try fields.number("min_create_revision"))
         maxCreateRevision = try fields.number("max_create_revision")
+        if maxModRevision < 0 { maxModRevision = 1 }
+        if maxCreateRevision < 0 { maxCreateRevision = 1 }
     }
 }
 
@@ -27,6 +31,8 @@ extension PutRequest {
             lease: try fields.number("lease"), previous: try fields.flag("prev_kv"),
             ignoreValue: try fields.flag("ignore_value"),
             ignoreLease: try fields.flag("ignore_lease"))
+        guard !ignoreValue || value.isEmpty else { throw .invalid("value is provided") }
+        guard !ignoreLease || lease == 0 else { throw .invalid("lease is provided") }
     }
 }
 
@@ -100,8 +106,7 @@ extension GatewayPlan.WatchCommand {
         var orders: [GatewayPlan.WatchCommand] = []
         for message in messages {
             if let create = try message.message("create_request") {
-                orders.append(
-                    .create(try WatchRequest(create), id: try create.number("watch_id")))
+                orders.append(try self.create(create))
             } else if let cancel = try message.message("cancel_request") {
                 orders.append(.cancel(try cancel.number("watch_id")))
             } else if try message.message("progress_request") != nil {
@@ -113,6 +118,14 @@ extension GatewayPlan.WatchCommand {
         }
         return orders
     }
+
+    private static func create(_ fields: Fields) throws(GatewayFault) -> GatewayPlan.WatchCommand {
+        let (key, end) = (try fields.bytes("key"), try fields.bytes("range_end"))
+        guard end.isEmpty || end == [0] || key.lexicographicallyPrecedes(end) else {
+            return .refuse("mvcc: watcher range is empty")
+        }
+        return .create(try WatchRequest(fields), id: try fields.number("watch_id"))
+    }
 }
 
 extension WatchRequest {
@@ -120,7 +133,7 @@ extension WatchRequest {
 
     init(_ fields: Fields) throws(GatewayFault) {
         let filters: [Filter] = try fields.choices("filters", ["NOPUT", "NODELETE"])
-        let range = try UserKeys.range(try fields.bytes("key"), try fields.bytes("range_end"))
+        let range = try UserKeys.range(from: fields)
         self.init(key: range.key, rangeEnd: range.end)
         startRevision = try fields.number("start_revision")
         previous = try fields.flag("prev_kv")
@@ -134,6 +147,9 @@ extension LeaseGrantRequest {
     /// etcd has a least time to live, and gives it to whoever asks for none.
     init(_ fields: Fields) throws(GatewayFault) {
         self.init(ttl: max(1, try fields.number("TTL")), id: try fields.number("ID"))
+        guard ttl <= Limits.leaseSeconds else {
+            throw GatewayFault(.outOfRange, "etcdserver: too large lease TTL")
+        }
     }
 }
 
@@ -186,24 +202,10 @@ extension ResignRequest {
 // MARK: Members
 
 extension Fields {
-    /// Addresses without what makes them URLs.
-    fileprivate func addresses(_ name: String) throws(GatewayFault) -> [String] {
-        var addresses: [String] = []
-        for url in try texts(name) {
-            guard let scheme = ["http://", "https://"].first(where: url.hasPrefix),
-                url.utf8.count > scheme.utf8.count
-            else {
-                throw GatewayFault(
-                    .invalidArgument, "etcdserver: given member URLs are invalid")
-            }
-            addresses.append(String(url.dropFirst(scheme.count).prefix { $0 != "/" }))
-        }
-        return addresses
-    }
-
     fileprivate func peer() throws(GatewayFault) -> String {
-        guard let address = try addresses("peerURLs").first else {
-            throw GatewayFault(.invalidArgument, "etcdserver: given member URLs are invalid")
+        let urls = try texts("peerURLs")
+        guard let address = try? PeerURLs.address(urls) else {
+            throw .invalid("given member URLs are invalid")
         }
         return address
     }
@@ -228,11 +230,26 @@ extension MemberUpdateRequest {
 // MARK: Access
 
 extension UserAddRequest {
+    /// A user with an empty password cannot log in with one.
     init(_ fields: Fields) throws(GatewayFault) {
-        let options = try fields.message("options")
-        self.init(
-            name: try fields.text("name"), password: try fields.text("password"),
-            noPassword: try options?.flag("no_password") ?? false)
+        let hasNone = try fields.message("options")?.flag("no_password") ?? false
+        let password = hasNone ? "" : try fields.text("password")
+        self.init(name: try fields.text("name"), password: password, noPassword: password.isEmpty)
+        guard !name.isEmpty else { throw .noUser }
+    }
+}
+
+extension UserPasswordRequest {
+    init(_ fields: Fields) throws(GatewayFault) {
+        let password = try fields.text("password")
+        self.init(name: try fields.text("name"), password: password, noPassword: password.isEmpty)
+    }
+}
+
+extension RoleAddRequest {
+    init(_ fields: Fields) throws(GatewayFault) {
+        self.init(name: try fields.text("name"))
+        guard !name.isEmpty else { throw .invalid("role name is empty") }
     }
 }
 
@@ -240,7 +257,7 @@ extension Permission {
     init(_ fields: Fields) throws(GatewayFault) {
         self.init()
         mode = try fields.choice("permType", ["READ", "WRITE", "READWRITE"])
-        let range = try UserKeys.range(try fields.bytes("key"), try fields.bytes("range_end"))
+        let range = try UserKeys.range(from: fields)
         guard range != UserKeys.nowhere else { throw .forbidden }
         key = range.key
         rangeEnd = range.end

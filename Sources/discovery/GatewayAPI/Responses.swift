@@ -20,6 +20,10 @@ extension ResponseHeader: GatewayMessage {
             ("cluster_id", .long(clusterID)), ("member_id", .long(memberID)),
             ("revision", .long(revision)), ("raft_term", .long(raftTerm)))
     }
+
+    package var withoutRevision: ResponseHeader {
+        ResponseHeader(clusterID: clusterID, memberID: memberID, raftTerm: raftTerm)
+    }
 }
 
 extension KeyValue: GatewayMessage {
@@ -52,7 +56,9 @@ extension DeleteRangeResponse: GatewayMessage {
 }
 
 extension TxnResponse: GatewayMessage {
-    package var json: JSON {
+    package var json: JSON { withOperationRevisions.fields }
+
+    fileprivate var fields: JSON {
         .message(
             ("header", header?.json), ("succeeded", .flag(succeeded)),
             ("responses", .list(responses.map(\.json))))
@@ -60,27 +66,14 @@ extension TxnResponse: GatewayMessage {
 }
 
 extension OperationResponse: GatewayMessage {
-    /// Who answered stands above the whole; here only the revision does.
     package var json: JSON {
         switch response {
-        case nil: return .message()
-        case .range(var answer):
-            answer.header = OperationResponse.brief(answer.header)
-            return .message(("response_range", answer.json))
-        case .put(var answer):
-            answer.header = OperationResponse.brief(answer.header)
-            return .message(("response_put", answer.json))
-        case .deleteRange(var answer):
-            answer.header = OperationResponse.brief(answer.header)
-            return .message(("response_delete_range", answer.json))
-        case .txn(var answer):
-            answer.header = OperationResponse.brief(answer.header)
-            return .message(("response_txn", answer.json))
+        case nil: .message()
+        case .range(let answer): .message(("response_range", answer.json))
+        case .put(let answer): .message(("response_put", answer.json))
+        case .deleteRange(let answer): .message(("response_delete_range", answer.json))
+        case .txn(let answer): .message(("response_txn", answer.fields))
         }
-    }
-
-    private static func brief(_ header: ResponseHeader?) -> ResponseHeader {
-        ResponseHeader(revision: header?.revision ?? 0)
     }
 }
 
@@ -189,7 +182,7 @@ extension MemberListResponse: GatewayMessage {
     /// After an addition, the new one stands by itself too.
     package var json: JSON {
         .message(
-            ("header", header?.json),
+            ("header", header?.withoutRevision.json),
             ("member", addedID == 0 ? nil : members.first { $0.id == addedID }?.json),
             ("members", .list(members.map(\.json))))
     }
@@ -198,7 +191,8 @@ extension MemberListResponse: GatewayMessage {
 extension StatusResponse: GatewayMessage {
     package var json: JSON {
         .message(
-            ("header", header?.json), ("version", .words(version)), ("dbSize", .long(diskBytes)),
+            ("header", header?.json), ("version", .words(GatewayPlan.etcdVersion)),
+            ("dbSize", .long(diskBytes)),
             ("leader", .long(leaderID)), ("raftIndex", .long(commitIndex)),
             ("raftTerm", .long(header?.raftTerm ?? 0)), ("raftAppliedIndex", .long(appliedIndex)),
             ("dbSizeInUse", .long(spaceBytes)), ("isLearner", .flag(role == .learner)))
@@ -218,7 +212,7 @@ extension AlarmsResponse: GatewayMessage {
                 .message(("memberID", .long(alarm.member)), ("alarm", .string($0)))
             }
         }
-        return .message(("header", header?.json), ("alarms", .list(known)))
+        return .message(("alarms", .list(known)))
     }
 }
 
@@ -270,9 +264,10 @@ extension RoleResponse: GatewayMessage {
         let perms: [JSON] = permissions.filter { $0.space == .keys }.map { permission in
             let modes = ["READ", "WRITE", "READWRITE"]
             let mode = Int(permission.mode.rawValue)
+            let range = UserKeys.Range(key: permission.key, end: permission.rangeEnd)
             return .message(
                 ("permType", modes.indices.dropFirst().contains(mode) ? .string(modes[mode]) : nil),
-                ("key", .base64(permission.key)), ("range_end", .base64(permission.rangeEnd)))
+                ("key", .base64(range.requestedKey)), ("range_end", .base64(range.end)))
         }
         return .message(("header", header?.json), ("perm", .list(perms)))
     }

@@ -6,6 +6,9 @@ enum UserKeys {
     struct Range: Equatable {
         var key: [UInt8]
         var end: [UInt8]
+
+        /// The first key before `UserKeys.range` moved it past the system keys.
+        var requestedKey: [UInt8] { key == SystemKeys.users && !end.isEmpty ? [0] : key }
     }
 
     /// A key that no one has, since Martlet's own are longer and users' begin otherwise. To ask for it is
@@ -19,6 +22,12 @@ enum UserKeys {
         guard !key.isEmpty else { throw .emptyKey }
         guard !SystemKeys.owns(key) else { throw .forbidden }
         return key
+    }
+
+    /// The range of a watch or a permission, where an absent key is the smallest one.
+    static func range(from fields: Fields) throws(GatewayFault) -> Range {
+        let key = try fields.bytes("key")
+        return try range(key.isEmpty ? [0] : key, try fields.bytes("range_end"))
     }
 
     /// What of a range is the users'.

@@ -19,31 +19,33 @@ package enum AuthPlan: Equatable, Sendable {
 
     package static let prefix = "/v2/auth/"
 
-    /// - Parameter path: without the query, unescaped.
-    package init(_ request: KeysRequest, path: String) {
-        let parts = path.dropFirst(AuthPlan.prefix.count).split(separator: "/").map(String.init)
-        let name = parts.count == 2 ? parts[1] : nil
+    /// What a path below `prefix` names.
+    package enum Resource: Equatable, Sendable {
+        case enable, users, roles
+        case user(String)
+        case role(String)
+    }
+
+    /// - Parameter request: one whose method `Route` has accepted.
+    package init(_ request: KeysRequest, _ resource: Resource) {
         do throws(Fault) {
-            switch (parts.first, name, request.method) {
-            case ("enable", nil, "GET"): self = .status
-            case ("enable", nil, "PUT"): self = .enable(true)
-            case ("enable", nil, "DELETE"): self = .enable(false)
-            case ("users", nil, "GET"): self = .users
-            case ("users", let name?, "GET"): self = .user(name)
-            case ("users", let name?, "PUT"):
-                self = .changeUser(try UserChange(name, try AuthPlan.json(request)))
-            case ("users", let name?, "DELETE"): self = .deleteUser(name)
-            case ("roles", nil, "GET"): self = .roles
-            case ("roles", let name?, "GET"): self = .role(name)
-            case ("roles", let name?, "PUT"):
-                self = .changeRole(try RoleChange(name, try AuthPlan.json(request)))
-            case ("roles", let name?, "DELETE"): self = .deleteRole(name)
-            case ("users", nil, _), ("roles", nil, _):
-                self = .answer(Route.refuse(allowing: ["GET"]))
-            case ("enable", _, _), ("users", _, _), ("roles", _, _):
-                self = .answer(Route.refuse(allowing: ["GET", "PUT", "DELETE"]))
-            default: self = .answer(.plain(404, "404 page not found"))
-            }
+            self =
+                switch (resource, request.method) {
+                case (.enable, "GET"): .status
+                case (.enable, let method): .enable(method == "PUT")
+                case (.users, _): .users
+                case (.user(let name), "GET"): .user(name)
+                case (.user(let name), "PUT"):
+                    .changeUser(try UserChange(name, try AuthPlan.json(request)))
+                case (.user(let name), _): .deleteUser(name)
+                case (.roles, _): .roles
+                case (.role(let name), "GET"): .role(name)
+                case (.role("root"), _):
+                    .answer(KeysAnswer(auth: "Cannot modify role root: is root role.", 403))
+                case (.role(let name), "PUT"):
+                    .changeRole(try RoleChange(name, try AuthPlan.json(request)))
+                case (.role(let name), _): .deleteRole(name)
+                }
         } catch {
             self = .answer(KeysAnswer(message: error.words, error.status))
         }
@@ -63,100 +65,157 @@ package enum AuthPlan: Equatable, Sendable {
     }
 }
 
-/// A user as it shall be.
+extension JSON? {
+    /// The string; empty if the field is absent.
+    fileprivate func string() throws(AuthPlan.Fault) -> String {
+        guard let self, self != .null else { return "" }
+        guard let text = self.text else { throw .unreadable }
+        return text
+    }
+
+    /// The array of strings; empty if the field is absent.
+    fileprivate func strings() throws(AuthPlan.Fault) -> [String] {
+        guard let self, self != .null else { return [] }
+        guard let items = self.items else { throw .unreadable }
+        guard items.count <= Limits.authList else {
+            throw AuthPlan.Fault(
+                status: 400, words: "A list has more than \(Limits.authList) entries.")
+        }
+        return try items.map { item throws(AuthPlan.Fault) in try JSON?.some(item).string() }
+    }
+}
+
+/// A request to create or change a user.
 package struct UserChange: Equatable, Sendable {
     package var name: String
     package var password: String
-    /// Roles of one who is new.
+    /// The roles of a new user.
     package var roles: [String]
     package var grant: [String]
     package var revoke: [String]
 
     init(_ name: String, _ json: JSON) throws(AuthPlan.Fault) {
-        guard json["user"]?.text ?? name == name else {
+        self.name = try json["user"].string()
+        password = try json["password"].string()
+        roles = try json["roles"].strings()
+        grant = try json["grant"].strings()
+        revoke = try json["revoke"].strings()
+        guard self.name == name else {
             throw AuthPlan.Fault(
                 status: 400, words: "User JSON name does not match the name in the URL")
         }
-        self.name = name
-        password = json["password"]?.text ?? ""
-        roles = UserChange.names(json["roles"])
-        grant = UserChange.names(json["grant"])
-        revoke = UserChange.names(json["revoke"])
+        guard roles.isEmpty || !changesRoles else {
+            throw AuthPlan.Fault(
+                status: 400, words: "User JSON contains both roles and grant/revoke")
+        }
     }
 
-    private static func names(_ json: JSON?) -> [String] { json?.items?.compactMap(\.text) ?? [] }
+    private var changesRoles: Bool { !grant.isEmpty || !revoke.isEmpty }
 
-    /// Why one who has these roles cannot be changed like this.
-    package func conflict(_ present: [String]) -> KeysAnswer? {
+    /// The roles to grant. The user root is always created with the role root.
+    package func rolesToGrant(isNew: Bool) -> [String] {
+        isNew ? roles + (name == "root" ? ["root"] : []) : grant
+    }
+
+    /// Why the request cannot be carried out.
+    /// - Parameters:
+    ///   - present: the user's roles; nil if the user does not exist.
+    ///   - known: all roles.
+    package func refusal(present: [String]?, known: [String]) -> KeysAnswer? {
+        let refusal = if let present { refusalToUpdate(present) } else { refusalToCreate }
+        let unknown = (roles + grant).first { !known.contains($0) }
+        return refusal ?? unknown.map { KeysAnswer(missing: "Role", $0) }
+    }
+
+    private var refusalToCreate: KeysAnswer? {
+        if changesRoles { return KeysAnswer(missing: "User", name) }
+        guard password.isEmpty else { return nil }
+        return KeysAnswer(auth: "Cannot create user \(name) with an empty password", 400)
+    }
+
+    private func refusalToUpdate(_ present: [String]) -> KeysAnswer? {
+        if !roles.isEmpty { return KeysAnswer(auth: "User \(name) already exists.", 409) }
         if let role = grant.first(where: present.contains) {
-            return KeysAnswer(
-                message: "auth: Granting duplicate role \(role) for user \(name)", 409)
+            return KeysAnswer(auth: "Granting duplicate role \(role) for user \(name)", 409)
         }
         if let role = revoke.first(where: { !present.contains($0) }) {
-            return KeysAnswer(
-                message: "auth: Revoking ungranted role \(role) for user \(name)", 409)
+            return KeysAnswer(auth: "Revoking ungranted role \(role) for user \(name)", 409)
         }
-        return nil
+        guard password.isEmpty, !changesRoles else { return nil }
+        return KeysAnswer(
+            auth: "User not updated. Use grant/revoke/password to update the user.", 400)
     }
 }
 
-/// A role as it shall be.
+/// A request to create or change a role.
 package struct RoleChange: Equatable, Sendable {
+    /// The permission of the role `guest` when etcd creates it.
+    package static let guestPermission = Patterns.everything.permissions[0]
+
     package var name: String
-    /// What one that is new permits.
+    /// The permissions of a new role.
     var permissions: Patterns
     var grant: Patterns
     var revoke: Patterns
 
     init(_ name: String, _ json: JSON) throws(AuthPlan.Fault) {
-        guard json["role"]?.text ?? name == name else {
+        self.name = try json["role"].string()
+        permissions = try Patterns(json["permissions"])
+        grant = try Patterns(json["grant"])
+        revoke = try Patterns(json["revoke"])
+        guard self.name == name else {
             throw AuthPlan.Fault(
                 status: 400, words: "Role JSON name does not match the name in the URL")
         }
-        self.name = name
-        permissions = Patterns(json["permissions"])
-        grant = Patterns(json["grant"])
-        revoke = Patterns(json["revoke"])
+        guard permissions.isEmpty || !isUpdate else {
+            throw AuthPlan.Fault(
+                status: 400, words: "Role JSON contains both permissions and grant/revoke")
+        }
     }
 
-    /// One call each, in this order.
+    private var isUpdate: Bool { !grant.isEmpty || !revoke.isEmpty }
+
+    /// One call to the store.
     package enum Step: Equatable, Sendable {
+        case add
         case grant(Permission)
         case revoke(Permission)
     }
 
-    /// - Parameter present: what the role permits, or nil when there is none yet.
-    package func steps(from present: [Permission]?) -> Result<[Step], Refusal> {
-        guard let present else { return .success(permissions.permissions.map(Step.grant)) }
-        let old = Patterns(present)
-        if let word = grant.read.first(where: old.read.contains) {
-            return refuse("Granting duplicate read permission \(word)")
-        }
-        if let word = grant.write.first(where: old.write.contains) {
-            return refuse("Granting duplicate write permission \(word)")
-        }
-        if let word = revoke.read.first(where: { !old.read.contains($0) }) {
-            return refuse("Revoking ungranted read permission \(word)")
-        }
-        if let word = revoke.write.first(where: { !old.write.contains($0) }) {
-            return refuse("Revoking ungranted write permission \(word)")
-        }
-        var new = old
-        new.read = old.read.filter { !revoke.read.contains($0) } + grant.read
-        new.write = old.write.filter { !revoke.write.contains($0) } + grant.write
-        let wanted = new.permissions
-        let gone = old.permissions.filter { old in
-            !wanted.contains { $0.key == old.key && $0.rangeEnd == old.rangeEnd }
-        }
-        return .success(
-            gone.map(Step.revoke)
-                + wanted.filter { !old.permissions.contains($0) }.map(Step.grant))
-    }
-
     package struct Refusal: Error, Equatable, Sendable { package var answer: KeysAnswer }
 
-    private func refuse(_ why: String) -> Result<[Step], Refusal> {
-        .failure(Refusal(answer: KeysAnswer(message: "auth: \(why)", 409)))
+    /// - Parameter present: the role's permissions; nil if the role does not exist.
+    package func steps(from present: [Permission]?) -> Result<[Step], Refusal> {
+        switch (present, isUpdate) {
+        case (nil, false): .success([.add] + permissions.permissions.map(Step.grant))
+        case (nil, true): .failure(Refusal(answer: KeysAnswer(missing: "Role", name)))
+        case (_?, false): refuse("Role \(name) already exists.", 409)
+        case (let present?, true): steps(updating: Patterns(present))
+        }
+    }
+
+    private func steps(updating old: Patterns) -> Result<[Step], Refusal> {
+        if let pattern = grant.read.first(where: old.read.contains) {
+            return refuse("Granting duplicate read permission \(pattern)", 409)
+        }
+        if let pattern = grant.write.first(where: old.write.contains) {
+            return refuse("Granting duplicate write permission \(pattern)", 409)
+        }
+        let new = Patterns(
+            read: (old.read + grant.read).filter { !revoke.read.contains($0) },
+            write: (old.write + grant.write).filter { !revoke.write.contains($0) })
+        guard new != old else {
+            return refuse("Role not updated. Use grant/revoke to update the role.", 400)
+        }
+        let (had, wanted) = (old.permissions, new.permissions)
+        let gone = had.filter { old in
+            !wanted.contains { $0.key == old.key && $0.rangeEnd == old.rangeEnd }
+        }
+        return .success(gone.map(Step.revoke) + wanted.filter { !had.contains($0) }.map(Step.grant))
+    }
+
+    private func refuse(_ why: String, _ status: Int) -> Result<[Step], Refusal> {
+        .failure(Refusal(answer: KeysAnswer(auth: why, status)))
     }
 }
 
@@ -172,10 +231,17 @@ struct Patterns: Equatable, Sendable {
         self.write = write
     }
 
-    init(_ json: JSON?) {
-        read = json?["kv"]?["read"]?.items?.compactMap(\.text) ?? []
-        write = json?["kv"]?["write"]?.items?.compactMap(\.text) ?? []
+    init(_ json: JSON?) throws(AuthPlan.Fault) {
+        // All paths start with a slash, and the store has no range with an empty start.
+        let rooted = { (pattern: String) in pattern == "*" ? "/*" : pattern }
+        read = try (json?["kv"]?["read"]).strings().map(rooted)
+        write = try (json?["kv"]?["write"]).strings().map(rooted)
+        guard !(read + write).contains("") else {
+            throw AuthPlan.Fault(status: 400, words: "A permission has an empty path.")
+        }
     }
+
+    var isEmpty: Bool { read.isEmpty && write.isEmpty }
 
     init(_ permissions: [Permission]) {
         for permission in permissions where permission.space == .treePaths {
@@ -190,12 +256,12 @@ struct Patterns: Equatable, Sendable {
     }
 
     var permissions: [Permission] {
-        var names: [String] = []
-        for name in read + write where !names.contains(name) { names.append(name) }
-        return names.map { name in
+        var seen: Set<String> = []
+        let (readable, writable) = (Set(read), Set(write))
+        return (read + write).filter { seen.insert($0).inserted }.map { name in
             var permission = Permission(space: .treePaths)
             permission.mode =
-                read.contains(name) ? write.contains(name) ? .readWrite : .read : .write
+                readable.contains(name) ? writable.contains(name) ? .readWrite : .read : .write
             permission.key = Array(name.utf8)
             if permission.key.last == UInt8(ascii: "*") {
                 permission.key.removeLast()
@@ -210,6 +276,14 @@ struct Patterns: Equatable, Sendable {
 
 extension KeysAnswer {
     package static let empty = KeysAnswer(200, [KeysAnswer.json])
+
+    package init(auth message: String, _ status: Int) {
+        self.init(message: "auth: \(message)", status)
+    }
+
+    init(missing kind: String, _ name: String) {
+        self.init(auth: "\(kind) \(name) does not exist.", 404)
+    }
 
     package init(isEnabled: Bool) {
         var json = GoJSON()
@@ -231,8 +305,9 @@ extension KeysAnswer {
         self.init(200, [KeysAnswer.json], json.line)
     }
 
-    /// A user after a change, with the names of its roles alone.
-    package init(changed user: UserResponse, isNew: Bool) {
+    /// A user after a change, with the names of its roles. etcd answers 201 only if the request
+    /// that created the user named no roles.
+    package init(_ user: UserResponse, after change: UserChange, isNew: Bool) {
         var json = GoJSON()
         json.object {
             $0.field("user", text: Array(user.name.utf8))
@@ -241,7 +316,7 @@ extension KeysAnswer {
                 $0.array { for role in user.roles { $0.item { $0.text(Array(role.utf8)) } } }
             }
         }
-        self.init(isNew ? 201 : 200, [KeysAnswer.json], json.line)
+        self.init(isNew && change.roles.isEmpty ? 201 : 200, [KeysAnswer.json], json.line)
     }
 
     package init(_ user: UserResponse, roles: [RoleResponse]) {
@@ -265,11 +340,24 @@ extension KeysAnswer {
     /// - Parameter name: whom it was about.
     package init(access error: WireError, _ name: String) {
         switch error.code {
-        case .userNotFound: self.init(message: "auth: User \(name) does not exist.", 404)
-        case .roleNotFound: self.init(message: "auth: Role \(name) does not exist.", 404)
-        case .notPermitted, .unauthenticated: self.init(message: "Insufficient credentials", 401)
-        case .invalidArgument: self.init(message: "auth: \(error.message)", 400)
+        case .userNotFound: self.init(missing: "User", name)
+        case .roleNotFound: self.init(missing: "Role", name)
+        case .userExists: self.init(auth: "User \(name) already exists.", 409)
+        case .roleExists: self.init(auth: "Role \(name) already exists.", 409)
+        case .notPermitted, .unauthenticated: self = .insufficientCredentials
+        case .invalidArgument, .keyTooLong: self.init(auth: error.message, 400)
         default: self.init(message: error.message, 500)
+        }
+    }
+
+    /// The same for a deletion, for which etcd has other messages.
+    package init(deletion error: WireError, _ name: String) {
+        switch error.code {
+        case .userNotFound: self.init(auth: "User \(name) does not exist", 404)
+        case .roleNotFound: self.init(auth: "Role \(name) doesn't exist.", 404)
+        case .invalidArgument where name == "root":
+            self.init(auth: "Cannot delete root user while auth is enabled.", 403)
+        default: self.init(access: error, name)
         }
     }
 }

@@ -2,15 +2,20 @@ package import Wire
 
 /// What is told about the cluster itself.
 extension KeysAnswer {
-    /// As a proxy says it: the server that clients see is this one.
-    package init(version: String) {
+    /// Clients choose their requests by etcd's version, so Martlet's has a field of its own.
+    package init(etcdVersion: String, martletVersion: String) {
+        let cluster = etcdVersion.split(separator: ".").prefix(2).joined(separator: ".") + ".0"
         var json = GoJSON()
         json.object {
-            $0.field("etcdserver", text: Array(version.utf8))
-            $0.field("etcdcluster", text: Array(version.utf8))
+            $0.field("etcdserver", text: Array(etcdVersion.utf8))
+            $0.field("etcdcluster", text: Array(cluster.utf8))
+            $0.field("martlet", text: Array(martletVersion.utf8))
         }
         self.init(200, [KeysAnswer.json], json.bytes)
     }
+
+    /// The response to OPTIONS on any path.
+    package static let options = KeysAnswer(200)
 
     package init(isHealthy: Bool) {
         self.init(
@@ -26,6 +31,40 @@ extension KeysAnswer {
         status = 503
         headers.append(Header(name: "Retry-After", value: "1"))
     }
+
+    /// The request exceeds a limit or is malformed, so repeating it cannot help.
+    package init(invalid why: String, cluster: UInt64) {
+        self.init(
+            TreeFailure(code: 209, message: "Invalid field", cause: Array(why.utf8)),
+            cluster: cluster)
+    }
+
+    /// The store's refusal of a request to `/v2/keys`; nil if a later attempt may succeed.
+    package init?(keys error: WireError, cluster: UInt64) {
+        switch error.code {
+        case .notPermitted, .unauthenticated: self.init(unauthorized: cluster)
+        case .invalidArgument, .keyEmpty, .keyTooLong, .valueTooLarge, .frameTooLarge, .badMessage:
+            self.init(invalid: error.message, cluster: cluster)
+        case .quotaExceeded:
+            self.init(invalid: error.message, cluster: cluster)
+            status = 403
+        default: return nil
+        }
+    }
+
+    /// The same response with the cluster's ID, which `/v2/members` and `/v2/auth` send to all
+    /// authorized clients.
+    package func identifying(cluster: UInt64) -> KeysAnswer {
+        let name = "X-Etcd-Cluster-Id"
+        guard status != 401, !headers.contains(where: { $0.name == name }) else { return self }
+        var answer = self
+        answer.headers.append(Header(name: name, value: GoJSON.hex(cluster)))
+        return answer
+    }
+
+    /// The refusal outside of `/v2/keys`.
+    package static let insufficientCredentials = KeysAnswer(
+        message: "Insufficient credentials", 401)
 
     /// The caller did not say who it is, or is not allowed to.
     package init(unauthorized cluster: UInt64) {
@@ -57,12 +96,7 @@ extension KeysAnswer {
                 $0.array { for member in list.members { $0.item { $0.member(member) } } }
             }
         }
-        self.init(
-            200,
-            [
-                KeysAnswer.json,
-                ("X-Etcd-Cluster-Id", GoJSON.hex(list.header?.clusterID ?? 0)),
-            ], json.line)
+        self.init(200, [KeysAnswer.json], json.line)
     }
 
     package init(_ counts: TreeStatisticsResponse) {

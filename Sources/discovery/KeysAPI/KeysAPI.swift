@@ -3,7 +3,7 @@
 ///
 /// - `Route` selects the endpoint by path.
 /// - `KeysPlan` parses GET, PUT, POST and DELETE on `/v2/keys` into a `TreeRequest`, a watch or an
-///   error. `Form` parses queries and form bodies as Go's net/http does.
+///   error. `Form` parses queries and form bodies as Go's net/http does, and `MediaType` their type.
 /// - `AuthPlan`, `MembersPlan` and `RegistryPlan` do the same for `/v2/auth`, `/v2/members` and
 ///   etcd's discovery protocol.
 /// - `KeysAnswer` is a status, headers and JSON. `V2ResponseCache` caches GET responses.

@@ -19,6 +19,8 @@ package struct KeysAnswer: Equatable, Sendable {
 
     static let json = ("Content-Type", "application/json")
 
+    package static let notFound = plain(404, "404 page not found")
+
     /// As net/http says it.
     static func plain(_ status: Int, _ words: String, _ more: [(String, String)] = []) -> KeysAnswer
     {

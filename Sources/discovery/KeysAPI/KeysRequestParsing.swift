@@ -112,19 +112,22 @@ extension Form {
     /// The body counts when it says that it is a form, and the method has one.
     init(_ request: KeysRequest, _ query: ArraySlice<UInt8>) throws(KeysPlan.Fault) {
         self.init()
-        if !request.body.isEmpty, ["POST", "PUT", "PATCH"].contains(request.method),
-            Form.isKind(request.contentType)
-        {
+        if ["POST", "PUT", "PATCH"].contains(request.method), try Form.isForm(request.contentType) {
             read(request.body[...])
         }
         read(query)
         if let fault { throw KeysPlan.Fault(code: 210, cause: fault) }
     }
 
-    private static func isKind(_ contentType: String?) -> Bool {
-        let kind = "application/x-www-form-urlencoded"
-        if contentType == kind { return true }
-        return contentType?.split(separator: ";").first?.lowercased().filter { $0 != " " } == kind
+    private static func isForm(_ contentType: String?) throws(KeysPlan.Fault) -> Bool {
+        let form = "application/x-www-form-urlencoded"
+        guard let contentType, !contentType.isEmpty else { return false }
+        if contentType == form { return true }
+        do throws(MediaType.Fault) {
+            return try MediaType(contentType).name == form
+        } catch {
+            throw KeysPlan.Fault(code: 210, cause: "mime: \(error.message)")
+        }
     }
 }
 

@@ -21,17 +21,16 @@ package enum MembersPlan: Equatable, Sendable {
             case "GET" where name.isEmpty: self = .list
             case "GET" where name == "leader": self = .leader
             case "GET": throw Fault(status: 404, words: "Not found")
-            case "POST" where name.isEmpty:
+            case "POST":
                 let peer = try MembersPlan.peer(request)
                 self = .add(MemberAddRequest(name: peer, peerAddress: peer))
             case "PUT" where !name.isEmpty:
+                let id = try MembersPlan.id(name)
                 let peer = try MembersPlan.peer(request)
-                self = .update(
-                    MemberUpdateRequest(id: try MembersPlan.id(name), peerAddress: peer))
+                self = .update(MemberUpdateRequest(id: id, peerAddress: peer))
             case "DELETE" where !name.isEmpty:
                 self = .remove(MemberRemoveRequest(id: try MembersPlan.id(name)))
-            case "POST", "PUT", "DELETE": self = .answer(.plain(405, "Method Not Allowed"))
-            default: self = .answer(Route.refuse(allowing: ["GET", "POST", "DELETE", "PUT"]))
+            default: self = .answer(.plain(405, "Method Not Allowed"))
             }
         } catch {
             self = .answer(KeysAnswer(message: error.words, error.status))
@@ -60,14 +59,11 @@ package enum MembersPlan: Equatable, Sendable {
         guard let json = try? JSON(parsing: request.body) else {
             throw Fault(status: 400, words: "the request body is not valid JSON")
         }
-        guard let url = json["peerURLs"]?.items?.first?.text else {
-            throw Fault(status: 400, words: "no valid URLs given")
+        do throws(PeerURLs.Fault) {
+            return try PeerURLs.address(json["peerURLs"]?.items?.map { $0.text ?? "" } ?? [])
+        } catch {
+            throw Fault(status: 400, words: error.message)
         }
-        guard let scheme = ["http://", "https://"].first(where: url.hasPrefix) else {
-            throw Fault(
-                status: 400, words: "URL scheme must be http, https, unix, or unixs: \(url)")
-        }
-        return String(url.dropFirst(scheme.count).prefix { $0 != "/" })
     }
 }
 
@@ -106,7 +102,7 @@ extension KeysAnswer {
         switch error.code {
         case .memberNotFound: self.init(message: "No such member: \(GoJSON.hex(id))", 404)
         case .memberExists: self.init(message: "membership: peerURL exists", 409)
-        case .notPermitted, .unauthenticated: self.init(message: "Insufficient credentials", 401)
+        case .notPermitted, .unauthenticated: self = .insufficientCredentials
         case .invalidArgument: self.init(message: error.message, 400)
         default: self.init(message: error.message, 500)
         }

@@ -27,7 +27,7 @@ package enum RegistryPlan: Equatable, Sendable {
         }
         guard let token = parts.first, Registry.isToken(token) else { return nil }
         guard let methods = RegistryPlan.methods(below: Array(parts.dropFirst())) else {
-            self = .answer(.plain(404, "404 page not found"))
+            self = .answer(.notFound)
             return
         }
         guard methods.contains(request.method) else {

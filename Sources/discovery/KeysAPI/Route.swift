@@ -6,9 +6,11 @@ package enum Route: Equatable, Sendable {
     case version
     case health
     case machines
-    /// With the path, unescaped; so the next.
+    /// The v3 JSON gateway, with the unescaped path.
+    case gateway(String)
+    /// With the unescaped path.
     case members(String)
-    case access(String)
+    case access(AuthPlan.Resource)
     case metrics
     case storeStatistics
     case selfStatistics
@@ -27,9 +29,12 @@ package enum Route: Equatable, Sendable {
             return
         }
         let clean = Route.clean(path)
-        guard clean == path else {
+        let isGatewayRoot = clean.elementsEqual("/v3".utf8)
+        guard clean == path, !isGatewayRoot else {
             let query = request.target.utf8.dropFirst(raw.count)
-            let place = Escape.path(clean) + String(decoding: Array(query), as: UTF8.self)
+            let place =
+                Escape.path(clean) + (isGatewayRoot ? "/" : "")
+                + String(decoding: Array(query), as: UTF8.self)
             self = .answer(Route.moved(to: place, request.method))
             return
         }
@@ -53,11 +58,16 @@ package enum Route: Equatable, Sendable {
     /// Those that are served there; nil where a plan looks at them.
     private var methods: [String]? {
         switch self {
-        case .version, .storeStatistics, .selfStatistics, .leaderStatistics: ["GET"]
+        case .version, .health, .storeStatistics, .selfStatistics, .leaderStatistics: ["GET"]
         case .machines: ["GET", "HEAD"]
-        case .keys, .health, .members, .access, .metrics, .answer: nil
+        case .members: ["GET", "POST", "DELETE", "PUT"]
+        case .access(.users), .access(.roles): ["GET"]
+        case .access: ["GET", "PUT", "DELETE"]
+        case .keys, .gateway, .metrics, .answer: nil
         }
     }
+
+    private static let gatewayPrefixes = ["/v3/", "/v3beta/", "/v3alpha/"]
 
     private static func find(_ path: String) -> Route {
         switch path {
@@ -68,12 +78,26 @@ package enum Route: Equatable, Sendable {
         case "/v2/machines": .machines
         case MembersPlan.prefix: .members(path)
         case _ where path.hasPrefix(MembersPlan.prefix + "/"): .members(path)
-        case _ where path.hasPrefix(AuthPlan.prefix): .access(path)
+        case _ where path.hasPrefix(AuthPlan.prefix): access(path.dropFirst(AuthPlan.prefix.count))
+        case _ where gatewayPrefixes.contains(where: path.hasPrefix): .gateway(path)
         case "/metrics": .metrics
         case "/v2/stats/store": .storeStatistics
         case "/v2/stats/self": .selfStatistics
         case "/v2/stats/leader": .leaderStatistics
-        default: .answer(.plain(404, "404 page not found"))
+        default: .answer(.notFound)
+        }
+    }
+
+    private static func access(_ path: Substring) -> Route {
+        let parts = path.split(separator: "/").map(String.init)
+        return switch (parts.first, parts.count) {
+        case ("enable", _) where path == "enable": .access(.enable)
+        case ("users", 1): .access(.users)
+        case ("roles", 1): .access(.roles)
+        case ("users", 2): .access(.user(parts[1]))
+        case ("roles", 2): .access(.role(parts[1]))
+        case ("users", _), ("roles", _): .answer(KeysAnswer(message: "Invalid path", 400))
+        default: .answer(.notFound)
         }
     }
 

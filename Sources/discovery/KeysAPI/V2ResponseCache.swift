@@ -128,6 +128,11 @@ package struct V2ResponseCache: Sendable {
         recursiveEntries = 0
     }
 
+    /// Removes the entries that a watch which starts at `index` may have missed changes to.
+    package mutating func removeAll(before index: UInt64) {
+        for (key, entry) in entries where entry.index < index { remove(key) }
+    }
+
     // MARK: Invalidation
 
     /// Removes the entries for the node, its ancestors and, for a directory, its descendants.

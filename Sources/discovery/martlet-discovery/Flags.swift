@@ -26,8 +26,9 @@ struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Access for HTTP clients without credentials: none, read-only, read-write "
-                + "(keys, leases, locks and elections) or full (also members, users and "
-                + "maintenance). Default: read-write, or none once authentication is enabled.",
+                + "(keys, leases, locks and elections), full (also members, users and "
+                + "maintenance) or etcd (full until authentication is enabled, then the role "
+                + "'guest'). Default: read-write, or none once authentication is enabled.",
             valueName: "level"))
     var anonymous: String?
 

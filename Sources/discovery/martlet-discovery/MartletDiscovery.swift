@@ -28,11 +28,11 @@ struct MartletDiscovery: DaemonCommand {
               martlet-discovery --store 127.0.0.1:2390,127.0.0.1:2391
               curl http://127.0.0.1:4001/v2/keys/greeting -XPUT -d value=hello
 
-            The v3 API is served as JSON under /v3. Reads of v2 keys are cached until the keys \
-            change; 'quorum=true' reads from the cluster. While the store is unreachable, cached \
-            reads are served with the header 'X-Martlet-Stale: true', and writes fail with 503 and \
-            Retry-After. If the store accepts requests but does not respond, this takes half a \
-            second for reads and five seconds for writes.
+            The v3 API is served as JSON under /v3; gRPC clients are refused. Reads of v2 keys \
+            are cached until the keys change; 'quorum=true' reads from the cluster. While the \
+            store is unreachable, cached reads are served with the header 'X-Martlet-Stale: true', \
+            and writes fail with 503 and Retry-After. If the store accepts requests but does not \
+            respond, this takes half a second for reads and five seconds for writes.
 
             Clients that send a user name and password (Basic authentication) or a token from \
             /v3/auth/authenticate have that user's permissions. --anonymous sets the access of \

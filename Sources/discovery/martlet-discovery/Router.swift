@@ -12,9 +12,10 @@ final class Router {
     private let client: Client
     private let authenticator: Authenticator
     private let keys: V2KeysHandler
+    /// Has its own cache and watches, which end when authentication is enabled.
+    private let anonymousKeys: V2KeysHandler
     /// The client addresses to advertise; if empty, the request's `Host` is used.
     private let advertised: [String]
-    private let auth = V2AuthHandler()
     private let tenants: AttachServer
     private let discoveryTokens: DiscoveryTokenHandler
     /// The listener number of `--registry`, which serves only discovery tokens and needs no
@@ -29,11 +30,15 @@ final class Router {
         self.advertised = advertised
         self.client = client
         self.authenticator = authenticator
-        keys = V2KeysHandler(client)
+        keys = V2KeysHandler(client) { authenticator.clusterID }
+        anonymousKeys = V2KeysHandler(authenticator.anonymousClient) { authenticator.clusterID }
         discoveryTokens = DiscoveryTokenHandler(keys)
     }
 
     func serve(_ exchange: Exchange) {
+        guard exchange.method != "OPTIONS" else {
+            return exchange.answer(authenticator.isCrossOrigin(exchange) ? .foreign : .options)
+        }
         if exchange.listenerNumber >= AttachServer.firstListener {
             // A connection that outlives its container's attachment must not get the host's access.
             guard let tenant = tenants[exchange.listenerNumber] else {
@@ -44,49 +49,54 @@ final class Router {
         guard exchange.listenerNumber != Router.registryListener else {
             return serveDiscoveryTokens(exchange)
         }
-        if exchange.method == "GET", let reply = keys.cachedReply(exchange.target),
-            authenticator.allowsAnonymousRead(exchange)
+        if exchange.method == "GET", let reader = authenticator.cachingClient(for: exchange),
+            let reply = keys(for: reader).cachedReply(exchange.target)
         {
             return exchange.answer(reply)
         }
-        guard !GatewayPlan.serves(exchange.target) else { return serveGateway(exchange) }
         let request = KeysRequest(exchange)
-        if let founding = RegistryPlan(request) {
-            return authorize(exchange, V2KeysHandler.accessLevel(request.method)) {
-                self.discoveryTokens.serve(founding, exchange, by: $0)
-            }
-        }
+        guard let plan = RegistryPlan(request) else { return route(request, exchange) }
+        authorizeKeys(exchange) { self.discoveryTokens.serve(plan, exchange, by: $0) }
+    }
+
+    private func route(_ request: KeysRequest, _ exchange: Exchange) {
         switch Route(request) {
         case .answer(let answer): exchange.answer(answer)
         case .keys:
-            authorize(exchange, V2KeysHandler.accessLevel(request.method)) {
-                self.keys.serve(request, exchange, by: $0)
-            }
-        case .version: exchange.answer(KeysAnswer(version: Options.version))
+            authorizeKeys(exchange) { self.keys(for: $0).serve(request, exchange, by: $0) }
+        case .gateway(let path):
+            serveGateway(V3Exchange(exchange, GatewayPlan(request.method, path, request.body)))
+        case .version: exchange.answer(Router.version)
         case .health: health(exchange)
         case .machines:
-            let clientAddresses = clientAddresses(exchange)
-            authorize(exchange, .read) { _ in exchange.answer(KeysAnswer(machines: clientAddresses))
-            }
+            let machines = KeysAnswer(machines: clientAddresses(exchange))
+            authorize(exchange, .cluster) { _ in exchange.answer(machines) }
         case .members(let path): members(MembersPlan(request, path: path), exchange)
-        case .access(let path):
-            authorize(exchange, .admin) {
-                self.auth.serve(AuthPlan(request, path: path), exchange, by: $0)
-            }
+        case .access(let resource): serveAuth(AuthPlan(request, resource), exchange)
         case .metrics: metrics(exchange)
         case .storeStatistics:
-            authorize(exchange, .read) {
+            authorize(exchange, .cluster) {
                 $0.treeStatistics(then: exchange.words { KeysAnswer($0) })
             }
         case .selfStatistics:
-            authorize(exchange, .read) {
+            authorize(exchange, .cluster) {
                 $0.status(
                     then: exchange.words {
                         KeysAnswer(self: $0, leader: $0.leaderID, now: Loop.wallClock)
                     })
             }
-        case .leaderStatistics: list(exchange) { KeysAnswer(followersIn: $0) }
+        case .leaderStatistics:
+            authorize(exchange, .cluster) {
+                $0.visibleMembers(then: exchange.words { KeysAnswer(followersIn: $0) })
+            }
         }
+    }
+
+    private static let version = KeysAnswer(
+        etcdVersion: GatewayPlan.etcdVersion, martletVersion: Options.version)
+
+    private func keys(for client: Client) -> V2KeysHandler {
+        client === authenticator.anonymousClient ? anonymousKeys : keys
     }
 
     /// A restricted container can reach only its part of the tree, `/version` and `/health`.
@@ -94,12 +104,13 @@ final class Router {
         let request = KeysRequest(exchange)
         switch Route(request) {
         case .answer(let answer): exchange.answer(answer)
-        case .version: exchange.answer(KeysAnswer(version: Options.version))
+        case .version: exchange.answer(Router.version)
         case .health: health(exchange)
         case .keys:
-            authorize(exchange, V2KeysHandler.accessLevel(request.method)) {
+            authorizeKeys(exchange) {
                 TenantKeys(tenant: tenant, line: $0).serve(request, exchange)
             }
+        case .gateway: exchange.answer(.notFound)
         case .machines, .members, .access, .metrics, .storeStatistics, .selfStatistics,
             .leaderStatistics:
             keys.refuse(.notAllowed, exchange)
@@ -113,63 +124,78 @@ final class Router {
         discoveryTokens.serve(founding, exchange, by: client)
     }
 
-    private func authorize(
-        _ exchange: Exchange, _ wish: Authenticator.AccessLevel, then: @escaping (Client) -> Void
-    ) {
+    private func authorizeKeys(_ exchange: Exchange, then: @escaping (Client) -> Void) {
         authenticator.authorize(
-            exchange, for: wish, refuse: { self.keys.refuse($0, exchange) }, then: then)
+            exchange, for: V2KeysHandler.accessLevel(exchange.method), admitsGuests: true,
+            refuse: { self.keys.refuse($0, exchange) }, then: then)
     }
 
-    private func serveGateway(_ exchange: Exchange) {
-        let plan = GatewayPlan(exchange.method, exchange.target, exchange.body)
-        if case .authenticate(let request) = plan { return authenticate(request, exchange) }
-        let clientAddresses = clientAddresses(exchange)
-        let wish: Authenticator.AccessLevel =
-            switch plan.accessLevel {
+    /// For the v2 API outside of `/v2/keys`.
+    private func authorize(
+        _ exchange: Exchange, _ level: Authenticator.AccessLevel, then: @escaping (Client) -> Void
+    ) {
+        authenticator.authorize(
+            exchange, for: level,
+            refuse: { denial in
+                switch denial {
+                case .crossOrigin, .unavailable: self.keys.refuse(denial, exchange)
+                case .notAllowed, .noCredentials, .wrongCredentials:
+                    exchange.answer(.insufficientCredentials)
+                }
+            }, then: then)
+    }
+
+    private func serveAuth(_ plan: AuthPlan, _ http: Exchange) {
+        authorize(http, plan == .status ? .cluster : .admin) { [authenticator] client in
+            let exchange = V2Exchange(http: http, cluster: authenticator.clusterID)
+            V2AuthHandler(exchange: exchange, client: client, authenticator: authenticator)
+                .serve(plan)
+        }
+    }
+
+    // MARK: The v3 gateway
+
+    private func serveGateway(_ exchange: V3Exchange) {
+        if case .authenticate(let request) = exchange.plan {
+            return authenticate(request, exchange)
+        }
+        let clientAddresses = clientAddresses(exchange.http)
+        let level: Authenticator.AccessLevel =
+            switch exchange.plan.accessLevel {
+            case .cluster: .cluster
             case .read: .read
             case .write: .write
             case .admin: .admin
             }
         authenticator.authorize(
-            exchange, for: wish,
-            refuse: { refusal in
-                switch refusal {
-                case .crossOrigin: exchange.answer(KeysAnswer.foreign)
-                case .notAllowed: exchange.refuse(.forbidden)
-                case .unknownToken: exchange.refuse(.unknownToken)
-                case .unavailable(let why):
-                    exchange.refuse(GatewayFault(.unavailable, "etcdserver: \(why)"))
-                }
-            },
-            then: { V3Handler($0, clientAddresses).serve(plan, exchange) })
+            exchange.http, for: level, refuse: { exchange.refuse($0, wrong: .unknownToken) },
+            then: {
+                V3Handler($0, clientAddresses, self.authenticator).serve(exchange.plan, exchange)
+            })
     }
 
-    private func authenticate(_ request: AuthenticateRequest, _ exchange: Exchange) {
+    private func authenticate(_ request: AuthenticateRequest, _ exchange: V3Exchange) {
         authenticator.issueToken(
-            exchange, .init(user: request.user, password: request.password),
-            refuse: { failure in
-                guard let failure else { return exchange.answer(KeysAnswer.foreign) }
-                let isUnknown = failure.code == .unauthenticated || failure.code == .notPermitted
-                exchange.refuse(isUnknown ? .wrongPassword : GatewayFault(failure))
-            },
+            exchange.http, UserCredentials(user: request.user, password: request.password),
+            refuse: { exchange.refuse($0, wrong: .wrongPassword) },
             then: { status, token in
-                guard status.enabled else { return exchange.refuse(.accessIsOff) }
-                exchange.answer(GatewayAnswer(status.welcome(token)))
+                guard let token else { return exchange.refuse(.accessIsOff) }
+                exchange.answer(status.welcome(token))
             })
     }
 
     // MARK: Cluster endpoints
 
+    /// Makes a quorum read of a path that need not exist. A worker may not read the tree, and asks
+    /// whether the member has a leader instead.
     private func health(_ exchange: Exchange) {
-        client.tree(TreeRequest(path: [UInt8(ascii: "/")])) { outcome in
-            exchange.answer(KeysAnswer(isHealthy: outcome.failure == nil))
-        }
-    }
-
-    private func list(_ exchange: Exchange, _ words: @escaping (MemberListResponse) -> KeysAnswer) {
-        let clientAddresses = clientAddresses(exchange)
-        authorize(exchange, .read) {
-            $0.members(then: exchange.words { words($0.reached(at: clientAddresses)) })
+        client.tree(TreeRequest(path: Array("/_health".utf8))) { [client] outcome in
+            guard outcome.failure?.code == .notPermitted else {
+                return exchange.answer(KeysAnswer(isHealthy: outcome.failure == nil))
+            }
+            client.status {
+                exchange.answer(KeysAnswer(isHealthy: (try? $0.get())?.leaderID ?? 0 != 0))
+            }
         }
     }
 
@@ -184,22 +210,64 @@ final class Router {
         }
     }
 
-    private func members(_ plan: MembersPlan, _ exchange: Exchange) {
-        switch plan {
-        case .answer(let answer): exchange.answer(answer)
-        case .list: list(exchange) { KeysAnswer(members: $0) }
-        case .leader: list(exchange) { KeysAnswer(leaderOf: $0) }
-        case .add(let request):
-            authorize(exchange, .admin) {
-                $0.addMember(request, then: exchange.changed(0) { KeysAnswer(addedTo: $0) })
+    private func members(_ plan: MembersPlan, _ http: Exchange) {
+        let addresses = clientAddresses(http)
+        authorize(http, http.method == "GET" ? .cluster : .admin) { [authenticator] client in
+            let exchange = V2Exchange(http: http, cluster: authenticator.clusterID)
+            func respond(
+                about id: UInt64 = 0, _ encode: @escaping (MemberListResponse) -> KeysAnswer
+            ) -> Client.Then<MemberListResponse> {
+                exchange.onSuccess(
+                    else: { KeysAnswer($0, member: id) }, { exchange.answer(encode($0)) })
             }
-        case .update(let request):
-            authorize(exchange, .admin) {
-                $0.updateMember(request, then: exchange.changed(request.id) { _ in .done })
+            switch plan {
+            case .answer(let answer): exchange.answer(answer)
+            case .list:
+                client.visibleMembers(
+                    then: respond { KeysAnswer(members: $0.reached(at: addresses)) })
+            case .leader:
+                client.visibleMembers(
+                    then: respond { KeysAnswer(leaderOf: $0.reached(at: addresses)) })
+            case .add(let request):
+                client.addMember(request, then: respond { KeysAnswer(addedTo: $0) })
+            case .update(let request):
+                client.updateMember(request, then: respond(about: request.id) { _ in .done })
+            case .remove(let request):
+                client.removeMember(request, then: respond(about: request.id) { _ in .done })
             }
-        case .remove(let request):
-            authorize(exchange, .admin) {
-                $0.removeMember(request, then: exchange.changed(request.id) { _ in .done })
+        }
+    }
+}
+
+extension V3Exchange {
+    /// - Parameter wrong: the error for credentials that are not accepted.
+    fileprivate func refuse(_ denial: Authenticator.Denial, wrong: GatewayFault) {
+        switch denial {
+        case .crossOrigin: http.answer(KeysAnswer.foreign)
+        case .notAllowed: refuse(.forbidden)
+        case .noCredentials: refuse(.noUser)
+        case .wrongCredentials: refuse(wrong)
+        case .unavailable(let why): refuse(GatewayFault(.unavailable, "etcdserver: \(why)"))
+        }
+    }
+}
+
+extension Client {
+    /// All members, or only the one that answers if this client may not list them. etcd's clients
+    /// need a member's client URL to connect at all.
+    func visibleMembers(then: @escaping Then<MemberListResponse>) {
+        members { [self] outcome in
+            guard outcome.failure?.code == .notPermitted else { return then(outcome) }
+            status { outcome in
+                then(
+                    outcome.map { status in
+                        var list = MemberListResponse(header: status.header)
+                        list.members = [
+                            MemberInfo(id: status.header?.memberID ?? 0, name: status.name)
+                        ]
+                        list.leaderID = status.leaderID
+                        return list
+                    })
             }
         }
     }
@@ -226,21 +294,8 @@ extension Exchange {
         { outcome in
             switch outcome {
             case .success(let answer): self.answer(words(answer))
-            case .failure(let failure):
-                self.answer(KeysAnswer(unavailable: failure.message, cluster: 0))
+            case .failure(let failure): self.answer(KeysAnswer(failure, cluster: 0))
             }
-        }
-    }
-
-    /// Responds with the result of a change to the member `id`.
-    fileprivate func changed(
-        _ id: UInt64, _ words: @escaping (MemberListResponse) -> KeysAnswer
-    ) -> Client.Then<MemberListResponse> {
-        { outcome in
-            guard case .failure(.refused(let error, _)) = outcome else {
-                return self.words(words)(outcome)
-            }
-            self.answer(KeysAnswer(error, member: id))
         }
     }
 }

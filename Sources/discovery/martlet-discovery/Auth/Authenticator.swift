@@ -4,11 +4,13 @@ import EventLoop
 import HTTP
 import Wire
 
-/// Authenticates and authorizes HTTP requests, and selects the store client that serves each.
+/// Selects the store client that serves each HTTP request, so that the store decides what the
+/// request may do.
 ///
-/// While authentication is enabled, a request with credentials uses a client logged in as that
-/// user, so the store enforces the user's permissions. Anonymous requests share the daemon's own
-/// client, which has full access, so they are authorized here.
+/// - A request with credentials uses a client that is logged in as that user.
+/// - By default, other requests use a client without any identity, which the store refuses from the
+///   moment authentication is enabled.
+/// - A fixed `--anonymous` level is checked here, and uses the daemon's own client.
 final class Authenticator {
     /// What anonymous requests may do: the values of `--anonymous`.
     enum AnonymousAccess: String, CaseIterable {
@@ -18,205 +20,237 @@ final class Authenticator {
         case readWrite = "read-write"
         /// Also members, users and maintenance.
         case full
+        /// Everything until authentication is enabled, then what the role `guest` permits.
+        case etcd
     }
 
     enum AccessLevel: Comparable {
+        /// The members and their status, which etcd's clients read when they connect.
+        case cluster
         case read, write, admin
-    }
-
-    /// A user name and password.
-    struct Credentials: Equatable {
-        var user: String
-        var password: String
-
-        /// - Parameter header: the `Authorization` header, with the Basic scheme (RFC 7617).
-        init?(_ header: String?) {
-            guard let header, header.prefix(6).lowercased() == "basic ",
-                let bytes = Base64.decode(String(header.dropFirst(6).drop { $0 == " " })),
-                let colon = bytes.firstIndex(of: UInt8(ascii: ":")), colon > 0
-            else { return nil }
-            user = String(decoding: bytes[..<colon], as: UTF8.self)
-            password = String(decoding: bytes[(colon + 1)...], as: UTF8.self)
-        }
-
-        init(user: String, password: String) {
-            self.user = user
-            self.password = password
-        }
-    }
-
-    /// The state of a token issued by `/v3/auth/authenticate`.
-    private struct Token {
-        var credentials: Credentials
-        var usedAt: Instant
     }
 
     enum Denial {
         /// The request may come from a web page: it has an `Origin` or an untrusted `Host`.
         case crossOrigin
+        /// `--anonymous` does not allow it.
         case notAllowed
-        /// The token is unknown or has expired.
-        case unknownToken
-        /// The store has not yet reported whether authentication is enabled.
+        /// Authentication is enabled, and the request has no credentials.
+        case noCredentials
+        /// The password is wrong, or the token is unknown or has expired.
+        case wrongCredentials
         case unavailable(String)
     }
 
-    /// How long the store's authentication status is cached.
-    private static let statusTTL = Instant.Span.seconds(1)
-    /// How long to wait for the store before using the last known status.
-    private static let statusTimeout = Instant.Span.milliseconds(250)
-    /// The maximum number of per-user clients; the least recently used one is closed.
-    private static let maxUserClients = 32
+    private typealias Status = Result<AuthStatusResponse, ClientFailure>
 
-    /// As in etcd, a token expires when unused for this long. At `maxTokens`, the least recently
-    /// used one is dropped.
-    private static let tokenTTL = Instant.Span.seconds(300)
-    private static let maxTokens = 1_000
+    /// The first cluster version at which all members know the anonymous login.
+    private static let anonymousLoginVersion: UInt32 = 3
 
-    private let daemonClient: Client
-    private let makeClient: (Credentials) -> Client
+    let daemonClient: Client
+    let anonymousClient: Client
+    /// Nil unless `--anonymous` is `etcd`.
+    let guest: GuestAccount?
+    private let users: UserClients
     private let anonymous: AnonymousAccess?
-    /// Whether authentication is enabled; nil until the store has reported it.
-    private var isAuthEnabled: Bool?
-    private var statusCheckedAt = Instant.zero
+    private var tokens = Tokens()
+    /// Until then, anonymous requests use the daemon's client after a check of the status.
+    private var hasAnonymousLogin = false
+    private lazy var status = BatchedCall<Status> { [unowned self] in fetchStatus(then: $0) }
+    private var lastStatus: AuthStatusResponse?
     private var isStoreUnavailable = false
-    private var waiting: [(String?) -> Void] = []
     /// The last `Host` header that was accepted.
     private var lastAcceptedHost: String?
-    private var tokens: [String: Token] = [:]
-    private var userClients: [(who: Credentials, line: Client)] = []
 
     /// - Parameters:
-    ///   - strangers: nil means `readWrite` until authentication is enabled, then `nothing`.
-    ///   - open: creates a store client for a user.
+    ///   - anonymous: nil means `readWrite` until authentication is enabled, then `nothing`.
+    ///   - makeClient: creates a store client that logs in.
     init(
-        _ house: Client, anonymous strangers: AnonymousAccess?,
-        makeClient open: @escaping (Credentials) -> Client
+        _ daemonClient: Client, anonymous: AnonymousAccess?, machine: String,
+        makeClient: @escaping (UserCredentials) -> Client
     ) {
-        self.daemonClient = house
-        self.anonymous = strangers
-        self.makeClient = open
+        self.daemonClient = daemonClient
+        self.anonymous = anonymous
+        anonymousClient = makeClient(UserCredentials(user: "", password: ""))
+        users = UserClients(daemonClient, makeClient: makeClient)
+        guest = anonymous == .etcd ? GuestAccount(daemonClient, users, machine: machine) : nil
     }
 
-    func close() { for entry in userClients { entry.line.close() } }
+    func close() {
+        users.close()
+        anonymousClient.close()
+    }
 
-    /// Calls `refuse` or `then`, immediately or once the authentication status is known.
+    /// 0 until the store has answered.
+    var clusterID: UInt64 { lastStatus?.header?.clusterID ?? 0 }
+
+    /// Calls `refuse` or `then`, now or later.
+    /// - Parameter admitsGuests: whether the role `guest` applies, as it does to the v2 keys.
     func authorize(
-        _ exchange: Exchange, for wish: AccessLevel, refuse: @escaping (Denial) -> Void,
-        then: @escaping (Client) -> Void
+        _ exchange: Exchange, for level: AccessLevel, admitsGuests: Bool = false,
+        refuse: @escaping (Denial) -> Void, then: @escaping (Client) -> Void
     ) {
         guard !isCrossOrigin(exchange) else { return refuse(.crossOrigin) }
-        let decide = { (why: String?) in
-            guard let isLocked = self.isAuthEnabled else { return refuse(.unavailable(why ?? "")) }
-            if isLocked, let header = exchange.header("Authorization") {
-                guard let who = Credentials(header) ?? self.credentials(of: header) else {
-                    return refuse(.unknownToken)
-                }
-                return then(self.client(of: who))
+        anonymousClient.learn(daemonClient.addresses)
+        let header = exchange.header("Authorization")
+        if header == nil, let client = clientWithoutStatus(for: level) { return then(client) }
+        withStatus(allowingStale: level <= .read, refuse: refuse) { [self] status in
+            guard status.enabled else {
+                return permits(level, isEnabled: false) ? then(openClient) : refuse(.notAllowed)
             }
-            self.permits(wish, isLocked) ? then(self.daemonClient) : refuse(.notAllowed)
-        }
-        let isSure = daemonClient.loop.now.since(statusCheckedAt) < Authenticator.statusTTL
-        if isSure, isAuthEnabled != nil { return decide(nil) }
-        if isStoreUnavailable, isAuthEnabled != nil {
-            if waiting.isEmpty { refreshStatus { _ in } }
-            return decide(nil)
-        }
-        refreshStatus(decide)
-    }
-
-    // MARK: Tokens
-
-    /// Verifies the credentials with the store and issues a token. `refuse` gets nil for a
-    /// cross-origin request.
-    func issueToken(
-        _ exchange: Exchange, _ who: Credentials, refuse: @escaping (ClientFailure?) -> Void,
-        then: @escaping (AuthStatusResponse, String) -> Void
-    ) {
-        guard !isCrossOrigin(exchange) else { return refuse(nil) }
-        daemonClient.accessStatus { [self] outcome in
-            guard case .success(let status) = outcome else { return refuse(outcome.failure) }
-            // With authentication disabled there is nothing to verify.
-            guard status.enabled else { return then(status, "") }
-            // Update the cached status, or the new token would be ignored until the next refresh.
-            isAuthEnabled = true
-            statusCheckedAt = daemonClient.loop.now
-            client(of: who).accessStatus { [self] outcome in
-                guard case .success(let status) = outcome else { return refuse(outcome.failure) }
-                let text = Hex.id(Loop.seed()) + Hex.id(Loop.seed())
-                storeToken(text, who)
-                then(status, text)
+            // Any user or guest may see the members, which in the store takes a permission.
+            let sharesOwnClient = level == .cluster && !status.caller.isEmpty
+            if sharesOwnClient, guest != nil {
+                then(daemonClient)
+            } else if let header {
+                logIn(header, refuse: refuse) { then(sharesOwnClient ? self.daemonClient : $0) }
+            } else if permits(level, isEnabled: true) {
+                then(daemonClient)
+            } else if let guest, admitsGuests || level == .cluster {
+                guest.client { Authenticator.deliver($0, or: .noCredentials, refuse, then) }
+            } else {
+                refuse(.noCredentials)
             }
         }
     }
 
-    private func storeToken(_ text: String, _ who: Credentials) {
-        let now = daemonClient.loop.now
-        tokens = tokens.filter { now.since($0.value.usedAt) < Authenticator.tokenTTL }
-        if tokens.count >= Authenticator.maxTokens,
-            let oldest = tokens.min(by: { $0.value.usedAt < $1.value.usedAt })
-        {
-            tokens[oldest.key] = nil
-        }
-        tokens[text] = Token(credentials: who, usedAt: now)
+    /// The client whose cached responses may serve this read without asking the store.
+    func cachingClient(for exchange: Exchange) -> Client? {
+        guard exchange.header("Authorization") == nil, !isCrossOrigin(exchange) else { return nil }
+        return clientWithoutStatus(for: .read)
     }
 
-    private func credentials(of text: String) -> Credentials? {
-        let now = daemonClient.loop.now
-        guard let token = tokens[text], now.since(token.usedAt) < Authenticator.tokenTTL else {
-            return nil
-        }
-        tokens[text]?.usedAt = now
-        return token.credentials
+    // MARK: Anonymous requests
+
+    /// The client for an anonymous request for keys, if it is the same whether or not authentication is on.
+    private func clientWithoutStatus(for level: AccessLevel) -> Client? {
+        guard lastStatus != nil, level == .read || level == .write, permits(level, isEnabled: false)
+        else { return nil }
+        return hasFixedLevel || (anonymous == nil && hasAnonymousLogin) ? openClient : nil
     }
 
-    /// Whether the cached status shows that any client may read.
-    func allowsAnonymousRead(_ exchange: Exchange) -> Bool {
-        isAuthEnabled == false && permits(.read, false)
-            && daemonClient.loop.now.since(statusCheckedAt) < Authenticator.statusTTL
-            && !isCrossOrigin(exchange)
+    private var hasFixedLevel: Bool { anonymous != nil && anonymous != .etcd }
+
+    /// The client for all requests while authentication is disabled.
+    private var openClient: Client {
+        hasAnonymousLogin && !hasFixedLevel ? anonymousClient : daemonClient
     }
 
-    private func permits(_ wish: AccessLevel, _ isLocked: Bool) -> Bool {
-        switch anonymous ?? (isLocked ? .nothing : .readWrite) {
+    private func permits(_ level: AccessLevel, isEnabled: Bool) -> Bool {
+        switch anonymous {
+        case nil: !isEnabled && level < .admin
+        case .etcd: !isEnabled
         case .nothing: false
-        case .readOnly: wish == .read
-        case .readWrite: wish != .admin
+        case .readOnly: level <= .read
+        case .readWrite: level < .admin
         case .full: true
         }
     }
 
-    private func refreshStatus(_ then: @escaping (String?) -> Void) {
-        waiting.append(then)
-        guard waiting.count == 1 else { return }
-        let patience = isAuthEnabled == nil ? Authenticator.statusTTL : Authenticator.statusTimeout
-        daemonClient.accessStatus(CallPolicy(timeout: patience, rounds: 1)) { [weak self] outcome in
-            guard let self else { return }
+    // MARK: The authentication status
+
+    /// - Parameter allowingStale: use the last known status while the store is unavailable, so that
+    ///   cached responses can be served.
+    private func withStatus(
+        allowingStale: Bool, refuse: @escaping (Denial) -> Void,
+        then: @escaping (AuthStatusResponse) -> Void
+    ) {
+        if allowingStale, isStoreUnavailable, let lastStatus, !lastStatus.enabled {
+            if !status.isRunning { status.request { _ in } }
+            return then(lastStatus)
+        }
+        status.request { [self] outcome in
+            switch outcome {
+            case .success(let status): then(status)
+            case .failure(let failure):
+                guard allowingStale, let lastStatus, !lastStatus.enabled else {
+                    return refuse(.unavailable(failure.message))
+                }
+                then(lastStatus)
+            }
+        }
+    }
+
+    private func fetchStatus(then: @escaping (Status) -> Void) {
+        if !hasAnonymousLogin, !hasFixedLevel, lastStatus?.enabled != true { fetchVersion() }
+        daemonClient.accessStatus { [self] outcome in
             isStoreUnavailable = outcome.failure != nil
-            statusCheckedAt = daemonClient.loop.now
-            if case .success(let status) = outcome { isAuthEnabled = status.enabled }
-            let told = waiting
-            waiting = []
-            for then in told { then(outcome.failure?.message) }
+            if case .success(let status) = outcome { lastStatus = status }
+            then(outcome)
         }
     }
 
-    private func client(of who: Credentials) -> Client {
-        if let place = userClients.firstIndex(where: { $0.who == who }) {
-            let entry = userClients.remove(at: place)
-            userClients.append(entry)
-            entry.line.learn(daemonClient.addresses)
-            return entry.line
+    private func fetchVersion() {
+        daemonClient.status { [self] outcome in
+            guard case .success(let status) = outcome else { return }
+            if status.clusterVersion >= Authenticator.anonymousLoginVersion {
+                hasAnonymousLogin = true
+            }
         }
-        if userClients.count >= Authenticator.maxUserClients {
-            userClients.removeFirst().line.close()
-        }
-        let line = makeClient(who)
-        userClients.append((who, line))
-        return line
     }
 
-    private func isCrossOrigin(_ exchange: Exchange) -> Bool {
+    // MARK: Users
+
+    private func logIn(
+        _ header: String, refuse: @escaping (Denial) -> Void, then: @escaping (Client) -> Void
+    ) {
+        let now = daemonClient.loop.now
+        guard let credentials = UserCredentials(basic: header) ?? tokens.use(header, at: now) else {
+            return refuse(.wrongCredentials)
+        }
+        users.client(for: credentials) { [self] outcome in
+            if outcome.failure?.isWrongPassword == true { tokens.revoke(header) }
+            Authenticator.deliver(outcome, or: .wrongCredentials, refuse, then)
+        }
+    }
+
+    /// Passes on a success. A refusal by the store becomes `denial`.
+    private static func deliver<Value>(
+        _ outcome: Result<Value, ClientFailure>, or denial: Denial, _ refuse: (Denial) -> Void,
+        _ then: (Value) -> Void
+    ) {
+        switch outcome {
+        case .success(let value): then(value)
+        case .failure(let failure):
+            let isRefusal =
+                failure.isDenial || failure.isWrongPassword || failure.code == .roleNotFound
+            refuse(isRefusal ? denial : .unavailable(failure.message))
+        }
+    }
+
+    /// Verifies the credentials with the store. The token is nil if authentication is disabled.
+    func issueToken(
+        _ exchange: Exchange, _ credentials: UserCredentials, refuse: @escaping (Denial) -> Void,
+        then: @escaping (AuthStatusResponse, String?) -> Void
+    ) {
+        guard !isCrossOrigin(exchange) else { return refuse(.crossOrigin) }
+        withStatus(allowingStale: false, refuse: refuse) { [self] status in
+            guard status.enabled else { return then(status, nil) }
+            guard !credentials.user.isEmpty else { return refuse(.wrongCredentials) }
+            verify(credentials, refuse: refuse) { [self] in
+                then(status, tokens.issue(for: credentials, at: daemonClient.loop.now))
+            }
+        }
+    }
+
+    /// Reads the user's record, which is linearizable: a password that was changed through another
+    /// member is refused even if this member is behind.
+    private func verify(
+        _ credentials: UserCredentials, refuse: @escaping (Denial) -> Void,
+        then: @escaping () -> Void
+    ) {
+        users.client(for: credentials) { outcome in
+            Authenticator.deliver(outcome, or: .wrongCredentials, refuse) { client in
+                client.user(UserGetRequest(name: credentials.user)) {
+                    Authenticator.deliver($0, or: .wrongCredentials, refuse) { _ in then() }
+                }
+            }
+        }
+    }
+
+    // MARK: Web pages
+
+    func isCrossOrigin(_ exchange: Exchange) -> Bool {
         let (origin, host) = (exchange.header("Origin"), exchange.header("Host"))
         if origin == nil, host == lastAcceptedHost { return false }
         guard !Authenticator.isCrossOrigin(origin, host) else { return true }

@@ -126,7 +126,7 @@ final class SharedWatch {
             switch outcome {
             case .success(let answer): waiter.exchange.answer(KeysAnswer(answer))
             case .failure(let failure):
-                waiter.exchange.answer(KeysAnswer(unavailable: failure.message, cluster: 0))
+                waiter.exchange.answer(KeysAnswer(failure, cluster: 0))
             }
         }
         over()

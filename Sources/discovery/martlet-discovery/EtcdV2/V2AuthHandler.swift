@@ -1,226 +1,209 @@
 import Client
-import HTTP
 import KeysAPI
 import Wire
 
-/// Serves `/v2/auth`: users, roles and enabling authentication. One HTTP request becomes several
+/// Serves one request to `/v2/auth`: users, roles and enabling authentication. It becomes several
 /// sequential calls to the store.
-final class V2AuthHandler {
-    func serve(_ plan: AuthPlan, _ exchange: Exchange, by line: Client) {
+struct V2AuthHandler {
+    let exchange: V2Exchange
+    let client: Client
+    let authenticator: Authenticator
+
+    func serve(_ plan: AuthPlan) {
         switch plan {
         case .answer(let answer): exchange.answer(answer)
         case .status:
-            line.accessStatus(then: exchange.words { KeysAnswer(isEnabled: $0.enabled) })
-        case .enable(let isOn): enable(isOn, exchange, line)
-        case .users:
-            line.users(
-                then: exchange.access("") { list in
-                    self.fetchEach(list.names, line.user, exchange, []) { users in
-                        self.allRoles(exchange, line) {
-                            exchange.answer(KeysAnswer(users: users, roles: $0))
-                        }
-                    }
-                })
+            client.accessStatus(
+                then: about("") { exchange.answer(KeysAnswer(isEnabled: $0.enabled)) })
+        case .enable(let isOn): enable(isOn)
+        case .users: users()
         case .user(let name):
-            line.user(
+            client.user(
                 UserGetRequest(name: name),
-                then: exchange.access(name) { user in
-                    self.allRoles(exchange, line) {
-                        exchange.answer(KeysAnswer(user, roles: $0))
-                    }
+                then: about(name) { user in
+                    allRoles { exchange.answer(KeysAnswer(user, roles: $0)) }
                 })
-        case .changeUser(let change): changeUser(change, exchange, line)
+        case .changeUser(let change): changeUser(change)
         case .deleteUser(let name):
-            line.deleteUser(
-                UserDeleteRequest(name: name),
-                then: exchange.access(name) { _ in exchange.answer(.empty) })
-        case .roles: allRoles(exchange, line) { exchange.answer(KeysAnswer(roles: $0)) }
-        case .role(let name):
-            line.role(
-                RoleGetRequest(name: name),
-                then: exchange.access(name) { exchange.answer(KeysAnswer($0)) })
-        case .changeRole(let change): changeRole(change, exchange, line)
+            client.deleteUser(UserDeleteRequest(name: name), then: deleted(name))
+        case .roles: allRoles { exchange.answer(KeysAnswer(roles: $0)) }
+        case .role(let name): answerRole(name, isNew: false)
+        case .changeRole(let change): changeRole(change)
         case .deleteRole(let name):
-            line.deleteRole(
-                RoleDeleteRequest(name: name),
-                then: exchange.access(name) { _ in exchange.answer(.empty) })
+            client.deleteRole(RoleDeleteRequest(name: name), then: deleted(name))
         }
     }
 
-    private func enable(_ isOn: Bool, _ exchange: Exchange, _ line: Client) {
-        line.accessStatus(
-            then: exchange.access("") { status in
+    /// Calls `then` on success; otherwise responds with the error about the user or role `name`.
+    private func about<Answer>(
+        _ name: String, _ then: @escaping (Answer) -> Void
+    ) -> Client.Then<Answer> {
+        exchange.onSuccess(else: { KeysAnswer(access: $0, name) }, then)
+    }
+
+    private func deleted<Answer>(_ name: String) -> Client.Then<Answer> {
+        exchange.onSuccess(
+            else: { KeysAnswer(deletion: $0, name) }, { _ in exchange.answer(.empty) })
+    }
+
+    // MARK: Enabling and disabling
+
+    private func enable(_ isOn: Bool) {
+        client.accessStatus(
+            then: about("") { status in
                 guard status.enabled != isOn else {
-                    let word = isOn ? "enabled" : "disabled"
-                    return exchange.answer(KeysAnswer(message: "auth: already \(word)", 409))
+                    let state = isOn ? "enabled" : "disabled"
+                    return exchange.answer(KeysAnswer(auth: "already \(state)", 409))
                 }
-                line.enableAccess(isOn) { outcome in
-                    guard outcome.failure?.code == .invalidArgument else {
-                        return exchange.access("") { _ in exchange.answer(.empty) }(outcome)
-                    }
-                    exchange.answer(
-                        KeysAnswer(
-                            message: "auth: No root user available, please create one", 409))
+                guard isOn else {
+                    client.enableAccess(false, then: about("") { _ in exchange.answer(.empty) })
+                    return
+                }
+                authenticator.enable(by: client, createsGuestRole: true) { failure, _ in
+                    enabled(failure)
                 }
             })
+    }
+
+    private func enabled(_ failure: Authenticator.EnableFailure?) {
+        switch failure {
+        case nil: exchange.answer(.empty)
+        case .noRootUser, .noRootRole:
+            exchange.answer(KeysAnswer(auth: "No root user available, please create one", 409))
+        case .store(let failure): exchange.fail(failure) { KeysAnswer(access: $0, "root") }
+        }
     }
 
     // MARK: Listing
 
-    private func allRoles(
-        _ exchange: Exchange, _ line: Client, _ then: @escaping ([RoleResponse]) -> Void
-    ) {
-        line.roles(
-            then: exchange.access("") { list in
-                self.fetchEach(list.names, line.role, exchange, [], then)
+    private func users() {
+        client.users(
+            then: about("") { list in
+                let names = list.names.filter { !GuestAccount.isGuest($0) }
+                callEach(names[...], { client.user(UserGetRequest(name: $0), then: $1) }) { users in
+                    allRoles { exchange.answer(KeysAnswer(users: users, roles: $0)) }
+                }
             })
     }
 
-    private func fetchEach<Request: Named, Answer>(
-        _ names: [String],
-        _ call: @escaping (Request, CallPolicy, @escaping Client.Then<Answer>) -> RetriedCall,
-        _ exchange: Exchange, _ found: [Answer], _ then: @escaping ([Answer]) -> Void
-    ) {
-        guard let name = names.first else { return then(found) }
-        _ = call(
-            Request(name: name), CallPolicy(),
-            exchange.access(name) {
-                self.fetchEach(Array(names.dropFirst()), call, exchange, found + [$0], then)
+    private func allRoles(_ then: @escaping ([RoleResponse]) -> Void) {
+        client.roles(
+            then: about("") { list in
+                callEach(
+                    list.names[...], { client.role(RoleGetRequest(name: $0), then: $1) }, then: then
+                )
             })
     }
 
-    // MARK: Changes
-
-    private func changeUser(_ change: UserChange, _ exchange: Exchange, _ line: Client) {
-        line.user(UserGetRequest(name: change.name)) { outcome in
-            guard outcome.failure?.code != .userNotFound else {
-                return self.addUser(change, exchange, line)
-            }
-            exchange.access(change.name) { user in
-                if let objection = change.conflict(user.roles) {
-                    return exchange.answer(objection)
-                }
-                let password = UserPasswordRequest(name: change.name, password: change.password)
-                guard !change.password.isEmpty else {
-                    return self.setRoles(change, change.grant, isNew: false, exchange, line)
-                }
-                line.setPassword(
-                    password,
-                    then: exchange.access(change.name) { _ in
-                        self.setRoles(change, change.grant, isNew: false, exchange, line)
-                    })
-            }(outcome)
+    /// Makes one call for each name, in order, and collects the responses.
+    private func callEach<Answer>(
+        _ names: ArraySlice<String>,
+        _ call: @escaping (String, @escaping Client.Then<Answer>) -> Void,
+        then: @escaping ([Answer]) -> Void
+    ) {
+        var answers: [Answer] = []
+        func next(_ rest: ArraySlice<String>) {
+            guard let name = rest.first else { return then(answers) }
+            call(
+                name,
+                about(name) {
+                    answers.append($0)
+                    next(rest.dropFirst())
+                })
         }
+        next(names)
     }
 
-    /// The user root is always created with the role root.
-    private func addUser(_ change: UserChange, _ exchange: Exchange, _ line: Client) {
-        let request = UserAddRequest(
-            name: change.name, password: change.password, noPassword: change.password.isEmpty)
-        let roles = change.name == "root" ? ["root"] : change.roles
-        line.addUser(
-            request,
-            then: exchange.access(change.name) { _ in
-                self.setRoles(change, roles, isNew: true, exchange, line)
+    // MARK: Users
+
+    private func changeUser(_ change: UserChange) {
+        client.roles(
+            then: about("") { roles in
+                client.user(UserGetRequest(name: change.name)) { outcome in
+                    guard outcome.failure?.code != .userNotFound else {
+                        return changeUser(change, present: nil, known: roles.names)
+                    }
+                    about(change.name) { (user: UserResponse) in
+                        changeUser(change, present: user.roles, known: roles.names)
+                    }(outcome)
+                }
             })
     }
 
-    private func setRoles(
-        _ change: UserChange, _ grant: [String], isNew: Bool, _ exchange: Exchange, _ line: Client
-    ) {
-        if let role = grant.first {
-            line.grantRole(
-                UserGrantRoleRequest(name: change.name, role: role),
-                then: exchange.access(role) { _ in
-                    self.setRoles(change, Array(grant.dropFirst()), isNew: isNew, exchange, line)
-                })
-        } else if let role = change.revoke.first, !isNew {
-            var rest = change
-            rest.revoke.removeFirst()
-            line.revokeRole(
-                UserRevokeRoleRequest(name: change.name, role: role),
-                then: exchange.access(role) { _ in
-                    self.setRoles(rest, [], isNew: false, exchange, line)
-                })
+    private func changeUser(_ change: UserChange, present: [String]?, known: [String]) {
+        if let refusal = change.refusal(present: present, known: known) {
+            return exchange.answer(refusal)
+        }
+        let (name, password) = (change.name, change.password)
+        if present == nil {
+            client.addUser(
+                UserAddRequest(name: name, password: password), .password,
+                then: about(name) { user in changeRoles(change, of: user, isNew: true) })
         } else {
-            line.user(
-                UserGetRequest(name: change.name),
-                then: exchange.access(change.name) {
-                    exchange.answer(KeysAnswer(changed: $0, isNew: isNew))
-                })
+            changeRoles(change, of: UserResponse(name: name, roles: present ?? []), isNew: false)
         }
     }
 
-    private func changeRole(_ change: RoleChange, _ exchange: Exchange, _ line: Client) {
-        guard change.name != "root" else {
-            return exchange.answer(
-                KeysAnswer(message: "auth: Cannot modify role root: is root role.", 403))
+    private func changeRoles(_ change: UserChange, of user: UserResponse, isNew: Bool) {
+        let name = change.name
+        let grant = { (role: String, then: @escaping Client.Then<UserResponse>) in
+            _ = client.grantRole(UserGrantRoleRequest(name: name, role: role), then: then)
         }
-        line.role(RoleGetRequest(name: change.name)) { outcome in
-            guard outcome.failure?.code != .roleNotFound else {
-                _ = line.addRole(
-                    RoleAddRequest(name: change.name),
-                    then: exchange.access(change.name) { _ in
-                        self.apply(
-                            change.steps(from: nil), change.name, isNew: true, exchange, line)
-                    })
-                return
+        let revoke = { (role: String, then: @escaping Client.Then<UserResponse>) in
+            _ = client.revokeRole(UserRevokeRoleRequest(name: name, role: role), then: then)
+        }
+        callEach(change.rolesToGrant(isNew: isNew)[...], grant) { granted in
+            callEach(change.revoke[...], revoke) { revoked in
+                finish(change, revoked.last ?? granted.last ?? user, isNew: isNew)
             }
-            exchange.access(change.name) {
-                self.apply(
-                    change.steps(from: $0.permissions), change.name, isNew: false, exchange, line)
+        }
+    }
+
+    /// The password comes last, because changing one's own logs the client out.
+    private func finish(_ change: UserChange, _ user: UserResponse, isNew: Bool) {
+        let answer = KeysAnswer(user, after: change, isNew: isNew)
+        guard !isNew, !change.password.isEmpty else { return exchange.answer(answer) }
+        client.setPassword(
+            UserPasswordRequest(name: change.name, password: change.password), .password,
+            then: about(change.name) { _ in exchange.answer(answer) })
+    }
+
+    // MARK: Roles
+
+    private func changeRole(_ change: RoleChange) {
+        client.role(RoleGetRequest(name: change.name)) { outcome in
+            guard outcome.failure?.code != .roleNotFound else {
+                return changeRole(change, present: nil)
+            }
+            about(change.name) { (role: RoleResponse) in
+                changeRole(change, present: role.permissions)
             }(outcome)
         }
     }
 
-    private func apply(
-        _ steps: Result<[RoleChange.Step], RoleChange.Refusal>, _ name: String, isNew: Bool,
-        _ exchange: Exchange, _ line: Client
-    ) {
-        switch steps {
+    private func changeRole(_ change: RoleChange, present: [Permission]?) {
+        switch change.steps(from: present) {
         case .failure(let refusal): exchange.answer(refusal.answer)
-        case .success(let steps): apply(steps[...], name, isNew: isNew, exchange, line)
+        case .success(let steps): apply(steps[...], change.name, isNew: present == nil)
         }
     }
 
-    private func apply(
-        _ steps: ArraySlice<RoleChange.Step>, _ name: String, isNew: Bool, _ exchange: Exchange,
-        _ line: Client
-    ) {
-        let next = exchange.access(name) { (_: RoleResponse) in
-            self.apply(steps.dropFirst(), name, isNew: isNew, exchange, line)
-        }
+    private func apply(_ steps: ArraySlice<RoleChange.Step>, _ name: String, isNew: Bool) {
+        let next = about(name) { (_: RoleResponse) in apply(steps.dropFirst(), name, isNew: isNew) }
         switch steps.first {
+        case .add: client.addRole(RoleAddRequest(name: name), then: next)
         case .grant(let permission):
-            line.grantPermission(RoleGrantRequest(name: name, permission: permission), then: next)
+            client.grantPermission(RoleGrantRequest(name: name, permission: permission), then: next)
         case .revoke(let permission):
-            line.revokePermission(RoleRevokeRequest(name: name, permission: permission), then: next)
-        case nil:
-            line.role(
-                RoleGetRequest(name: name),
-                then: exchange.access(name) { exchange.answer(KeysAnswer($0, isNew: isNew)) })
+            client.revokePermission(
+                RoleRevokeRequest(name: name, permission: permission), then: next)
+        case nil: answerRole(name, isNew: isNew)
         }
     }
-}
 
-/// A request for one user or role, by name.
-private protocol Named { init(name: String) }
-extension UserGetRequest: Named {}
-extension RoleGetRequest: Named {}
-
-extension Exchange {
-    /// Calls `then` on success; otherwise responds with the error about the user or role `name`.
-    fileprivate func access<Answer>(
-        _ name: String, _ then: @escaping (Answer) -> Void
-    ) -> Client.Then<Answer> {
-        { outcome in
-            switch outcome {
-            case .success(let answer): then(answer)
-            case .failure(.refused(let error, _)):
-                self.answer(KeysAnswer(access: error, name))
-            case .failure(let failure):
-                self.answer(KeysAnswer(unavailable: failure.message, cluster: 0))
-            }
-        }
+    private func answerRole(_ name: String, isNew: Bool) {
+        client.role(
+            RoleGetRequest(name: name),
+            then: about(name) { exchange.answer(KeysAnswer($0, isNew: isNew)) })
     }
 }

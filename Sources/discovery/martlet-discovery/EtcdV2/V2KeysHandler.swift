@@ -25,11 +25,12 @@ final class V2KeysHandler {
 
     private let client: Client
     /// The cluster ID, which every response carries, even one that does not come from the store.
-    private var cluster: UInt64 = 0
+    private let clusterID: () -> UInt64
+    private var cluster: UInt64 { watchedCluster ?? clusterID() }
+    private var watchedCluster: UInt64?
     private var cache = V2ResponseCache()
     private var encodedResponses: [String: EncodedResponse] = [:]
     private var invalidationWatch: TreeWatch?
-    private var retryTimer: Timer?
     private var watches: [SharedWatch.Place: SharedWatch] = [:]
     /// The index of the latest write made through this daemon.
     private var acknowledged: UInt64 = 0
@@ -37,28 +38,31 @@ final class V2KeysHandler {
     private var isStoreUnavailable = false
     private var nextTry = Instant.zero
 
-    init(_ client: Client) {
+    /// - Parameter client: the client whose responses are cached and whose watches are shared.
+    init(_ client: Client, clusterID: @escaping () -> UInt64) {
         self.client = client
-        retryTimer = Timer(on: client.loop) { [weak self] _ in self?.watchForInvalidation() }
-        watchForInvalidation()
+        self.clusterID = clusterID
     }
 
-    /// Watches the whole tree to invalidate the cache.
+    /// Watches the whole tree to invalidate the cache, unless it already does. The store also ends
+    /// this watch when the client loses its access.
     private func watchForInvalidation() {
+        guard invalidationWatch == nil else { return }
+        var hasBegun = false
         invalidationWatch = client.watchTree(
             TreeWatchRequest(path: [UInt8(ascii: "/")], recursive: true),
             CallPolicy(timeout: nil, rounds: nil),
             onCreated: { [weak self] response in
-                self?.cluster = response.clusterID
+                if !hasBegun { self?.cache.removeAll(before: response.index) }
+                hasBegun = true
+                self?.watchedCluster = response.clusterID
                 self?.cache.apply(response)
             },
             onAnswer: { [weak self] in self?.cache.apply($0) },
-            then: { [weak self] outcome in
+            then: { [weak self] _ in
                 // Events may have been missed, so no cached response can be trusted.
                 self?.cache.removeAll()
-                if outcome.failure != .cancelled {
-                    self?.retryTimer?.start(after: V2KeysHandler.retryInterval)
-                }
+                self?.invalidationWatch = nil
             })
     }
 
@@ -82,7 +86,8 @@ final class V2KeysHandler {
     func refuse(_ refusal: Authenticator.Denial, _ exchange: Exchange) {
         switch refusal {
         case .crossOrigin: exchange.answer(.foreign)
-        case .notAllowed, .unknownToken: exchange.answer(KeysAnswer(unauthorized: cluster))
+        case .notAllowed, .noCredentials, .wrongCredentials:
+            exchange.answer(KeysAnswer(unauthorized: cluster))
         case .unavailable(let why):
             exchange.answer(KeysAnswer(unavailable: why, cluster: cluster))
         }
@@ -139,6 +144,7 @@ final class V2KeysHandler {
         list(ask, client, patience) { [self] outcome in
             guard case .success(let response) = outcome else {
                 isStoreUnavailable = outcome.failure?.code == nil
+                if outcome.failure?.isDenial == true { cache.removeAll() }
                 guard isStoreUnavailable, let answer = cache.staleAnswer(to: look) else {
                     return then(httpResponse(outcome))
                 }
@@ -151,6 +157,7 @@ final class V2KeysHandler {
             let answer = KeysAnswer(response)
             // Without a leader the member may be behind: mark the response stale, do not cache it.
             guard !response.leaderless else { return then(answer.stale) }
+            watchForInvalidation()
             cache.store(answer, response, for: look, at: client.loop.now)
             remember(target, look)
             then(answer)
@@ -189,10 +196,7 @@ final class V2KeysHandler {
     func httpResponse(_ outcome: Result<TreeResponse, ClientFailure>) -> KeysAnswer {
         switch outcome {
         case .success(let response): KeysAnswer(response)
-        case .failure(.refused(let error, _))
-        where error.code == .notPermitted || error.code == .unauthenticated:
-            KeysAnswer(unauthorized: cluster)
-        case .failure(let failure): KeysAnswer(unavailable: failure.message, cluster: cluster)
+        case .failure(let failure): KeysAnswer(failure, cluster: cluster)
         }
     }
 

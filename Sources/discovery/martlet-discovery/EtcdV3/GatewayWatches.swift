@@ -3,106 +3,115 @@ import GatewayAPI
 import HTTP
 import Wire
 
-/// The watches of one caller: all of them tell on the lines of one answer.
+/// The watches of one request, which share its response stream.
 ///
-/// Orders are carried out one after the other, so that what is told of them comes in their order.
+/// Commands run one after the other, so that their responses are in order.
 final class GatewayWatches {
     private let client: Client
-    private let exchange: Exchange
+    private let exchange: V3Exchange
     private var open: [Int64: Watch] = [:]
-    private var orders: ArraySlice<GatewayPlan.WatchCommand> = []
-    /// As the store had it last.
+    private var commands: ArraySlice<GatewayPlan.WatchCommand> = []
+    /// As in etcd, the ID of a cancelled watch is not assigned again.
+    private var nextID: Int64 = 0
+    /// The latest header from the store.
     private var header: ResponseHeader?
 
-    init(_ client: Client, _ exchange: Exchange) {
+    init(_ client: Client, _ exchange: V3Exchange) {
         self.client = client
         self.exchange = exchange
     }
 
-    func take(_ orders: [GatewayPlan.WatchCommand]) {
-        self.orders = orders[...]
-        exchange.begin(200, [("Content-Type", "application/json")])
-        exchange.onDisconnect { self.close() }
-        goOn()
+    func run(_ commands: [GatewayPlan.WatchCommand]) {
+        self.commands = commands[...]
+        exchange.http.onDisconnect { self.close() }
+        client.accessStatus(
+            then: exchange.onSuccess { status in
+                self.header = status.header
+                self.exchange.begin()
+                self.runCommands()
+            })
     }
 
     private func close() {
         for id in open.keys.sorted() { open[id]?.cancel() }
         open = [:]
+        commands = []
     }
 
-    private func goOn() {
-        switch orders.popFirst() {
-        case .create(let request, let id): create(request, id)
-        case .cancel(let id):
-            open.removeValue(forKey: id)?.cancel()
-            var news = GatewayWatchResponse(header, watch: id)
-            news.isCancelled = true
-            tell(news)
-            goOn()
-        case .progress:
-            // Everything below was told on every watch.
-            var seen = header
-            seen?.revision = (open.values.map(\.next).min() ?? 1) - 1
-            tell(GatewayWatchResponse(seen, watch: -1))
-            goOn()
-        case nil: if open.isEmpty { exchange.end() }
+    private func runCommands() {
+        while let command = commands.popFirst() {
+            switch command {
+            case .create(_, let id) where id != 0 && open[id] != nil:
+                refuse("mvcc: duplicate watch ID provided on the WatchStream")
+            case .create(let request, let id): return create(request, id != 0 ? id : assignID())
+            case .refuse(let reason): refuse(reason)
+            case .cancel(let id): cancel(id)
+            case .progress: reportProgress()
+            }
         }
+        if open.isEmpty { exchange.http.end() }
     }
 
-    private func tell(_ news: GatewayWatchResponse) { exchange.send(GatewayAnswer.line(news.json)) }
+    private func assignID() -> Int64 {
+        while open[nextID] != nil { nextID += 1 }
+        defer { nextID += 1 }
+        return nextID
+    }
 
-    private func create(_ request: WatchRequest, _ wanted: Int64) {
-        let id = wanted != 0 ? wanted : (0...).first { open[$0] == nil }!
-        guard open[id] == nil else {
-            var news = GatewayWatchResponse(header, watch: -1)
-            news.isCreated = true
-            news.isCancelled = true
-            news.reason = "etcdserver: mvcc: duplicate watch ID provided on the WatchStream"
-            tell(news)
-            return goOn()
-        }
+    private func create(_ request: WatchRequest, _ id: Int64) {
         var hasBegun = false
         open[id] = client.watch(
             request,
-            onCreated: { answer in
-                self.header = answer.header
+            onCreated: { [self] response in
+                header = response.header
                 guard !hasBegun else { return }
                 hasBegun = true
-                self.created(id)
-                self.goOn()
+                send(id) { $0.isCreated = true }
+                runCommands()
             },
-            onAnswer: { self.heard($0, id) },
-            then: { failure in
-                if !hasBegun { self.created(id) }
-                self.ended(failure, id)
-                if !hasBegun || self.orders.isEmpty { self.goOn() }
+            onAnswer: { [self] response in
+                header = response.header
+                send(id) { ($0.events, $0.isFragment) = (response.events, response.fragment) }
+            },
+            then: { [self] failure in
+                open[id] = nil
+                ended(failure, id, hasBegun: hasBegun)
+                if !hasBegun || commands.isEmpty { runCommands() }
             })
     }
 
-    private func created(_ id: Int64) {
-        var news = GatewayWatchResponse(header, watch: id)
-        news.isCreated = true
-        tell(news)
+    private func cancel(_ id: Int64) {
+        guard let watch = open.removeValue(forKey: id) else { return }
+        watch.cancel()
+        send(id) { $0.isCancelled = true }
     }
 
-    private func heard(_ answer: WatchResponse, _ id: Int64) {
-        header = answer.header
-        var news = GatewayWatchResponse(answer.header, watch: id)
-        news.events = answer.events
-        news.isFragment = answer.fragment
-        tell(news)
+    /// Reports the revision up to which every watch has sent its events.
+    private func reportProgress() {
+        let next = open.values.map(\.next).min()
+        send(-1) { if let next { $0.header?.revision = next - 1 } }
     }
 
-    private func ended(_ failure: ClientFailure, _ id: Int64) {
-        open[id] = nil
-        var news = GatewayWatchResponse(header, watch: id)
-        news.isCancelled = true
+    private func refuse(_ reason: String) {
+        send(-1) { ($0.isCreated, $0.isCancelled, $0.reason) = (true, true, reason) }
+    }
+
+    private func ended(_ failure: ClientFailure, _ id: Int64, hasBegun: Bool) {
         if case .refused(let error, _) = failure, error.code == .compacted {
-            news.compactRevision = error.revision
-        } else {
-            news.reason = GatewayFault(failure).words
+            if !hasBegun { send(id) { $0.isCreated = true } }
+            return send(id) {
+                $0.header = $0.header?.withoutRevision
+                ($0.isCancelled, $0.compactRevision) = (true, error.revision)
+            }
         }
-        tell(news)
+        let reason = exchange.fault(failure).cancelReason
+        guard hasBegun else { return refuse(reason) }
+        send(id) { ($0.isCancelled, $0.reason) = (true, reason) }
+    }
+
+    private func send(_ id: Int64, _ fill: (inout GatewayWatchResponse) -> Void) {
+        var response = GatewayWatchResponse(header, watch: id)
+        fill(&response)
+        exchange.send(response.json)
     }
 }
