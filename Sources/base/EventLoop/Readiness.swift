@@ -16,13 +16,16 @@ package final class Readiness: Handle {
         }
     }
 
+    private let event: Event
     private var handler: (() -> Void)?
 
-    /// Calls again and again while it is so, until closed. The descriptor is never read or closed
-    /// here, and must stay open for as long as this.
+    /// Calls `handler` repeatedly while the event holds, until closed. It is also called while the
+    /// descriptor has a pending error, which it must clear by reading or closing. The descriptor is
+    /// never read or closed here, and must stay open for as long as this handle.
     package init(
         on loop: Loop, _ descriptor: Int32, _ event: Event, _ handler: @escaping () -> Void
     ) throws(LoopFailure) {
+        self.event = event
         self.handler = handler
         super.init(on: loop, UV_POLL)
         let poll = unsafe memory.assumingMemoryBound(to: uv_poll_t.self)
@@ -31,13 +34,19 @@ package final class Readiness: Handle {
             throw LoopFailure(status: status, "wait for", "descriptor \(descriptor)")
         }
         register()
-        unsafe uv_poll_start(
-            poll, event.mask,
-            { poll, _, _ in unsafe Handle.of(poll!.pointee.data, Readiness.self).fire() })
+        start()
     }
 
-    private func fire() {
+    private func start() {
+        unsafe uv_poll_start(memory.assumingMemoryBound(to: uv_poll_t.self), event.mask) {
+            poll, status, _ in unsafe Handle.of(poll!.pointee.data, Readiness.self).fire(status)
+        }
+    }
+
+    private func fire(_ status: Int32) {
         guard !isClosed else { return }
+        // libuv stops the handle when it sees POLLERR, such as an ICMP error on a UDP socket.
+        if status < 0 { start() }
         handler?()
     }
 

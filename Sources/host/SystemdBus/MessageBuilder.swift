@@ -8,8 +8,8 @@ extension SystemdBus {
             case texts([String])
             case flag(Bool)
             case number(UInt64)
-            /// A program's path with all its words, and whether it may fail.
-            case command([String], mayFail: Bool)
+            /// A program's path and its arguments, for `ExecStartEx`. systemd expands nothing in them.
+            case command([String])
             /// Stays ours; systemd gets a copy.
             case descriptor(Int32)
         }
@@ -27,9 +27,12 @@ extension SystemdBus {
 /// Appends arguments to a D-Bus message. After the first error, further calls do nothing.
 @safe final class MessageBuilder {
     private let message: OpaquePointer?
-    private(set) var status: Int32 = 0
+    private(set) var status: Int32
 
-    init(_ message: OpaquePointer?) { unsafe self.message = unsafe message }
+    init(_ message: OpaquePointer?, status: Int32) {
+        unsafe self.message = unsafe message
+        self.status = status
+    }
 
     func array(_ element: String, _ body: () -> Void) { container("a", element, body) }
 
@@ -43,13 +46,13 @@ extension SystemdBus {
             case .flag(let flag): container("v", "b") { basic("b", flag ? 1 : 0 as Int32) }
             case .number(let number): container("v", "t") { basic("t", number) }
             case .descriptor(let descriptor): container("v", "h") { basic("h", descriptor) }
-            case .command(let words, let mayFail):
-                container("v", "a(sasb)") {
-                    array("(sasb)") {
-                        container("r", "sasb") {
+            case .command(let words):
+                container("v", "a(sasas)") {
+                    array("(sasas)") {
+                        container("r", "sasas") {
                             text(words[0])
                             array("s") { for word in words { text(word) } }
-                            basic("b", mayFail ? 1 : 0 as Int32)
+                            array("s") { text("no-env-expand") }
                         }
                     }
                 }
@@ -59,7 +62,7 @@ extension SystemdBus {
 
     func add(_ number: Int32) { basic("i", number) }
 
-    private func text(_ text: String) {
+    func text(_ text: String) {
         guard status >= 0 else { return }
         status = unsafe sd_bus_message_append_basic(message, CChar(UInt8(ascii: "s")), text)
     }

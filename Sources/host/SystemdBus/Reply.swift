@@ -12,11 +12,16 @@ internal import Glibc
         return unsafe String(cString: path)
     }
 
-    /// Why the question was not answered.
-    var failure: String? {
-        guard unsafe sd_bus_message_is_method_error(message, nil) > 0 else { return nil }
-        let error = unsafe sd_bus_message_get_error(message)
-        return unsafe error?.pointee.message.map { unsafe String(cString: $0) } ?? "refused"
+    var isSignal: Bool { unsafe sd_bus_message_is_signal(message, nil, nil) > 0 }
+
+    /// The error, if this is an error reply.
+    var failure: SystemdBus.Failure? {
+        guard let error = unsafe sd_bus_message_get_error(message),
+            let name = unsafe error.pointee.name
+        else { return nil }
+        return unsafe SystemdBus.Failure(
+            name: String(cString: name),
+            message: error.pointee.message.map { unsafe String(cString: $0) })
     }
 
     /// A string, or with "o" an object's path.
@@ -59,19 +64,26 @@ internal import Glibc
     }
 
     /// Strings in a variant.
-    func variants() -> [String] {
+    func variants() -> [String]? {
         inside("v", "as") {
-            var all: [String] = []
-            _ = inside("a", "s") { while let next = text() { all.append(next) } }
-            return all
-        } ?? []
+            inside("a", "s") {
+                var all: [String] = []
+                while let next = text() { all.append(next) }
+                return all
+            }
+        } ?? nil
     }
 
-    /// Calls `body` inside each structure of an array; it reads all of it.
-    func array(_ structure: String, _ body: () -> Void) {
-        _ = inside("a", structure) {
-            while inside("r", String(structure.dropFirst().dropLast()), body) != nil {}
-        }
+    /// Reads each structure of an array with `element`, which reads all of its fields.
+    func array<Element>(_ structure: String, _ element: () -> Element?) -> [Element]? {
+        inside("a", structure) {
+            var all: [Element] = []
+            while let next = inside("r", String(structure.dropFirst().dropLast()), element) {
+                guard let next else { return nil }
+                all.append(next)
+            }
+            return all
+        } ?? nil
     }
 
     /// Calls `body` with each name; it reads or skips the variant that follows.
@@ -81,7 +93,8 @@ internal import Glibc
         }
     }
 
-    private func inside<Value>(_ kind: String, _ types: String, _ body: () -> Value) -> Value? {
+    @discardableResult
+    func inside<Value>(_ kind: String, _ types: String, _ body: () -> Value) -> Value? {
         guard unsafe sd_bus_message_enter_container(message, Reply.kind(kind), types) > 0 else {
             return nil
         }

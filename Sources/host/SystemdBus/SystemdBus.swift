@@ -1,15 +1,18 @@
-/// An asynchronous D-Bus client for the local systemd: lists units, follows their state, finds
-/// their files, and starts and stops them.
+/// An asynchronous D-Bus client for the local systemd: lists units, follows their state, reads
+/// their properties, runs jobs and reports their results.
 ///
 /// It uses libsystemd because that is systemd's own library, and its connection can be driven
 /// through a single epoll descriptor.
 ///
 /// Invariants:
-/// - After `subscribe`, `onUnit` is called for every state change, in order. `list` returns the
-///   current state.
-/// - Each call completes once, in a later turn of the event loop, unless the connection is closed
-///   first.
-/// - When the connection is lost, `onLost` is called once and the object cannot be used again.
+/// - Each call completes exactly once, in a later turn of the event loop, unless `close` is called
+///   first. An error, a timeout, a malformed reply or a lost connection is a `Failure`, never an
+///   empty answer.
+/// - Calls are sent in order, and at most `Limits.pendingCalls` are unanswered at a time.
+/// - After `subscribe`, `onUnit` is called for every state change, in order. If the subscription
+///   fails, the connection counts as lost.
+/// - When the connection is lost, all open calls and jobs fail, and then `onLost` is called once.
+///   Later calls fail too.
 ///
 /// Imports: `CSystemd`, `EventLoop`. Never: what a unit is used for.
 internal import CSystemd
@@ -17,42 +20,35 @@ package import EventLoop
 internal import Glibc
 
 @safe package final class SystemdBus {
-    /// How a unit fares, as `systemctl` shows it.
-    package struct Unit: Equatable, Sendable {
-        package var name: String
-        /// "active", "reloading", "inactive", "failed", "activating" or "deactivating".
-        package var active: String
-        package var sub: String
+    package typealias Completion<Value> = (Result<Value, Failure>) -> Void
 
-        package init(name: String, active: String, sub: String) {
-            self.name = name
-            self.active = active
-            self.sub = sub
-        }
-    }
-
-    package struct Failure: Error, Equatable, Sendable, CustomStringConvertible {
-        package var description: String
-    }
-
-    /// A unit has another state than before.
+    /// A unit has changed its state.
     package var onUnit: ((Unit) -> Void)?
-    /// All units' files were read anew.
+    /// systemd was reloaded or re-executed. Any unit file may have changed, and changes of state may
+    /// have been missed.
     package var onReload: (() -> Void)?
     package var onLost: ((String) -> Void)?
 
+    var jobs = JobTracker<Completion<String>>()
+    var signals: Set<Signals> = []
+
+    private enum State {
+        case open
+        case lost(Failure)
+        case closed
+    }
+
     private let loop: Loop
+    private var state = State.open
     private var bus: OpaquePointer?
     private var event: OpaquePointer?
     private var readiness: Readiness?
     private var isTurning = false
-    /// Calls that were sent and not answered yet.
-    private var pending = 0
+    private var lastCall = 0
+    /// Calls that were sent and not answered yet, by number.
+    private var pending: [Int: Completion<Reply>] = [:]
     /// Calls that wait for one of those to be answered, oldest first.
     private var queued: ArraySlice<Call> = []
-
-    /// dbus-daemon refuses a connection's calls beyond 128 unanswered ones.
-    private static let maximumPending = 96
 
     /// Whose units: the machine's, or those of the user that this process runs as.
     package enum Owner: Equatable, Sendable {
@@ -86,22 +82,34 @@ internal import Glibc
                 [weak self] in self?.turn()
             }
         } catch {
-            throw Failure(description: error.description)
+            throw Failure(.disconnected, error.description)
         }
     }
 
     private static func check(_ status: Int32, _ what: String) throws(Failure) {
         guard status < 0 else { return }
-        throw Failure(description: unsafe "cannot \(what): \(String(cString: strerror(-status)))")
+        throw Failure(.disconnected, "cannot \(what): \(text(of: status))")
     }
 
+    private static func text(of status: Int32) -> String {
+        unsafe String(cString: strerror(-status))
+    }
+
+    /// Closes the connection. No callback is called afterwards.
     package func close() {
+        state = .closed
+        onLost = nil
+        pending = [:]
+        queued = []
+        jobs = JobTracker()
+        disconnect()
+    }
+
+    private func disconnect() {
         readiness?.close()
         readiness = nil
         onUnit = nil
         onReload = nil
-        onLost = nil
-        queued = []
         if let bus = unsafe bus {
             unsafe self.bus = nil
             unsafe _ = sd_bus_detach_event(bus)
@@ -114,9 +122,28 @@ internal import Glibc
         }
     }
 
-    // MARK: The library's turns
+    /// Gives up the connection, and fails everything that waits for it.
+    func lose(_ reason: String) {
+        guard case .open = state else { return }
+        let failure = Failure(.disconnected, reason)
+        state = .lost(failure)
+        let calls = pending.sorted { $0.key < $1.key }.map(\.value) + queued.map(\.then)
+        let waiters = jobs.removeAll()
+        pending = [:]
+        queued = []
+        disconnect()
+        for waiter in waiters where !isClosed { waiter(.failure(failure)) }
+        for call in calls where !isClosed { call(.failure(failure)) }
+        let handler = onLost
+        onLost = nil
+        handler?(reason)
+    }
 
-    /// Does all that is to be done, until its descriptor says that there is more.
+    var isClosed: Bool { if case .closed = state { true } else { false } }
+
+    // MARK: Event loop
+
+    /// Dispatches all pending events of the library.
     private func turn() {
         guard !isTurning, let event = unsafe event else { return }
         isTurning = true
@@ -131,234 +158,144 @@ internal import Glibc
         }
         unsafe _ = sd_event_unref(event)
         isTurning = false
-        if let bus = unsafe bus, unsafe sd_bus_is_open(bus) <= 0 { lose() }
+        if let bus = unsafe bus, unsafe sd_bus_is_open(bus) <= 0 {
+            lose("the D-Bus connection was closed")
+        }
     }
 
-    private func lose() {
-        let told = onLost
-        close()
-        told?("the D-Bus connection was closed")
-    }
-
-    /// Once all that is asked in this turn was written down.
     private func turnSoon() { loop.nextTurn { [weak self] in self?.turn() } }
 
-    // MARK: Asking
+    // MARK: Calls
 
     static let manager = "org.freedesktop.systemd1"
     static let root = "/org/freedesktop/systemd1"
 
-    func ask(
-        _ path: String, _ interface: String, _ method: String, _ words: [String] = [],
-        more: (MessageBuilder) -> Int32 = { _ in 0 }, then: @escaping (Reply) -> Void
+    /// Calls a method with `words` as its first arguments. `read` returns nil for a malformed reply.
+    func call<Value>(
+        _ method: String, _ words: [String] = [], path: String = SystemdBus.root,
+        interface: String = "\(SystemdBus.manager).Manager", timeout: UInt64 = Limits.callTimeout,
+        more: (MessageBuilder) -> Void = { _ in }, read: @escaping (Reply) -> Value?,
+        then: @escaping Completion<Value>
     ) {
+        let then: Completion<Reply> = { result in
+            let malformed = Failure(.malformed, "systemd sent a malformed reply to \(method)")
+            then(result.flatMap { read($0).map { .success($0) } ?? .failure(malformed) })
+        }
+        if case .lost(let failure) = state { return failSoon(then, failure) }
         guard let bus = unsafe bus else { return }
         var message: OpaquePointer?
-        var status = unsafe sd_bus_message_new_method_call(
+        let status = unsafe sd_bus_message_new_method_call(
             bus, &message, SystemdBus.manager, path, interface, method)
-        for word in words where status >= 0 {
-            status = unsafe sd_bus_message_append_basic(message, CChar(UInt8(ascii: "s")), word)
-        }
-        if status >= 0 { status = unsafe more(MessageBuilder(message)) }
-        let call = unsafe Call(message, then)
-        guard status >= 0 else { return loop.nextTurn { [weak self] in self?.lose() } }
+        let call = unsafe Call(message, timeout, then)
+        let builder = unsafe MessageBuilder(message, status: status)
+        for word in words { builder.text(word) }
+        more(builder)
+        guard builder.status >= 0 else { return failSoon(then, sending: builder.status) }
         queued.append(call)
         sendQueued()
     }
 
+    private func failSoon(_ then: @escaping Completion<Reply>, sending status: Int32) {
+        let kind: Failure.Kind =
+            [-ENOTCONN, -ECONNRESET].contains(status) ? .disconnected : .malformed
+        failSoon(
+            then, Failure(kind, "cannot send a call to systemd: \(SystemdBus.text(of: status))"))
+        turnSoon()
+    }
+
+    private func failSoon(_ then: @escaping Completion<Reply>, _ failure: Failure) {
+        loop.nextTurn { if !self.isClosed { then(.failure(failure)) } }
+    }
+
     private func sendQueued() {
-        while pending < SystemdBus.maximumPending, let call = queued.popFirst() { send(call) }
+        while pending.count < Limits.pendingCalls, let call = queued.popFirst() { send(call) }
         if queued.isEmpty { queued = [] }
     }
 
     private func send(_ call: Call) {
-        guard let bus = unsafe bus else { return }
-        let onReply = ReplyHandler { [weak self, then = call.then] in
-            self?.pending -= 1
-            self?.sendQueued()
-            then($0)
+        lastCall += 1
+        let handler = MessageHandler { [weak self, lastCall] in self?.complete(lastCall, $0) }
+        let status = unsafe register(handler) { slot, context in
+            unsafe sd_bus_call_async(
+                bus, &slot, call.message, SystemdBus.dispatch, context, call.timeout)
         }
-        var slot: OpaquePointer?
-        let listener = unsafe Unmanaged.passRetained(onReply).toOpaque()
-        guard unsafe sd_bus_call_async(bus, &slot, call.message, SystemdBus.heard, listener, 0) >= 0
-        else {
-            unsafe Unmanaged<ReplyHandler>.fromOpaque(listener).release()
-            return loop.nextTurn { [weak self] in self?.lose() }
-        }
-        pending += 1
-        unsafe keep(slot)
+        guard status >= 0 else { return failSoon(call.then, sending: status) }
+        pending[lastCall] = call.then
     }
 
-    /// The listener lives for as long as the library may call it.
-    private func keep(_ slot: OpaquePointer?) {
+    private func complete(_ number: Int, _ reply: Reply) {
+        // While it closes, the library answers open calls itself; `lose` gives the better reason.
+        guard let bus = unsafe bus, unsafe sd_bus_is_open(bus) > 0,
+            let then = pending.removeValue(forKey: number)
+        else { return }
+        sendQueued()
+        then(reply.failure.map { .failure($0) } ?? .success(reply))
+    }
+
+    /// Calls `onSignal` for each signal that matches `rule`. If the bus refuses the rule, the
+    /// connection counts as lost, since signals would be missed.
+    func match(_ rule: String, _ onSignal: @escaping (Reply) -> Void) {
+        guard let bus = unsafe bus else { return }
+        let refused = { [weak self] (reason: String) -> Void in
+            self?.lose("cannot subscribe to systemd's signals: \(reason)")
+        }
+        let handler = MessageHandler { message in
+            if let failure = message.failure { return refused(failure.description) }
+            if message.isSignal { onSignal(message) }
+        }
+        let status = unsafe register(handler) { slot, context in
+            unsafe sd_bus_add_match_async(
+                bus, &slot, "type='signal',\(rule)", SystemdBus.dispatch, SystemdBus.dispatch,
+                context)
+        }
+        if status < 0 { loop.nextTurn { refused(SystemdBus.text(of: status)) } }
+    }
+
+    /// Keeps `handler` alive for as long as the library may call it. Returns the status of `add`.
+    private func register(
+        _ handler: MessageHandler, _ add: (inout OpaquePointer?, UnsafeMutableRawPointer) -> Int32
+    ) -> Int32 {
+        var slot: OpaquePointer?
+        let context = unsafe Unmanaged.passRetained(handler)
+        let status = unsafe add(&slot, context.toOpaque())
+        guard status >= 0 else {
+            unsafe context.release()
+            return status
+        }
         unsafe _ = sd_bus_slot_set_destroy_callback(slot) {
-            unsafe Unmanaged<ReplyHandler>.fromOpaque($0!).release()
+            unsafe Unmanaged<MessageHandler>.fromOpaque($0!).release()
         }
         unsafe _ = sd_bus_slot_set_floating(slot, 1)
         unsafe _ = sd_bus_slot_unref(slot)
         turnSoon()
+        return status
     }
 
-    private static let heard: sd_bus_message_handler_t = { message, listener, _ in
-        unsafe Unmanaged<ReplyHandler>.fromOpaque(listener!).takeUnretainedValue()
+    private static let dispatch: sd_bus_message_handler_t = { message, context, _ in
+        unsafe Unmanaged<MessageHandler>.fromOpaque(context!).takeUnretainedValue()
             .handle(Reply(message))
         return 0
-    }
-
-    private func match(_ rule: String, _ hear: @escaping (Reply) -> Void) {
-        guard let bus = unsafe bus else { return }
-        var slot: OpaquePointer?
-        let listener = unsafe Unmanaged.passRetained(ReplyHandler(hear)).toOpaque()
-        let status = unsafe sd_bus_add_match_async(
-            bus, &slot, "type='signal',sender='\(SystemdBus.manager)',\(rule)", SystemdBus.heard,
-            nil, listener)
-        guard status >= 0 else {
-            return unsafe Unmanaged<ReplyHandler>.fromOpaque(listener).release()
-        }
-        unsafe keep(slot)
-    }
-
-    // MARK: Units
-
-    /// From now on changes are told of.
-    package func subscribe() {
-        match(
-            "interface='org.freedesktop.DBus.Properties',member='PropertiesChanged',"
-                + "path_namespace='\(SystemdBus.root)/unit',arg0='\(SystemdBus.manager).Unit'"
-        ) { [weak self] in self?.changed($0) }
-        match("interface='\(SystemdBus.manager).Manager',member='Reloading'") { [weak self] in
-            // It tells of the beginning, too.
-            if $0.flag() == false { self?.onReload?() }
-        }
-        ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "Subscribe") { _ in }
-    }
-
-    private func changed(_ signal: Reply) {
-        guard let name = SystemdBus.name(of: signal.path) else { return }
-        _ = signal.text()
-        var unit = Unit(name: name, active: "", sub: "")
-        signal.dictionary { key in
-            switch key {
-            case "ActiveState": unit.active = signal.variant() ?? ""
-            case "SubState": unit.sub = signal.variant() ?? ""
-            default: signal.skip("v")
-            }
-        }
-        if !unit.active.isEmpty { onUnit?(unit) }
-    }
-
-    /// All units that systemd has in its memory.
-    package func list(then: @escaping ([Unit]) -> Void) {
-        ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "ListUnits") { reply in
-            var units: [Unit] = []
-            reply.array("(ssssssouso)") {
-                let name = reply.text() ?? ""
-                reply.skip("ss")
-                let active = reply.text() ?? ""
-                let sub = reply.text() ?? ""
-                reply.skip("souso")
-                units.append(Unit(name: name, active: active, sub: sub))
-            }
-            then(units)
-        }
-    }
-
-    /// Where a unit is written down, in the order in which systemd reads it; empty for one that it made up.
-    package func files(of unit: String, then: @escaping ([String]) -> Void) {
-        let path = SystemdBus.path(of: unit)
-        let interface = "org.freedesktop.DBus.Properties"
-        var files: [String] = []
-        ask(path, interface, "Get", ["\(SystemdBus.manager).Unit", "FragmentPath"]) {
-            files = $0.variant().map { $0.isEmpty ? [] : [$0] } ?? []
-        }
-        ask(path, interface, "Get", ["\(SystemdBus.manager).Unit", "DropInPaths"]) {
-            then(files + $0.variants())
-        }
-    }
-
-    /// The folder of a service's processes in the tree of control groups; nil for one that has none.
-    package func group(of service: String, then: @escaping (String?) -> Void) {
-        ask(
-            SystemdBus.path(of: service), "org.freedesktop.DBus.Properties", "Get",
-            ["\(SystemdBus.manager).Service", "ControlGroup"]
-        ) { then($0.variant().flatMap { $0.isEmpty ? nil : $0 }) }
-    }
-
-    // MARK: Commands
-
-    /// A job to queue for a unit; org.freedesktop.systemd1(5).
-    package enum JobType: String, Sendable {
-        case start = "StartUnit"
-        case stop = "StopUnit"
-        case restart = "RestartUnit"
-    }
-
-    /// Queues the job. `then` receives an error if systemd rejects it; `onUnit` reports its
-    /// progress.
-    package func enqueue(
-        _ order: JobType, _ unit: String, then: @escaping (String?) -> Void
-    ) {
-        // One that has failed too often is not started before this.
-        if order != .stop { resetFailed(unit) }
-        ask(
-            SystemdBus.root, "\(SystemdBus.manager).Manager", order.rawValue, [unit, "replace"]
-        ) { then($0.failure) }
-    }
-
-    /// A unit that has failed is as if it had never run.
-    package func resetFailed(_ unit: String) {
-        ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "ResetFailedUnit", [unit]) { _ in }
-    }
-
-    /// Starts a unit of which there is no file.
-    func launch(
-        _ unit: String, _ properties: [Property], then: @escaping (String?) -> Void
-    ) {
-        resetFailed(unit)
-        ask(
-            SystemdBus.root, "\(SystemdBus.manager).Manager", "StartTransientUnit",
-            [unit, "replace"],
-            more: { builder in
-                builder.array("(sv)") { for property in properties { builder.write(property) } }
-                builder.array("(sa(sv))") {}
-                return builder.status
-            }, then: { then($0.failure) })
-    }
-
-    /// Has all units' files read anew.
-    package func reload(then: @escaping (String?) -> Void) {
-        ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "Reload") { then($0.failure) }
-    }
-
-    static func path(of unit: String) -> String {
-        var path: UnsafeMutablePointer<CChar>?
-        guard unsafe sd_bus_path_encode("\(root)/unit", unit, &path) >= 0 else { return root }
-        defer { unsafe path?.deallocateFromC() }
-        return unsafe String(cString: path!)
-    }
-
-    private static func name(of path: String) -> String? {
-        var name: UnsafeMutablePointer<CChar>?
-        guard unsafe sd_bus_path_decode(path, "\(root)/unit", &name) > 0 else { return nil }
-        defer { unsafe name?.deallocateFromC() }
-        return unsafe String(cString: name!)
     }
 }
 
 /// A method call that has not been sent yet. It owns its message.
 @safe private final class Call {
     let message: OpaquePointer?
-    let then: (Reply) -> Void
+    let timeout: UInt64
+    let then: SystemdBus.Completion<Reply>
 
-    init(_ message: OpaquePointer?, _ then: @escaping (Reply) -> Void) {
+    init(
+        _ message: OpaquePointer?, _ timeout: UInt64, _ then: @escaping SystemdBus.Completion<Reply>
+    ) {
         unsafe self.message = unsafe message
+        self.timeout = timeout
         self.then = then
     }
 
     deinit { unsafe _ = sd_bus_message_unref(message) }
 }
 
-private final class ReplyHandler {
+private final class MessageHandler {
     let handle: (Reply) -> Void
-    init(_ hear: @escaping (Reply) -> Void) { self.handle = hear }
+    init(_ handle: @escaping (Reply) -> Void) { self.handle = handle }
 }

@@ -1,5 +1,3 @@
-internal import CSystemd
-
 extension SystemdBus {
     /// A command that systemd runs once as a transient service, for an exec session. It is not a
     /// child of this process, so this process's sandbox and limits do not apply to it.
@@ -32,57 +30,28 @@ extension SystemdBus {
         }
     }
 
-    /// How a transient command's main process ended, in the terms of waitid(2).
-    package struct ExitStatus: Equatable, Sendable {
-        /// 1: exited; 2 and 3: killed by a signal; 0: never started.
-        package var code: Int32
-        package var status: Int32
-    }
-
-    /// Starts the command. `then` receives an error if systemd rejects it; `onUnit` reports its
-    /// state.
-    package func start(_ command: TransientCommand, then: @escaping (String?) -> Void) {
-        launch(command.unit, command.properties, then: then)
-    }
-
-    /// Reads how the unit's main process ended.
-    package func exitStatus(of unit: String, then: @escaping (ExitStatus) -> Void) {
-        var status = ExitStatus(code: 0, status: 0)
-        get(unit, "ExecMainCode") { status.code = Int32(truncatingIfNeeded: $0.number("i") ?? 0) }
-        get(unit, "ExecMainStatus") {
-            status.status = Int32(truncatingIfNeeded: $0.number("i") ?? 0)
-            then(status)
-        }
-    }
-
-    /// Reads a service's main PID and cgroup; nil if it has no main process.
-    package func mainProcess(
-        of unit: String, then: @escaping ((process: Int32, group: String)?) -> Void
-    ) {
-        var process: Int32 = 0
-        get(unit, "MainPID") { process = Int32(truncatingIfNeeded: $0.number("u") ?? 0) }
-        group(of: unit) { group in then(process > 0 ? group.map { (process, $0) } : nil) }
+    /// Queues the start of the command. The unit stays loaded until `unref`, so that its exit status
+    /// can be read; `onUnit` reports its state.
+    package func start(_ command: TransientCommand, then: @escaping Completion<Void>) {
+        call(
+            "StartTransientUnit", [command.unit, "replace"],
+            more: { builder in
+                builder.array("(sv)") {
+                    for property in command.properties { builder.write(property) }
+                }
+                builder.array("(sa(sv))") {}
+            }, read: { _ in () }, then: then)
     }
 
     /// Sends a signal to the unit's main process.
-    package func signal(_ unit: String, _ number: Int32) {
-        ask(
-            SystemdBus.root, "\(SystemdBus.manager).Manager", "KillUnit", [unit, "main"],
-            more: { builder in
-                builder.add(number)
-                return builder.status
-            }, then: { _ in })
+    package func signal(_ unit: String, _ number: Int32, then: @escaping Completion<Void>) {
+        call("KillUnit", [unit, "main"], more: { $0.add(number) }, read: { _ in () }, then: then)
     }
 
-    /// Drops this connection's reference, so that systemd can unload the unit.
+    /// Drops this connection's reference, so that systemd can unload the unit. If that fails, the
+    /// reference ends with the connection.
     package func unref(_ unit: String) {
-        ask(SystemdBus.root, "\(SystemdBus.manager).Manager", "UnrefUnit", [unit]) { _ in }
-    }
-
-    private func get(_ unit: String, _ property: String, then: @escaping (Reply) -> Void) {
-        ask(
-            SystemdBus.path(of: unit), "org.freedesktop.DBus.Properties", "Get",
-            ["\(SystemdBus.manager).Service", property], then: then)
+        call("UnrefUnit", [unit], read: { _ in () }, then: { _ in })
     }
 }
 
@@ -100,7 +69,7 @@ extension SystemdBus.TransientCommand {
             .init("SendSIGHUP", .flag(true)),
             .init("TimeoutStopUSec", .number(Self.stopTimeout)),
             .init("Environment", .texts(environment)),
-            .init("ExecStart", .command(command, mayFail: false)),
+            .init("ExecStartEx", .command(command)),
         ]
         if let user {
             all += [.init("User", .text(user)), .init("WorkingDirectory", .text("-~"))]

@@ -15,11 +15,17 @@ final class ExecRunner {
     private let log: Log
     private var bus: SystemdBus?
     private var sessions: [String: ExecSession] = [:]
+    /// The units that systemd has accepted.
+    private var started: Set<String> = []
+    private var retryTimer: Timer?
+
+    private static let retryInterval = Instant.Span.seconds(1)
 
     init(_ loop: Loop, _ options: Options, _ log: Log) {
         self.loop = loop
         self.options = options
         self.log = log
+        retryTimer = Timer(on: loop) { [weak self] _ in self?.checkAll() }
     }
 
     /// Runs the ticket's command in `unit`, or on the host if `unit` is nil.
@@ -37,17 +43,21 @@ final class ExecRunner {
             return start(name, target, callTicket, session, window, bus)
         }
         sessions[name] = session
-        bus.mainProcess(of: unit.description) { [weak self] home in
-            guard let self, !session.isClosed else { return }
-            guard let home else {
-                return session.fail(
-                    .keyNotFound, "'\(unit)' has no running process on '\(options.machine)'")
+        bus.status(of: unit.description) { [weak self] result in
+            guard let self else { return }
+            guard !session.isClosed else { return removeSession(name) }
+            switch result {
+            case .failure(let failure):
+                fail(name, .internal, "cannot read the state of '\(unit)' from systemd: \(failure)")
+            case .success(let status) where status.mainProcess == 0 || status.controlGroup.isEmpty:
+                fail(name, .keyNotFound, "'\(unit)' has no running process on '\(options.machine)'")
+            case .success(let status):
+                let target = ExecTarget(
+                    process: status.mainProcess, group: "\(status.controlGroup)/martlet-\(id)",
+                    hasTerminal: !callTicket.terminal.isEmpty,
+                    command: callTicket.arguments.isEmpty ? ["/bin/sh"] : callTicket.arguments)
+                start(name, target, callTicket, session, window, bus)
             }
-            let target = ExecTarget(
-                process: home.process, group: "\(home.group)/martlet-\(id)",
-                hasTerminal: !callTicket.terminal.isEmpty,
-                command: callTicket.arguments.isEmpty ? ["/bin/sh"] : callTicket.arguments)
-            start(name, target, callTicket, session, window, bus)
         }
     }
 
@@ -78,20 +88,43 @@ final class ExecRunner {
                 line = .pipes(input: input.far, output: output.far, errors: errors.far)
             }
         } catch {
-            return session.fail(.internal, error.description)
+            return fail(name, .internal, error.description)
         }
-        session.onHangUp = { [weak self] in self?.bus?.enqueue(.stop, name) { _ in } }
-        session.onSignal = { [weak self] in self?.bus?.signal(name, $0) }
+        session.onHangUp = { [weak self] in self?.stop(name) }
+        session.onSignal = { [weak self] in self?.signal(name, $0) }
         let command = SystemdBus.TransientCommand(
             name, [ExecTarget.program, ExecSupervisor.argument] + target.arguments,
             environment: target.hasTerminal ? ["TERM=\(callTicket.terminal)"] : [], streams: line,
             user: options.owner == .machine ? "root" : nil)
-        bus.start(command) { [weak self] why in
-            guard let why else { return session.sendStarted() }
-            self?.removeSession(name)
-            session.fail(.internal, "systemd cannot start the command: \(why)")
+        bus.start(command) { [weak self] result in
+            guard let self else { return }
+            if let failure = result.failure {
+                return fail(name, .internal, "systemd cannot start the command: \(failure)")
+            }
+            started.insert(name)
+            session.sendStarted()
         }
         Pipe.letGo(descriptors)
+    }
+
+    /// If this fails, the supervisor still ends the command when it finds its output closed.
+    private func stop(_ name: String) {
+        bus?.runJob(.stop, name) { [log] result in
+            guard let failure = result.failure, !failure.isNoSuchUnit else { return }
+            log.warning("cannot stop the exec session '\(name)': \(failure)")
+        }
+    }
+
+    private func signal(_ name: String, _ number: Int32) {
+        bus?.signal(name, number) { [log] result in
+            guard let failure = result.failure, failure.isTransient else { return }
+            log.warning("cannot send signal \(number) to the exec session '\(name)': \(failure)")
+        }
+    }
+
+    private func fail(_ name: String, _ code: ErrorCode, _ reason: String) {
+        sessions[name]?.fail(code, reason)
+        removeSession(name)
     }
 
     // MARK: Connection to systemd
@@ -101,6 +134,7 @@ final class ExecRunner {
         do throws(SystemdBus.Failure) {
             let bus = try SystemdBus(on: loop, of: options.owner)
             bus.onUnit = { [weak self] in self?.handleUnitState($0) }
+            bus.onReload = { [weak self] in self?.checkAll() }
             bus.onLost = { [weak self] in self?.handleBusLoss($0) }
             bus.subscribe()
             self.bus = bus
@@ -112,20 +146,41 @@ final class ExecRunner {
     }
 
     private func handleUnitState(_ unit: SystemdBus.Unit) {
-        guard let session = sessions[unit.name], ["inactive", "failed"].contains(unit.active) else {
-            return
-        }
-        bus?.exitStatus(of: unit.name) { [weak self] leave in
-            // The unit may be inactive because it has not started yet.
-            guard leave.code != 0 || unit.active == "failed" else { return }
-            self?.bus?.unref(unit.name)
-            session.ended(UInt32(bitPattern: leave.code == 1 ? leave.status : 128 + leave.status))
-            self?.removeSession(unit.name)
+        if sessions[unit.name] != nil, ExecRunner.isStopped(unit.active) { check(unit.name) }
+    }
+
+    private static func isStopped(_ state: String) -> Bool {
+        ["inactive", "failed"].contains(state)
+    }
+
+    private func checkAll() {
+        for name in started.sorted() { check(name) }
+    }
+
+    /// Ends the session if its command has ended.
+    private func check(_ name: String) {
+        bus?.status(of: name) { [weak self] result in
+            guard let self, let session = sessions[name] else { return }
+            guard case .success(let status) = result else {
+                return retryTimer?.start(after: ExecRunner.retryInterval) ?? ()
+            }
+            guard ExecRunner.isStopped(status.active) else { return }
+            if let exit = status.exit {
+                session.ended(UInt32(bitPattern: exit.shellStatus))
+            } else if let problem = status.problem {
+                session.fail(.internal, "systemd cannot run the command: \(problem)")
+            } else if !session.isClosed {
+                // The command has not started yet.
+                return
+            }
+            bus?.unref(name)
+            removeSession(name)
         }
     }
 
     private func removeSession(_ name: String) {
         sessions[name] = nil
+        started.remove(name)
         guard sessions.isEmpty else { return }
         loop.nextTurn { [weak self] in
             guard let self, sessions.isEmpty else { return }
@@ -138,10 +193,14 @@ final class ExecRunner {
         bus = nil
         let all = sessions
         sessions = [:]
-        for name in all.keys.sorted() { all[name]?.fail(.internal, why) }
+        started = []
+        for name in all.keys.sorted() {
+            all[name]?.fail(.internal, "lost the connection to systemd: \(why)")
+        }
     }
 
     func close() {
+        retryTimer?.close()
         bus?.close()
         bus = nil
     }
