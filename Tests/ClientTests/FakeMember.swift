@@ -50,9 +50,9 @@ final class FakeMember {
     private(set) var requests: [Request] = []
     var onRequest: (Request) -> Void = { _ in }
 
-    init(on loop: Loop) {
-        server = Server(on: loop, Settings(software: "fake/1"))
-        address = try! server.listen(on: .host("127.0.0.1", port: 0)).address
+    init(on loop: Loop, cluster: UInt64 = 0, at place: Address = .host("127.0.0.1", port: 0)) {
+        server = Server(on: loop, Settings(software: "fake/1", clusterID: cluster))
+        address = try! server.listen(on: place).address
         server.onConnection = { [unowned self] connection in
             connection.onCancel = { connection, stream in
                 connection.fail(stream, .watch, WireError(code: .cancelled, message: "as told"))
@@ -64,6 +64,12 @@ final class FakeMember {
                 onRequest(request)
             }
         }
+    }
+
+    /// Stops serving. It keeps its port, which another test could otherwise take.
+    func goDown() {
+        onRequest = { $0.fail(.noLeader) }
+        for request in requests { request.hangUp() }
     }
 
     /// An address at which nobody listens.
@@ -80,9 +86,12 @@ final class Bench {
     var members: [FakeMember] = []
     let client: Client
 
-    init(members count: Int = 2, before: (Loop) -> [Address] = { _ in [] }) {
+    init(members count: Int = 2, clusters: [UInt64] = [], before: (Loop) -> [Address] = { _ in [] })
+    {
         let loop = loop
-        members = (0..<count).map { _ in FakeMember(on: loop) }
+        members = (0..<count).map {
+            FakeMember(on: loop, cluster: clusters.isEmpty ? 0 : clusters[$0])
+        }
         client = Client(
             on: loop, before(loop) + members.map(\.address), software: "test/1", seed: 7)
     }
@@ -95,8 +104,8 @@ final class Bench {
     }
 
     func run(_ until: () -> Bool) {
-        let held = loop.run(for: .seconds(10), until: until)
-        #expect(held, "it did not happen within ten seconds")
+        let held = loop.run(for: .seconds(60), until: until)
+        #expect(held, "it did not happen within a minute")
     }
 
     func put(_ patience: CallPolicy = .init()) -> Result<PutResponse, ClientFailure> {

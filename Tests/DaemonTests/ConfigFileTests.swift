@@ -106,6 +106,26 @@ struct ConfigFileTests {
         #expect(file["name"]?.value == "m1")
     }
 
+    @Test(arguments: [
+        Array("\u{FEFF}name = é\r\ndata = /x\r\n".utf8), Array("name = é\rdata = /x\r".utf8),
+        "\u{FEFF}name = é\r\ndata = /x".utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] },
+    ]) func encodingsAndLineEndsOfOtherSystemsAreRead(bytes: [UInt8]) throws {
+        let file = try ConfigFile(bytes.span, file: "store.conf", keys: keys)
+        #expect(file.entries.map(\.value) == ["é", "/x"] && file.entries.map(\.line) == [1, 2])
+    }
+
+    @Test func invisibleCharactersAreShownInErrors() {
+        let faults = #expect(throws: ConfigFile.Faults.self) { try read("\n\u{FEFF}name = m1") }
+        #expect(
+            faults?.description.hasPrefix(#"store.conf:2: invalid key '\xef\xbb\xbfname'"#) == true)
+    }
+
+    @Test func theNumberOfSettingsIsLimited() {
+        let text = String(repeating: "peer = m\n", count: Limits.configEntries + 5)
+        let faults = #expect(throws: ConfigFile.Faults.self) { try read(text) }
+        #expect(faults?.description == "store.conf:2001: the file has more than 2000 settings")
+    }
+
     /// Good files with bytes changed: read or refused with lines that exist, and never a trap.
     @Test(arguments: 0..<8) func noBytesAreTooMuchForIt(seed: UInt64) {
         var generator = SeededGenerator(seed: seed, name: "config")

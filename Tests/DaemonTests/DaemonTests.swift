@@ -12,7 +12,7 @@ struct NotifyTests {
         notify.ready("serving on :4001")
         #expect(mailbox.text == "READY=1\nSTATUS=serving on :4001")
         notify.status("two\nlines")
-        #expect(mailbox.text == "STATUS=two\\nlines")
+        #expect(mailbox.text == "STATUS=two\\x0alines")
         notify.reloading(at: Instant(nanoseconds: 5_000_999))
         #expect(mailbox.text == "RELOADING=1\nMONOTONIC_USEC=5000")
         notify.watchdog()
@@ -20,6 +20,30 @@ struct NotifyTests {
         notify.stopping("")
         #expect(mailbox.text == "STOPPING=1\nSTATUS=")
         #expect(mailbox.text == nil)
+    }
+
+    @Test func messagesThatFindTheQueueFullAreSentLaterInOrder() throws {
+        try withLoop { loop in
+            let mailbox = DatagramReceiver()
+            var senders: [Datagram] = []
+            // Each sender also has a buffer of its own, so the queue is full when a new one is refused.
+            while let sender = Datagram(to: mailbox.path), sender.send([0x78]) == .sent {
+                while sender.send([0x78]) == .sent {}
+                senders.append(sender)
+            }
+            let notify = Notify(on: loop, Environment(["NOTIFY_SOCKET": mailbox.path]))
+            notify.status("starting")
+            notify.ready("serving")
+            notify.status("busy")
+            var received: [String] = []
+            let isComplete = loop.run(for: .seconds(60)) {
+                while let text = mailbox.text { if text != "x" { received.append(text) } }
+                return received.count == 2
+            }
+            #expect(isComplete && !senders.isEmpty)
+            #expect(received == ["READY=1\nSTATUS=serving", "STATUS=busy"])
+            withExtendedLifetime(notify) {}
+        }
     }
 
     @Test func aLongStatusIsCut() throws {

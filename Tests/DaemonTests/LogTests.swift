@@ -51,7 +51,7 @@ struct LogTests {
         let fields = try #require(parse(entry.datagram))
         #expect(fields["MESSAGE"] == "one\nPRIORITY=0\ntwo")
         #expect(fields["PRIORITY"] == "3" && fields["MARTLET_KEY"] == "a\nMESSAGE=b")
-        #expect(entry.line == "p: error: one\\nPRIORITY=0\\ntwo (key=a\\nMESSAGE=b)")
+        #expect(entry.line == "p: error: one\\x0aPRIORITY=0\\x0atwo (key=a\\x0aMESSAGE=b)")
     }
 
     @Test func aTerminalOrAFileGetsALine() {
@@ -143,7 +143,9 @@ struct LogTests {
             let (name, message, value) = (word(), word(), word())
             let entry = LogEntry(.info, "p", message, [(name, value)])
             let fields = try #require(parse(entry.datagram))
-            #expect(fields.count == 4 && fields["MESSAGE"] == message)
+            #expect(
+                fields.count == 4
+                    && fields["MESSAGE"] == TerminalText.escape(message, keepingLayout: true))
             let good = entry.line.unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7F }
             #expect(good)
         }

@@ -34,7 +34,7 @@ package struct ConfigFile: Equatable, Sendable {
         package var message: String
 
         package var description: String {
-            line == 0 ? "\(file): \(message)" : "\(file):\(line): \(message)"
+            TerminalText.escape(line == 0 ? "\(file): \(message)" : "\(file):\(line): \(message)")
         }
     }
 
@@ -58,7 +58,7 @@ package struct ConfigFile: Equatable, Sendable {
         }
         var faults: [Fault] = []
         var number = 0
-        let bytes = text.array.trimmingPrefix([0xEF, 0xBB, 0xBF])
+        let bytes = try decode(text.array)
         for line in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
             number += 1
             do throws(Fault) {
@@ -67,6 +67,11 @@ package struct ConfigFile: Equatable, Sendable {
                 entries.append(entry)
             } catch {
                 faults.append(error)
+            }
+            if entries.count > Limits.configEntries {
+                faults.append(
+                    fault(number, "the file has more than \(Limits.configEntries) settings"))
+                break
             }
             if faults.count == Limits.configFaults { break }
         }
@@ -96,13 +101,19 @@ package struct ConfigFile: Equatable, Sendable {
 
     // MARK: Lines
 
+    private func decode(_ bytes: [UInt8]) throws(Faults) -> [UInt8] {
+        do throws(TextFile.Fault) {
+            return try TextFile.decode(bytes)
+        } catch {
+            throw Faults(faults: [fault(0, error.description)])
+        }
+    }
+
     private func read(_ bytes: ArraySlice<UInt8>, _ number: Int) throws(Fault) -> Entry? {
         guard bytes.count <= Limits.configLine else {
             throw fault(number, "the line is longer than \(Limits.configLine) bytes")
         }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw fault(number, "the line is not valid UTF-8")
-        }
+        let text = String(decoding: bytes, as: UTF8.self)
         guard !text.unicodeScalars.contains(where: ConfigFile.isControl) else {
             throw fault(number, "the line contains a control character")
         }
@@ -155,7 +166,7 @@ package struct ConfigFile: Equatable, Sendable {
     }
 
     private static func isControl(_ scalar: Unicode.Scalar) -> Bool {
-        (scalar.value < 0x20 && scalar != "\t" && scalar != "\r") || scalar.value == 0x7F
+        (scalar.value < 0x20 && scalar != "\t") || scalar.value == 0x7F
     }
 
     private static func isKey(_ key: String) -> Bool {
@@ -169,9 +180,7 @@ package struct ConfigFile: Equatable, Sendable {
     private static func trim(_ text: Substring) -> Substring {
         var text = text
         while let first = text.first, first == " " || first == "\t" { text.removeFirst() }
-        while let last = text.last, last == " " || last == "\t" || last == "\r" {
-            text.removeLast()
-        }
+        while let last = text.last, last == " " || last == "\t" { text.removeLast() }
         return text
     }
 
@@ -202,6 +211,17 @@ package struct ConfigFile: Equatable, Sendable {
     ) throws(Fault) -> Value? {
         guard let entry = self[key] else { return nil }
         return try value(of: entry, wanted: wanted, convert)
+    }
+
+    /// The value of a switch; nil when it is not there.
+    package func isOn(_ key: String) throws(Fault) -> Bool? {
+        try value(key, wanted: "yes or no") { word in
+            switch word.lowercased() {
+            case "yes", "true", "on": true
+            case "no", "false", "off": false
+            default: nil
+            }
+        }
     }
 
     package func value<Value>(

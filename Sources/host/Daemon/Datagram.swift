@@ -18,8 +18,14 @@ package final class Datagram {
 
     deinit { close(descriptor) }
 
-    /// Whether it was taken.
-    package func send(_ bytes: [UInt8]) -> Bool {
+    package enum Outcome {
+        case sent
+        /// The receiver has no room now.
+        case full
+        case failed
+    }
+
+    package func send(_ bytes: [UInt8]) -> Outcome {
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         var name = Array(path.utf8)
@@ -33,6 +39,7 @@ package final class Datagram {
                 descriptor, bytes, bytes.count, Int32(truncatingIfNeeded: Int(MSG_NOSIGNAL)), plain,
                 size)
         }
-        return count == bytes.count
+        if count == bytes.count { return .sent }
+        return count < 0 && [EAGAIN, ENOBUFS, ENOMEM, EINTR].contains(errno) ? .full : .failed
     }
 }

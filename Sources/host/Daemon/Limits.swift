@@ -8,6 +8,12 @@ package enum Limits {
     package static let logFields = 32
     /// Bytes of the status that is shown by `systemctl status`.
     package static let status = 1024
+    /// The pause before a notification is sent again, and how long a program without a loop waits.
+    package static let notifyRetry = Instant.Span.milliseconds(10)
+    package static let notifyWait = Instant.Span.seconds(300)
+    /// How long a subprocess may take by default, and the bytes of its output that are kept.
+    package static let command = Instant.Span.seconds(120)
+    package static let commandOutput = 16 << 20
     /// Descriptors that are taken over.
     package static let activated = 64
     /// Descriptors that are handed over at a time.
@@ -15,6 +21,8 @@ package enum Limits {
     /// Bytes of a configuration file, and of one of its lines.
     package static let configFile = 1024 * 1024
     package static let configLine = 4096
+    /// Settings in one configuration file.
+    package static let configEntries = 2_000
     /// Mistakes in one file that are told.
     package static let configFaults = 50
     /// The shortest beat of a watchdog.

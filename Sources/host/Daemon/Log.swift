@@ -57,11 +57,13 @@ package struct LogEntry: Equatable, Sendable {
     /// the value has line feeds of its own, its length in front.
     package var datagram: [UInt8] {
         var bytes: [UInt8] = []
-        add("MESSAGE", cut(message, Limits.logMessage), to: &bytes)
+        add("MESSAGE", LogText.field(message, limit: Limits.logMessage), to: &bytes)
         add("PRIORITY", "\(level.rawValue)", to: &bytes)
         add("SYSLOG_IDENTIFIER", program, to: &bytes)
         for (name, value) in fields {
-            add(LogEntry.journalName(name), cut(value, Limits.logField), to: &bytes)
+            add(
+                LogEntry.journalName(name), LogText.field(value, limit: Limits.logField), to: &bytes
+            )
         }
         return bytes
     }
@@ -76,11 +78,6 @@ package struct LogEntry: Equatable, Sendable {
         }
         bytes += Array(value.utf8)
         bytes.append(UInt8(ascii: "\n"))
-    }
-
-    private func cut(_ text: String, _ limit: Int) -> String {
-        guard text.utf8.count > limit else { return text }
-        return String(decoding: text.utf8.prefix(limit), as: UTF8.self) + "…"
     }
 
     /// `member` becomes `MARTLET_MEMBER`; what the journal would refuse becomes '_'.
@@ -98,9 +95,9 @@ package struct LogEntry: Equatable, Sendable {
     /// As people read it: `martlet-store: warning: the disk is slow (member=1)`.
     package var line: String {
         let word = level <= .warning ? "\(level.word): " : ""
-        let shown = OneLine.of(message, limit: Limits.logMessage)
+        let shown = LogText.line(message, limit: Limits.logMessage)
         let rest = fields.map {
-            "\(OneLine.of($0.name, limit: 56))=\(OneLine.of($0.value, limit: Limits.logField))"
+            "\(LogText.line($0.name, limit: 56))=\(LogText.line($0.value, limit: Limits.logField))"
         }
         let tail = rest.isEmpty ? "" : " (\(rest.joined(separator: ", ")))"
         return "\(program): \(word)\(shown)\(tail)"
@@ -176,7 +173,8 @@ package final class Log {
             return put(isTerminal ? entry.line : "\(UTC.text(Loop.wallClock)) \(entry.line)")
         }
         // The stream that systemd reads knows a level by the number in front.
-        return journal.send(entry.datagram) || put("<\(entry.level.rawValue)>\(entry.line)")
+        return journal.send(entry.datagram) == .sent
+            || put("<\(entry.level.rawValue)>\(entry.line)")
     }
 
     private func put(_ line: String) -> Bool {

@@ -5,6 +5,14 @@ package enum SmallFile {
     package enum Fault: Error {
         case system(Int32)
         case tooLarge
+
+        package var isMissing: Bool { if case .system(ENOENT) = self { true } else { false } }
+
+        /// Whether the same read may succeed later without a change to the file.
+        package var isTransient: Bool {
+            guard case .system(let code) = self else { return false }
+            return [EMFILE, ENFILE, ENOMEM, EINTR, EAGAIN].contains(code)
+        }
     }
 
     package static func read(_ path: String, limit: Int) throws(Fault) -> [UInt8] {

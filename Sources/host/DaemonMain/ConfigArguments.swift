@@ -26,15 +26,18 @@ struct ConfigArguments {
         let switches = Set(flags.filter(\.isSwitch).map(\.key.name))
         let given = Set(commandLine.compactMap(ConfigArguments.name))
         do {
-            entries = try ConfigFile.load(path, keys: flags.map(\.key)).entries.filter {
+            let file = try ConfigFile.load(path, keys: flags.map(\.key))
+            entries = file.entries.filter {
                 !given.contains($0.key) && !given.contains(ConfigArguments.opposite(of: $0.key))
             }
+            arguments = try entries.compactMap { entry in
+                guard switches.contains(entry.key) else { return "--\(entry.key)=\(entry.value)" }
+                let isOn = try file.isOn(entry.key) == true
+                let name = isOn ? entry.key : ConfigArguments.opposite(of: entry.key)
+                return switches.contains(name) ? "--\(name)" : nil
+            }
         } catch {
-            throw ValidationError(error.description)
-        }
-        arguments = try entries.compactMap { entry in
-            switches.contains(entry.key)
-                ? try argument(ofSwitch: entry, among: switches) : "--\(entry.key)=\(entry.value)"
+            throw ValidationError("\(error)")
         }
     }
 
@@ -46,20 +49,6 @@ struct ConfigArguments {
             entries.first { message.contains("'\($0.value)'") }
             ?? entries.first { message.contains("--\($0.key)") }
         return entry.map { ValidationError("\(path):\($0.line): \(message)") } ?? error
-    }
-
-    private func argument(
-        ofSwitch entry: ConfigFile.Entry, among switches: Set<String>
-    ) throws -> String? {
-        switch entry.value.lowercased() {
-        case "yes", "true", "on": return "--\(entry.key)"
-        case "no", "false", "off":
-            let opposite = ConfigArguments.opposite(of: entry.key)
-            return switches.contains(opposite) ? "--\(opposite)" : nil
-        default:
-            throw ValidationError(
-                "\(path):\(entry.line): '\(entry.key)' must be yes or no, not '\(entry.value)'")
-        }
     }
 
     private static func flags(

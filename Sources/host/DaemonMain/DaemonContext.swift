@@ -20,7 +20,7 @@ package final class DaemonContext {
         set { certificates.onReloaded = newValue }
     }
 
-    private let notify = Notify()
+    private let notify: Notify
     private let certificates: CertificateReloader
     private var watchesCertificates = false
     private var service: (any Service)?
@@ -28,10 +28,13 @@ package final class DaemonContext {
     private var endpointSync: EndpointSync?
     private var monitor: StoreMonitor?
     private var status = "starting"
+    /// Why the store cannot be used. It is shown in place of `status`.
+    private var storeFailure: String?
     private var exitCode = ExitCode.success
 
     init(program: String, level: LogLevel) {
         log = Log(program: program, level: level)
+        notify = Notify(on: loop)
         software = "\(program)/\(DaemonMain.version)"
         certificates = CertificateReloader(log)
     }
@@ -56,31 +59,37 @@ package final class DaemonContext {
         let client = Client(on: loop, settings.endpoints, software: software, keyring: keyring)
         self.client = client
         endpointSync = client.syncEndpoints { [log] in log.warning($0) }
-        monitor = StoreMonitor(client) { [weak self] in self?.storeChanged($0, wasReported: $1) }
+        endpointSync?.onFailoverAvailable = { [log] in
+            log.info("can fail over to the other store members if the local one is down")
+        }
+        client.onClusterChange { [log] in log.warning("\($0); reading everything again") }
+        monitor = StoreMonitor(client) { [weak self] in self?.storeChanged($0) }
         return client
     }
 
-    private func storeChanged(_ failure: String?, wasReported: Bool) {
-        if let failure {
-            log.warning("\(failure); retrying")
-        } else if wasReported {
-            log.notice("the store is available")
-        }
-        notify.status(failure ?? status)
+    /// An outage is logged when it begins and when it ends; the status line follows its cause.
+    private func storeChanged(_ failure: String?) {
+        guard failure != storeFailure else { return }
+        if failure == nil { log.notice("the store is available") }
+        if let failure, storeFailure == nil { log.warning("\(failure); retrying") }
+        storeFailure = failure
+        notify.status(statusLine)
     }
+
+    private var statusLine: String { storeFailure ?? status }
 
     // MARK: Lifecycle
 
     /// Reports that start-up or a reload is complete.
     package func ready(_ status: String) {
         self.status = status
-        notify.ready(status)
+        notify.ready(statusLine)
     }
 
     /// Sets the line that `systemctl status` shows.
     package func report(_ status: String) {
         self.status = status
-        notify.status(status)
+        notify.status(statusLine)
     }
 
     /// Logs why the daemon cannot continue, and exits with 1.
@@ -112,7 +121,7 @@ package final class DaemonContext {
         guard let onReload else { return }
         notify.reloading(at: loop.now)
         onReload()
-        notify.ready(status)
+        notify.ready(statusLine)
     }
 
     private func stop() {

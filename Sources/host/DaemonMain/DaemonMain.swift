@@ -15,6 +15,7 @@
 /// Imports: `Daemon`, `Client`, `Roff`, `Prometheus`, `HTTP`, `EventLoop`, `TLS`, `Wire`,
 /// `Base`, the argument parser. Never: a subsystem.
 package import ArgumentParser
+internal import Base
 internal import Daemon
 internal import Glibc
 package import Roff
@@ -45,7 +46,7 @@ package enum DaemonMain {
     }
 
     private static func print(_ text: String, to descriptor: Int32) {
-        let bytes = Array((text + "\n").utf8)
+        let bytes = Array((TerminalText.escape(text, keepingLayout: true) + "\n").utf8)
         unsafe _ = Glibc.write(descriptor, bytes, bytes.count)
     }
 }

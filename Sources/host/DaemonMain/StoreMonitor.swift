@@ -8,16 +8,15 @@ final class StoreMonitor {
     /// Nil while the store is usable.
     private(set) var failure: String? = "the store has not responded yet"
     private let client: Client
-    private let onChange: (_ failure: String?, _ wasReported: Bool) -> Void
+    private let onResult: (_ failure: String?) -> Void
     private var timer: Timer?
     private var call: RetriedCall?
     private var waiting: [() -> Void] = []
-    private var wasReported = false
 
-    /// `onChange` is called when the store becomes usable, and when it stops being usable.
-    init(_ client: Client, onChange: @escaping (_ failure: String?, _ wasReported: Bool) -> Void) {
+    /// `onResult` is called after each check, with nil if the store is usable.
+    init(_ client: Client, onResult: @escaping (_ failure: String?) -> Void) {
         self.client = client
-        self.onChange = onChange
+        self.onResult = onResult
         timer = Timer(on: client.loop) { [weak self] _ in self?.check() }
         // Daemons start together with the store, so the first check leaves it time.
         timer?.start(after: Limits.unhealthyInterval)
@@ -40,13 +39,11 @@ final class StoreMonitor {
     private func receive(_ result: Result<StatusResponse, ClientFailure>) {
         guard let timer else { return }
         call = nil
-        let wasUsable = failure == nil
         switch result {
         case .success(let status): failure = status.leaderID == 0 ? "the store has no leader" : nil
         case .failure(let error): failure = "cannot reach the store: \(error.message)"
         }
-        if failure == nil ? !wasUsable : !wasReported { onChange(failure, wasReported) }
-        wasReported = failure != nil
+        onResult(failure)
         timer.start(after: failure == nil ? Limits.healthyInterval : Limits.unhealthyInterval)
         let done = waiting
         waiting = []

@@ -8,6 +8,8 @@
 ///   address.
 /// - `WriteSession` makes writes exactly-once, so that they can be retried.
 /// - `EndpointSync` updates the endpoints when the membership changes.
+///   `LocalFailover` adds the other members to a client that knows only its machine's.
+/// - `ClusterChanges` detects that the store was restored or replaced.
 /// - `LeasedRecords` keeps this program's own keys in the store across outages.
 /// - `Watch` and `Scan` resume after a failure by requesting only what is still missing.
 ///
@@ -16,6 +18,7 @@
 ///   declared idempotent (`CallPolicy.mayRepeat`).
 /// - Every call completes once, in a later turn than it started, unless it is cancelled.
 /// - A watch delivers every event once and in order, across reconnections.
+/// - No stream continues, and no lease is kept alive, in another cluster than it began in.
 /// - All requests of one turn are sent in one write per connection.
 ///
 /// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: daemon internals, files, terminal
@@ -32,6 +35,9 @@ package final class Client {
     private var endpoints: Endpoints
     private var generator: SeededGenerator
     private var channels: [Address: Channel] = [:]
+    /// The cluster that the member at each address named when it was last connected.
+    private var clusters: [Address: UInt64] = [:]
+    let changes = ClusterChanges()
     private var parked: [RetriedCall] = []
     private var timer: Timer?
     private var armed = Instant.never
@@ -67,7 +73,11 @@ package final class Client {
     package var addresses: [Address] { endpoints.addresses }
 
     /// Where members are reached beside the addresses that this was made with: see `EndpointSync`.
-    package func learn(_ addresses: [Address]) { endpoints.learn(addresses) }
+    package func learn(_ addresses: [Address], fallbacks: [Address] = []) {
+        endpoints.learn(addresses, fallbacks: fallbacks)
+    }
+
+    var failedLocalEndpoint: Address? { endpoints.failedLocal }
 
     /// Drops every connection. What is open is cancelled.
     package func close() {
@@ -86,7 +96,9 @@ package final class Client {
     // MARK: Tries
 
     func start(_ operation: RetriedCall) {
-        if enter(operation) { attempt(operation) }
+        guard enter(operation) else { return }
+        if operation.isStream, operation.only == nil { changes.track(operation) }
+        attempt(operation)
     }
 
     /// False when it cannot be taken; then it ends in the next turn.
@@ -119,7 +131,10 @@ package final class Client {
         operation.channel = channel
         operation.call = channel.call(
             operation.method, timeout: operation.limit(at: loop.now), encode: operation.encode,
-            onPart: { body in operation.part(body, address) },
+            onPart: { body in
+                self.noteCluster(of: address, operation)
+                operation.part(body, address)
+            },
             then: { failure, body in
                 operation.call = nil
                 guard let failure else { return self.answered(operation, address, body.array) }
@@ -129,7 +144,14 @@ package final class Client {
 
     private func answered(_ operation: RetriedCall, _ address: Address, _ body: [UInt8]) {
         endpoints.served(address)
+        noteCluster(of: address, operation)
         operation.end(.success(body), address)
+    }
+
+    /// A call to one particular member says nothing about which cluster this client uses.
+    private func noteCluster(of address: Address, _ operation: RetriedCall) {
+        guard operation.only == nil, let id = clusters[address] else { return }
+        changes.served(by: id, at: address)
     }
 
     func failed(_ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure) {
@@ -140,9 +162,17 @@ package final class Client {
         {
             return endpoints.served(address)
         }
+        if trouble.isDenial, operation.only == nil, endpoints.isFallback(address) {
+            // The local member may know this client by its unix socket, which the others cannot.
+            let reason = "cannot connect to \(address): \(trouble.message)"
+            return tryElsewhere(operation, address, .notSent(reason), nil)
+        }
         switch RetryDecision(to: trouble, of: operation.kind) {
         case .giveUp(let mayHaveHappened):
-            if trouble.isStoreResponse { endpoints.served(address) }
+            if trouble.isStoreResponse {
+                endpoints.served(address)
+                noteCluster(of: address, operation)
+            }
             giveUp(operation, address, trouble, mayHaveHappened)
         case .tryElsewhere(let pause):
             tryElsewhere(operation, address, trouble, pause)
@@ -256,6 +286,7 @@ package final class Client {
     /// Called when a call has completed or was cancelled.
     func left(_ operation: RetriedCall) {
         open -= 1
+        changes.forget(operation)
         operation.onCompletion?()
         operation.onCompletion = nil
         leave(operation)
@@ -272,6 +303,7 @@ package final class Client {
             keyring: keyring)
         channels[address] = channel
         channel.initialCall = credentials?.initialCall
+        channel.onUp = { [weak self] in self?.clusters[address] = $0.clusterID }
         channel.onDown = { [weak self, unowned channel] in self?.down(channel, $0) }
         return channel
     }
@@ -328,6 +360,12 @@ extension AttemptFailure {
     /// The store responded, so the member is working.
     var isStoreResponse: Bool {
         if case .refused = self { true } else { false }
+    }
+
+    /// The store does not let this client make the call.
+    var isDenial: Bool {
+        guard case .refused(let error) = self else { return false }
+        return error.code == .unauthenticated || error.code == .notPermitted
     }
 
     /// The write's session has expired.

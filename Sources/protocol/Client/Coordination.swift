@@ -146,7 +146,8 @@ extension Client {
 /// Keeps a lease alive, and says when that is no longer so.
 ///
 /// It counts from the moment at which the last answered request was sent: the store, which began to count
-/// later, never ends the lease before.
+/// later, never ends the lease before. The lease also counts as lost when the store is restored or
+/// replaced, because the keys and locks that it held may be gone.
 package final class LeaseKeeper {
     private let client: Client
     private let lease: Int64
@@ -156,6 +157,7 @@ package final class LeaseKeeper {
     /// It is certain to live until then.
     private var safeUntil: Instant
     private var onLost: ((String) -> Void)?
+    private var observer: ClusterObserver?
 
     /// - Parameter granted: when the lease was asked for.
     package init(
@@ -168,11 +170,13 @@ package final class LeaseKeeper {
         self.onLost = onLost
         safeUntil = granted + .seconds(UInt64(ttl))
         timer = Timer(on: client.loop) { [weak self] _ in self?.beat() }
+        observer = client.onClusterChange { [weak self] in self?.lost($0) }
         rest()
     }
 
     package func close() {
         onLost = nil
+        observer?.cancel()
         timer?.close()
         timer = nil
         operation?.cancel()

@@ -17,12 +17,22 @@ package final class EndpointSync {
     private var reported: Set<String> = []
     /// The highest applied index seen. Older lists, from lagging members, are ignored.
     private var newest: UInt64 = 0
+    private var members: [MemberInfo] = []
+    private var failover: LocalFailover?
+    private var observer: ClusterObserver?
+    /// Called when a client that was given only local endpoints can first use the other members.
+    package var onFailoverAvailable: () -> Void = {}
 
     fileprivate init(_ client: Client, _ onOutdated: @escaping (String) -> Void) {
         self.client = client
         self.onOutdated = onOutdated
         configured = client.addresses
         pause = Timer(on: client.loop) { [weak self] _ in self?.follow() }
+        failover = LocalFailover(client) { [weak self] in
+            self?.updateEndpoints()
+            self?.onFailoverAvailable()
+        }
+        observer = client.onClusterChange { [weak self] _ in self?.newest = 0 }
     }
 
     fileprivate func follow() {
@@ -39,13 +49,51 @@ package final class EndpointSync {
     private func receive(_ list: MemberListResponse) {
         guard list.appliedIndex >= newest else { return }
         newest = list.appliedIndex
-        let places = list.members.flatMap(\.clientAddresses).compactMap { try? Address($0) }
-        client.learn(EndpointSync.usable(places, configured))
+        members = list.members
+        updateEndpoints()
+        verifyFallbacks(at: list.header?.memberID)
+        let places = members.flatMap(EndpointSync.addresses)
         let isOutdated = !places.isEmpty && !configured.contains { isMember($0, places) }
         let news = Set(isOutdated ? places.map(\.description) : [])
         guard news != reported else { return }
         reported = news
         if isOutdated { onOutdated(warning(places)) }
+    }
+
+    private func updateEndpoints() {
+        client.learn(
+            EndpointSync.usable(members.flatMap(EndpointSync.addresses), configured),
+            fallbacks: failover?.isVerified == true ? fallbacks : [])
+    }
+
+    /// The members' addresses that differ in kind from all configured ones, if those are local.
+    private var fallbacks: [Address] {
+        guard configured.allSatisfy({ !$0.isTCP || $0.isLoopback }) else { return [] }
+        let all = members.flatMap(EndpointSync.reachable)
+        let usable = EndpointSync.usable(all, configured)
+        return all.filter { !usable.contains($0) }
+    }
+
+    private func verifyFallbacks(at local: UInt64?) {
+        guard members.count > 1, !fallbacks.isEmpty,
+            let own = members.first(where: { $0.id == local }),
+            let address = EndpointSync.addresses(of: own).first(where: {
+                $0.isTCP && !$0.isWildcard
+            })
+        else { return }
+        failover?.verify(address)
+    }
+
+    private static func addresses(of member: MemberInfo) -> [Address] {
+        member.clientAddresses.compactMap { try? Address($0) }
+    }
+
+    /// A member's loopback address is on this machine only if its peers reach it on loopback too.
+    static func reachable(_ member: MemberInfo) -> [Address] {
+        let isLocal = (try? Address(member.peerAddress))?.isLoopback == true
+        return addresses(of: member).filter {
+            $0.isTCP && !$0.isWildcard && (isLocal || !$0.isLoopback)
+        }
     }
 
     private func warning(_ places: [Address]) -> String {
@@ -82,7 +130,13 @@ package final class EndpointSync {
     package func close() {
         operation?.cancel()
         pause?.close()
+        failover?.close()
+        observer?.cancel()
     }
+}
+
+extension Address {
+    fileprivate var isTCP: Bool { if case .host = self { true } else { false } }
 }
 
 extension Client {

@@ -10,6 +10,8 @@ package struct Endpoints: Equatable, Sendable {
         var address: Address
         /// The store told of it; the others were given, and stay.
         var isLearnt = false
+        /// It is learnt, and may refuse a client that the configured endpoints accept.
+        var isFallback = false
         var failures = 0
         var notBefore = Instant.zero
         var why: String?
@@ -39,13 +41,27 @@ package struct Endpoints: Equatable, Sendable {
 
     package var addresses: [Address] { entries.map(\.address) }
 
-    /// The members are reached at these too, and no more at others that were learnt before.
-    package mutating func learn(_ addresses: [Address]) {
-        entries.removeAll { $0.isLearnt && !addresses.contains($0.address) }
-        for address in addresses where !self.addresses.contains(address) {
+    /// Replaces the endpoints that were learnt before.
+    package mutating func learn(_ addresses: [Address], fallbacks: [Address] = []) {
+        let all = addresses + fallbacks
+        entries.removeAll { $0.isLearnt && !all.contains($0.address) }
+        for address in all where !self.addresses.contains(address) {
             guard entries.count < Limits.endpoints else { return }
-            entries.append(Entry(address: address, isLearnt: true))
+            entries.append(
+                Entry(address: address, isLearnt: true, isFallback: !addresses.contains(address)))
         }
+    }
+
+    package func isFallback(_ address: Address) -> Bool {
+        entries.contains { $0.isFallback && $0.address == address }
+    }
+
+    /// The preferred endpoint, if it is on this machine and another is used in its place.
+    package var failedLocal: Address? {
+        guard let first = entries.first, Endpoints.distance(to: first.address) < 2,
+            first.failures > 0, entries.contains(where: { $0.failures == 0 })
+        else { return nil }
+        return first.address
     }
 
     /// Where to go next, and when that is at the earliest. Those that failed come after those that

@@ -87,7 +87,8 @@ package final class LeasedRecords {
                 return requestAccess(to: lines, lease, after: failure)
             }
             deniedSince = nil
-            handle(outcome) { pending.markWritten(lines) }
+            // Records on a lease that was lost meanwhile must be written again.
+            handle(outcome) { if self.lease == lease { pending.markWritten(lines) } }
         }
     }
 

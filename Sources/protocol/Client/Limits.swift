@@ -31,6 +31,10 @@ package enum Limits {
     package static let rewatch = Instant.Span.milliseconds(100)
     /// Before a replica reads all again that it could not follow.
     package static let reread = Instant.Span.milliseconds(250)
+    /// How often a local member that has failed is tried again while another is in use.
+    static let localProbe = Instant.Span.seconds(1)
+    /// The longest pause between attempts to use the local member's TCP address.
+    static let longestLocalProbe = Instant.Span.seconds(60)
     /// Own records that go out in one transaction.
     static let records = 100
     /// Seconds for which the records of a program that is gone stay, unless it says otherwise.

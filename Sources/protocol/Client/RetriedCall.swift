@@ -31,6 +31,8 @@ package final class RetriedCall {
     /// An attempt may have been executed.
     var isInDoubt = false
     var lastFailure: String?
+    /// Its number in `ClusterChanges`, if it ends when the store is replaced.
+    var trackingNumber: Int?
     var channel: Channel?
     var call: Call?
     var notBefore = Instant.zero

@@ -80,6 +80,8 @@ package final class TreeWatch {
     private let policy: CallPolicy
     private var operation: RetriedCall?
     private var opening: Timer?
+    /// The highest index that a member has reported.
+    private var highestIndex: UInt64 = 0
     private var hasBegun = false
     private var isInterrupted = false
     private let onNotice: (Watch.Notice) -> Void
@@ -148,6 +150,7 @@ package final class TreeWatch {
             if answer.created { return began(answer) }
             guard let index = answer.node?.modifiedIndex, index >= next else { return }
             next = index + 1
+            highestIndex = max(highestIndex, index)
             onAnswer(answer)
         } catch {
             cancel()
@@ -156,6 +159,8 @@ package final class TreeWatch {
     }
 
     private func began(_ answer: TreeResponse) {
+        if answer.index < highestIndex { client.verify(index: highestIndex, reading: request.path) }
+        highestIndex = max(highestIndex, answer.index)
         if next == 0 { next = answer.index + 1 }
         hasBegun = true
         isInterrupted = false

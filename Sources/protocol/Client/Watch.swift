@@ -5,7 +5,7 @@ package import Wire
 /// What happens to a range of keys, from a revision on, over any number of connections.
 ///
 /// It ends only when the store says that it can never go on (the revision was compacted, the
-/// request is wrong), or when nobody could be reached at the very beginning.
+/// request is wrong), when the store was restored or replaced, or when nobody could be reached at the very beginning.
 package final class Watch {
     package enum Notice: Equatable, Sendable {
         /// The store has begun, or begun again: events come from this revision on.
@@ -19,6 +19,8 @@ package final class Watch {
     private let policy: CallPolicy
     private var cursor: WatchCursor
     private var operation: RetriedCall?
+    /// The highest revision that a member has reported.
+    private var highestRevision: Int64 = 0
     private var hasBegun = false
     private var isInterrupted = false
     private var opening: Timer?
@@ -84,6 +86,9 @@ package final class Watch {
     private func take(_ body: Bytes, _ address: Address) {
         do throws(MessageFault) {
             let answer = cursor.advance(try WatchResponse(decoding: body))
+            let revision = answer.header?.revision ?? 0
+            if answer.created, revision < highestRevision { verifyHistory() }
+            highestRevision = max(highestRevision, revision)
             if answer.created { return began(answer) }
             onAnswer(answer)
         } catch {
@@ -106,10 +111,16 @@ package final class Watch {
         opening?.close()
         operation = nil
         switch outcome {
-        case .failure(let failure) where isBehind(failure): goOn(failure.message)
+        case .failure(let failure) where isBehind(failure):
+            if failure.code == .futureRevision { verifyHistory() }
+            goOn(failure.message)
         case .failure(let failure): then(failure)
         case .success: goOn("\(address!) ended the watch")
         }
+    }
+
+    private func verifyHistory() {
+        client.verify(revision: highestRevision, reading: request.key.isEmpty ? [0] : request.key)
     }
 
     /// A member that has not caught up with what others have shown us, or that ended it politely.

@@ -1,5 +1,6 @@
 internal import Base
 internal import CloudConfig
+internal import Daemon
 internal import EventLoop
 
 /// Waits at boot for the addresses that a cloud-config needs, and for no others.

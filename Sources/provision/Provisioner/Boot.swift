@@ -1,5 +1,6 @@
 internal import Base
 internal import CloudConfig
+internal import Daemon
 internal import EventLoop
 
 /// Provisioning at boot.

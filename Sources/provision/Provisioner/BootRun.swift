@@ -1,3 +1,4 @@
+internal import Base
 internal import CloudConfig
 internal import Daemon
 internal import EventLoop
@@ -66,7 +67,7 @@ package enum BootRun {
         let raw = unsafe open(
             "/dev/console", O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
         guard raw >= 0 else { return }
-        let text = lines.map { "martlet-provision: \($0)\n" }.joined()
+        let text = lines.map { "martlet-provision: \(TerminalText.escape($0))\n" }.joined()
         try? Descriptor(raw).writeAll(Array(text.utf8))
     }
 }

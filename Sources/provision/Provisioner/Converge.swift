@@ -1,4 +1,5 @@
 internal import CloudConfig
+internal import Daemon
 internal import Glibc
 
 /// Brings files, host name, enabled units and daemons in line with one valid cloud-config.
@@ -183,7 +184,7 @@ extension Provisioner {
     /// Whether martlet.target was active, if the daemons had to be stopped.
     private func stopDaemons(for change: Change) throws(Diagnostic) -> Bool {
         guard isLive, change.stopsDaemons else { return false }
-        let wasActive = systemctl.isActive(Systemctl.target)
+        let wasActive = try systemctl.isRunning(Systemctl.target)
         try systemctl.stopDaemons(hostName: change.machine.hostName)
         return wasActive
     }
@@ -232,7 +233,7 @@ extension Provisioner {
         }
         guard writes.contains(where: \.isNetworkFile) else { return }
         let network = "systemd-networkd.service"
-        guard systemctl.isActive(network) else {
+        guard try systemctl.isRunning(network) else {
             let message = "the network files have no effect yet, because \(network) is not running"
             return outcome.diagnostics.append(Diagnostic(.warning, message))
         }
@@ -246,8 +247,7 @@ extension Provisioner {
                 .check("restart '\(Systemctl.joinService)'")
             outcome.changes.append("restart \(Systemctl.joinService)")
         }
-        guard mode != .manual || !outcome.changes.isEmpty || !systemctl.isActive(Systemctl.target)
-        else {
+        if mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
             return
         }
         try systemctl.run(["start", "--no-block"], [Systemctl.target]).check(

@@ -6,8 +6,6 @@ package enum Limits {
     package static let jobs = Instant.Span.seconds(120)
     /// How long the boot waits for them. It delays nothing by waiting.
     static let bootJobs = Instant.Span.seconds(24 * 3600)
-    /// How long any other command may take.
-    static let command = Instant.Span.seconds(120)
     /// How long the boot waits for an address that the cloud-config needs.
     static let address = Instant.Span.seconds(300)
     /// How long it waits for a member's address on a machine that already has another one.
@@ -20,7 +18,7 @@ package enum Limits {
     static let quietWait = Instant.Span.seconds(5)
     /// Seconds for udev to find the disks.
     static let deviceSeconds = 60
-    /// Bytes of a file that is read as a fact, and of a command's output.
+    /// Bytes of a file that is read as a fact.
     static let file = 16 << 20
     /// Symbolic links in one path, as in Linux.
     static let links = 40

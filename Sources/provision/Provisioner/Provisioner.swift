@@ -16,6 +16,7 @@
 /// Never: the store, the network.
 package import Base
 package import CloudConfig
+internal import Daemon
 package import EventLoop
 internal import Glibc
 

@@ -1,30 +1,22 @@
-internal import Base
 internal import CloudConfig
-internal import EventLoop
+internal import Daemon
 
-/// Requests to systemd. They go through systemctl(1), which also works on a directory tree and
-/// before D-Bus is up.
-struct Systemctl {
+/// The requests of provisioning. They go through systemctl(1), which also works on a directory tree
+/// and before D-Bus is up.
+extension Systemctl {
     static let target = "martlet.target"
     static let joinService = "martlet-provision.service"
     static let bootService = "martlet-provision@boot.service"
-    /// systemctl's exit status for a unit that does not exist.
-    static let notInstalled: Int32 = 5
 
-    /// The directory tree, if any.
-    let root: String?
-    let loop: Loop
-
-    func run(
-        _ arguments: [String], _ units: [String] = [], timeout: Instant.Span = Limits.command
-    ) -> Subprocess {
-        let options = ["--no-ask-password"] + (root.map { ["--root", $0] } ?? [])
-        let operands = units.isEmpty ? [] : ["--"] + units
-        return Subprocess(
-            ["systemctl"] + options + arguments + operands, timeout: timeout, on: loop)
+    func isRunning(_ unit: String) throws(Diagnostic) -> Bool {
+        try Result { () throws(Failure) in try isActive(unit) }.mapError(Diagnostic.init).get()
     }
 
-    func isActive(_ unit: String) -> Bool { run(["is-active"], [unit]).status == 0 }
+    /// The wanted properties of each unit, in the order of `units`.
+    func properties(_ names: [String], of units: [String]) throws(Diagnostic) -> [String] {
+        try Result { () throws(Failure) in try show(names, of: units) }.mapError(Diagnostic.init)
+            .get()
+    }
 
     /// `enabled`, `static`, `masked` and so on; empty when it is not known.
     func enablement(_ unit: String) -> String {
@@ -49,15 +41,17 @@ struct Systemctl {
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
     }
+}
 
-    /// The wanted properties of each unit, in the order of `units`.
-    func show(_ properties: [String], of units: [String]) throws(Diagnostic) -> [String] {
-        let done = run(["show", "--property", properties.joined(separator: ",")], units)
-        try done.check("read the state of the units")
-        let blocks = done.output.split(separator: "\n\n").map(String.init)
-        guard blocks.count == units.count else {
-            throw Diagnostic(.error, "cannot read the state of the units: \(done.errors)")
+extension Subprocess {
+    /// `action` completes "cannot ...".
+    func check(_ action: String, line: Int = 0) throws(Diagnostic) {
+        guard status == 0 else {
+            throw Diagnostic(.error, line: line, "cannot \(action): \(errors)")
         }
-        return blocks
     }
+}
+
+extension Diagnostic {
+    fileprivate init(_ failure: Systemctl.Failure) { self.init(.error, failure.description) }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import CloudConfig
+internal import Daemon
 internal import EventLoop
 internal import Glibc
 
@@ -32,7 +33,8 @@ struct UnitJobs {
             problems[command.unit] = (.error, done.errors)
         }
         let starts = requests.starts.filter { problems[$0] == nil }
-        let deferred = hasJoined() ? [] : needingCluster(starts)
+        var report = Report()
+        let deferred = hasJoined() ? [] : needingCluster(starts, &report)
         problems.merge(start(starts.filter { !deferred.contains($0) })) { $1 }
         if deferred.isEmpty || systemctl.loop.poll(for: timeout, until: hasJoined) {
             problems.merge(start(deferred)) { $1 }
@@ -41,7 +43,6 @@ struct UnitJobs {
                 "it needs the cluster, which this machine has not joined yet; apply again later"
             for unit in deferred { problems[unit] = (.error, reason) }
         }
-        var report = Report()
         for unit in requests.units {
             let request = "\(unit.command?.rawValue ?? "") \(unit.name)"
             let problem = problems[unit.name]
@@ -60,8 +61,14 @@ struct UnitJobs {
 
     /// Until the machine has joined, systemd skips the daemons, so `After=` on them waits for
     /// nothing. Other units must not wait: joining may need them.
-    private func needingCluster(_ units: [String]) -> [String] {
-        guard !units.isEmpty, let blocks = try? systemctl.show(["After"], of: units) else {
+    private func needingCluster(_ units: [String], _ report: inout Report) -> [String] {
+        guard !units.isEmpty else { return [] }
+        let blocks: [String]
+        do throws(Systemctl.Failure) {
+            blocks = try systemctl.show(["After"], of: units)
+        } catch {
+            let message = "\(error); starting them without waiting for the cluster"
+            report.diagnostics.append(Diagnostic(.warning, message))
             return []
         }
         let after = blocks.map { block in
@@ -101,7 +108,7 @@ struct UnitJobs {
             timeout: timeout, on: systemctl.loop)
         defer { _ = systemctl.run(["stop", "--no-block"], [anchor]) }
         if !done.hasTimedOut { try done.check("queue the jobs") }
-        return try systemctl.show(StartResult.properties, of: units).map { block in
+        return try systemctl.properties(StartResult.properties, of: units).map { block in
             StartResult(since: began) { Provisioner.value(of: $0, in: block) ?? "" }.problem
         }
     }

@@ -125,7 +125,8 @@ final class JoinService: Service {
         if server == nil, let keyring { server = try JoinServer(context, settings, keyring) }
         guard let server, server.registrar == nil, let store = try MachineFiles.storeEndpoints()
         else { return }
-        let client = Client(on: context.loop, store, software: context.software, keyring: keyring)
+        let client = context.connect(
+            StoreSettings(endpoints: store, certificates: nil), keyring: keyring)
         server.registrar = Registrar(
             client, listed: settings.members, certificateLifetime: certificateLifetime, context.log)
     }

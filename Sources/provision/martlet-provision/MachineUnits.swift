@@ -1,7 +1,8 @@
 import EventLoop
 import Join
+import SystemdBus
 
-/// Starts the other daemons with systemctl.
+/// Starts the other daemons. It is connected to systemd only while it does so.
 struct MachineUnits {
     let loop: Loop
     let machine: String
@@ -10,34 +11,67 @@ struct MachineUnits {
 
     /// `done` is called when the store is ready.
     func restartStore(reloading: Bool, _ done: @escaping Completion) {
-        // The host name is in the names of units, and may have changed since they were loaded.
-        let reload = reloading ? [systemctl("daemon-reload")] : []
-        inOrder(reload + [systemctl("restart", store)]) { [store] failure in
-            done(
-                failure.map { _ in
-                    .transient("the store does not start; see 'journalctl -u \(store)'")
-                })
+        withBus(done) { bus in
+            // The host name is in the names of units, and may have changed since they were loaded.
+            (reloading ? [reload(bus)] : []) + [job(.restart, store, bus)]
         }
     }
 
-    /// Restarts those that run, and starts the others. Patterns match only units that exist.
+    /// Restarts those that run, and starts the others.
     func startDaemons(_ done: @escaping Completion) {
-        let restart = systemctl(
-            "--no-block", "try-restart", "martlet-discovery*.service", "martlet-scheduler.service*",
-            "martlet-update.service*")
-        inOrder([restart, systemctl("start", "martlet.target")], done)
+        withBus(done) { [restartRunningDaemons($0), job(.start, "martlet.target", $0)] }
     }
 
-    private func systemctl(_ arguments: String...) -> Action {
-        { [loop] done in
-            let command = (["systemctl"] + arguments).joined(separator: " ")
-            do throws(LoopFailure) {
-                _ = try Child.start(on: loop, Child.Program("systemctl", arguments)) { exit in
-                    done(exit == .status(0) ? nil : .transient("'\(command)' failed"))
-                }
-            } catch {
-                done(.transient(error.description))
+    private func withBus(_ done: @escaping Completion, _ actions: (SystemdBus) -> [Action]) {
+        do throws(SystemdBus.Failure) {
+            let bus = try SystemdBus(on: loop)
+            inOrder(actions(bus)) { failure in
+                bus.close()
+                done(failure)
+            }
+        } catch {
+            done(.transient(error.description))
+        }
+    }
+
+    private func reload(_ bus: SystemdBus) -> Action {
+        { done in
+            bus.daemonReload { done($0.failure.map { .transient("cannot reload systemd: \($0)") }) }
+        }
+    }
+
+    /// Unless it `waits`, the action ends when the job is queued.
+    private func job(
+        _ type: SystemdBus.JobType, _ unit: String, _ bus: SystemdBus, waits: Bool = true
+    ) -> Action {
+        { done in
+            var done = Optional(done)
+            bus.runJob(type, unit, onQueued: { if !waits { done.take()?(nil) } }) { result in
+                let reason = result.failure?.description ?? (try? result.get().reason)
+                done.take()?(
+                    reason.map {
+                        .transient("cannot start '\(unit)': \($0); see 'journalctl -u \(unit)'")
+                    })
             }
         }
+    }
+
+    private func restartRunningDaemons(_ bus: SystemdBus) -> Action {
+        { done in
+            bus.listUnits { result in
+                switch result {
+                case .failure(let failure): done(.transient("cannot list the units: \(failure)"))
+                case .success(let units):
+                    let names = units.filter(MachineUnits.isRunningDaemon).map(\.name).sorted()
+                    inOrder(names.map { job(.tryRestart, $0, bus, waits: false) }, done)
+                }
+            }
+        }
+    }
+
+    private static func isRunningDaemon(_ unit: SystemdBus.Unit) -> Bool {
+        let program = unit.name.prefix { $0 != "@" && $0 != "." }
+        return ["martlet-discovery", "martlet-scheduler", "martlet-update"].contains(program)
+            && unit.name.hasSuffix(".service") && !["inactive", "failed"].contains(unit.active)
     }
 }

@@ -18,10 +18,7 @@ final class Registrar {
         access = AccessController(client, log)
     }
 
-    func close() {
-        access.close()
-        client.close()
-    }
+    func close() { access.close() }
 
     func admit(
         _ admission: Admission, then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void

@@ -110,7 +110,7 @@ private final class SocketHolder {
     private let daemon: Address
     private let log: Log
     private let loop = Loop()
-    private let notify = Notify()
+    private lazy var notify = Notify(on: loop)
     private var sockets: [Int32] = []
     private var stream: EventLoop.Stream?
     private var retry: Timer?

@@ -1,0 +1,129 @@
+package import Base
+package import EventLoop
+internal import Glibc
+
+/// A program that was run to its end, without a shell.
+package struct Subprocess {
+    /// Nil when it could not start or was killed after its timeout.
+    package private(set) var exit: Child.Exit?
+    package private(set) var output = ""
+    /// Its standard error on one line, or why it did not finish.
+    package private(set) var errors = ""
+    package private(set) var hasTimedOut = false
+
+    /// Nil unless it exited by itself.
+    package var status: Int32? { if case .status(let code)? = exit { code } else { nil } }
+
+    /// Runs the program, and the loop until it has ended.
+    package init(_ words: [String], timeout: Instant.Span = Limits.command, on loop: Loop) {
+        var result: Subprocess?
+        Subprocess.start(words, timeout: timeout, on: loop) { result = $0 }
+        let limit = Instant.Span(
+            nanoseconds: min(timeout.nanoseconds, .max / 4) + Limits.command.nanoseconds)
+        _ = loop.run(for: limit) { result != nil }
+        self = result ?? Subprocess(errors: "'\(words[0])' was interrupted")
+    }
+
+    private init(errors: String) { self.errors = errors }
+
+    /// Starts the program. `then` is called once, in a later turn, unless the loop stops first.
+    package static func start(
+        _ words: [String], timeout: Instant.Span = Limits.command, on loop: Loop,
+        then: @escaping (Subprocess) -> Void
+    ) {
+        let run = Run(words[0], timeout, then)
+        let program = Child.Program(
+            words[0], Array(words.dropFirst()), environment: environment, output: .piped,
+            errors: .piped)
+        do throws(LoopFailure) {
+            run.watch(try Child.start(on: loop, program) { run.exited($0) })
+        } catch {
+            loop.nextTurn { then(Subprocess(errors: error.description)) }
+        }
+    }
+
+    /// Without NOTIFY_SOCKET and the caller's locale. In a sandbox that hides PID 1, systemctl needs
+    /// SYSTEMD_IGNORE_CHROOT from the unit.
+    private static var environment: [String] {
+        let inherited = "SYSTEMD_IGNORE_CHROOT"
+        let value = Environment.own([inherited])[inherited]
+        return ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"]
+            + (value.map { ["\(inherited)=\($0)"] } ?? [])
+    }
+
+    /// A running program. It is finished when it has exited and closed its output, or has timed out.
+    private final class Run {
+        private let name: String
+        private let timeout: Instant.Span
+        private var then: ((Subprocess) -> Void)?
+        private var result = Subprocess(errors: "")
+        private var captures: [Capture] = []
+        private var timer: Timer?
+
+        init(_ name: String, _ timeout: Instant.Span, _ then: @escaping (Subprocess) -> Void) {
+            self.name = name
+            self.timeout = timeout
+            self.then = then
+        }
+
+        func watch(_ child: Child) {
+            captures = [child.output, child.errors].map {
+                Capture($0) { [weak self] in self?.finishIfDone() }
+            }
+            timer = Timer(on: child.loop) { _ in
+                self.result.hasTimedOut = true
+                if self.result.exit == nil { child.kill(SIGKILL) }
+                self.finishIfDone()
+            }
+            timer?.start(after: timeout)
+        }
+
+        func exited(_ exit: Child.Exit) {
+            result.exit = exit
+            finishIfDone()
+        }
+
+        private func finishIfDone() {
+            guard result.exit != nil, result.hasTimedOut || captures.allSatisfy(\.hasEnded),
+                let then = then.take()
+            else { return }
+            timer?.close()
+            result.output = captures[0].finish()
+            result.errors = captures[1].finish().split(separator: "\n").joined(separator: " ")
+            if result.hasTimedOut {
+                result.exit = nil
+                result.errors =
+                    "'\(name)' did not finish in \(timeout.nanoseconds / 1_000_000_000) s"
+            }
+            if result.errors.isEmpty, result.status != 0 {
+                result.errors = "'\(name)' failed without a message"
+            }
+            then(result)
+        }
+    }
+}
+
+/// Collects what a child writes to one pipe.
+private final class Capture {
+    private let stream: Stream?
+    private var bytes: [UInt8] = []
+    private(set) var hasEnded = false
+
+    init(_ stream: Stream?, onEnd: @escaping () -> Void) {
+        self.stream = stream
+        stream?.onRead = { [weak self] piece in
+            if let self, bytes.count < Limits.commandOutput { bytes += piece.array }
+            return piece.count
+        }
+        stream?.onEnd = { [weak self] _ in
+            self?.hasEnded = true
+            onEnd()
+        }
+        stream?.resumeReading()
+    }
+
+    func finish() -> String {
+        stream?.close()
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
