@@ -41,6 +41,25 @@ struct DatagramTests {
         }
     }
 
+    @Test func aSocketIsStillReadAfterAnError() throws {
+        try withPair { loop, _, address in
+            var refusals = 0
+            let client = try Datagrams.connect(on: loop, to: address, largest: 512) { _, _, _ in }
+            // The port stays bound, but a socket that is connected elsewhere refuses other senders.
+            guard case .host(let host, let port) = client.address else { return }
+            let closed = try #require(SocketAddress(literal: host, port: port))
+            let sender = try Datagrams.connect(on: loop, to: closed, largest: 512) { _, _, _ in }
+            sender.onRefusal = { refusals += 1 }
+            for count in 1...3 {
+                sender.send([1])
+                loop.turn { refusals == count }
+            }
+            #expect(refusals == 3)
+            sender.close()
+            client.close()
+        }
+    }
+
     @Test func whatIsTooLongIsCutOff() throws {
         try withPair(4) { loop, _, server in
             let heard = try ask(loop, server, ["abcdefgh", "ij"])

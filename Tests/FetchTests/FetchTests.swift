@@ -42,6 +42,31 @@ import Testing
         end()
     }
 
+    @Test func waitingForAConnectionDoesNotCountAgainstTheTimeout() throws {
+        var held: [Exchange] = []
+        let server = Server(on: loop) {
+            $0.target == "/" ? $0.answer(200, [], []) : held.append($0)
+        }
+        let address = try server.open(.host("127.0.0.1", port: 0))
+        let fetcher = Fetcher(on: loop, agent: "test", connections: 2)
+        var ended: [String] = []
+        for path in ["hang", "hang"] {
+            fetcher.get("http://\(address)/\(path)", limit: .seconds(600)) { _ in ended.append(path)
+            }
+        }
+        // It ends as soon as it has a connection, with or without an answer.
+        fetcher.get("http://\(address)/", limit: .milliseconds(1)) { _ in ended.append("short") }
+        var status: Int?
+        fetcher.get("http://\(address)/", limit: .seconds(600)) { status = try? $0.get().status }
+        #expect(loop.run(for: .seconds(60)) { held.count == 2 })
+        #expect(!loop.run(for: .milliseconds(50)) { !ended.isEmpty })
+        held[0].answer(200, [], [])
+        #expect(loop.run(for: .seconds(60)) { status != nil })
+        #expect(ended == ["hang", "short"] && status == 200)
+        fetcher.close()
+        end()
+    }
+
     @Test func saysWhyThereIsNothing() throws {
         let door = try DescriptorListener.open(on: loop, .host("127.0.0.1", port: 0)) { _ in }
         let silent = door.address

@@ -4,7 +4,8 @@
 /// sockets are in one epoll descriptor, so it needs no thread.
 ///
 /// Invariants:
-/// - Each request completes once, in a later loop iteration, within its timeout.
+/// - Each request completes once, in a later loop iteration, within its timeout. The timeout
+///   starts when the request gets one of the `Limits.connections` connections.
 /// - libcurl is loaded by the first request, so a program that makes none does not pay for it.
 ///
 /// Imports: `CCurl`, `EventLoop`, `Base`, the C library. Never: the meaning of a response.
@@ -29,13 +30,19 @@ internal import Glibc
 
     private let loop: Loop
     private let agent: String
+    private let connections: Int
     private var multi: UnsafeMutableRawPointer?
     private var epoll: Int32 = -1
     private var readiness: Readiness?
     private var timer: Timer?
     private var isRunning = false
+    private var active = 0
+    /// Requests that wait for a connection, oldest first. libcurl's own queue would count the wait
+    /// against their timeouts.
+    private var waiting: ArraySlice<Transfer> = []
 
-    package init(on loop: Loop, agent: String) {
+    package init(on loop: Loop, agent: String, connections: Int = Limits.connections) {
+        self.connections = connections
         self.loop = loop
         self.agent = agent
         loop.onStop { [weak self] in self?.close() }
@@ -45,22 +52,39 @@ internal import Glibc
     package func get(
         _ url: String, limit: Instant.Span, then: @escaping (Result<Answer, Failure>) -> Void
     ) {
-        let errand = Transfer(then)
-        let context = unsafe Unmanaged.passRetained(errand).toOpaque()
+        waiting.append(Transfer(url, limit, then))
+        startWaiting()
+    }
+
+    private func startWaiting() {
+        while active < connections, let transfer = waiting.popFirst() {
+            if start(transfer) {
+                active += 1
+                continue
+            }
+            let words = "cannot load libcurl, or out of memory; check that 'libcurl4' is installed"
+            loop.nextTurn { transfer.end(.failure(Failure(message: words))) }
+        }
+        if waiting.isEmpty { waiting = [] }
+    }
+
+    private func start(_ transfer: Transfer) -> Bool {
+        let context = unsafe Unmanaged.passUnretained(transfer)
         guard loadLibrary(),
             let easy = unsafe ccurl_get(
-                url, agent, Int(limit.nanoseconds / 1_000_000),
-                { bytes, size, count, errand in
-                    unsafe Unmanaged<Transfer>.fromOpaque(errand!).takeUnretainedValue()
+                transfer.url, agent, Int(transfer.limit.nanoseconds / 1_000_000),
+                { bytes, size, count, transfer in
+                    unsafe Unmanaged<Transfer>.fromOpaque(transfer!).takeUnretainedValue()
                         .take(UnsafeRawBufferPointer(start: bytes, count: size * count))
                     return size * count
-                }, context)
-        else {
-            unsafe Unmanaged<Transfer>.fromOpaque(context).release()
-            let words = "cannot load libcurl, or out of memory; check that 'libcurl4' is installed"
-            return loop.nextTurn { then(.failure(Failure(message: words))) }
+                }, context.toOpaque())
+        else { return false }
+        guard unsafe ccurl_begin(multi, easy) != 0 else {
+            unsafe ccurl_end(multi, easy)
+            return false
         }
-        unsafe _ = ccurl_begin(multi, easy)
+        unsafe _ = context.retain()
+        return true
     }
 
     private func loadLibrary() -> Bool {
@@ -73,7 +97,7 @@ internal import Glibc
                 unsafe Unmanaged<Fetcher>.fromOpaque(fetcher!).takeUnretainedValue()
                     .setTimer(milliseconds)
                 return 0
-            }, Unmanaged.passUnretained(self).toOpaque(), Limits.connections)
+            }, Unmanaged.passUnretained(self).toOpaque(), connections)
         guard unsafe multi != nil else {
             _ = Glibc.close(epoll)
             return false
@@ -96,8 +120,12 @@ internal import Glibc
         var context: UnsafeMutableRawPointer?
         var code = CURLE_OK
         var status = 0
-        while let easy = unsafe ccurl_next(multi, &context, &code, &status) {
+        // A callback may close the fetcher.
+        while unsafe self.multi == multi,
+            let easy = unsafe ccurl_next(multi, &context, &code, &status)
+        {
             unsafe ccurl_end(multi, easy)
+            active -= 1
             let errand = unsafe Unmanaged<Transfer>.fromOpaque(context!).takeRetainedValue()
             errand.end(
                 code == CURLE_OK
@@ -105,6 +133,7 @@ internal import Glibc
                     : .failure(Failure(message: Fetcher.message(code))))
         }
         isRunning = false
+        startWaiting()
     }
 
     private static func message(_ code: CURLcode) -> String {
@@ -120,6 +149,8 @@ internal import Glibc
     package func close() {
         guard let multi = unsafe multi else { return }
         unsafe self.multi = nil
+        active = 0
+        waiting = []
         readiness?.close()
         timer?.close()
         unsafe ccurl_close(multi)
@@ -128,10 +159,19 @@ internal import Glibc
 }
 
 private final class Transfer {
+    let url: String
+    let limit: Instant.Span
     private(set) var body: [UInt8] = []
     private let then: (Result<Fetcher.Answer, Fetcher.Failure>) -> Void
 
-    init(_ then: @escaping (Result<Fetcher.Answer, Fetcher.Failure>) -> Void) { self.then = then }
+    init(
+        _ url: String, _ limit: Instant.Span,
+        _ then: @escaping (Result<Fetcher.Answer, Fetcher.Failure>) -> Void
+    ) {
+        self.url = url
+        self.limit = limit
+        self.then = then
+    }
 
     func take(_ bytes: UnsafeRawBufferPointer) {
         unsafe body.append(contentsOf: bytes.prefix(Limits.body - body.count))

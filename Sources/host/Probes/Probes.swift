@@ -81,8 +81,10 @@ package final class Prober {
     private func run(_ words: [String], _ limit: Instant.Span, _ then: @escaping Then) {
         var child: Child?
         let look = PendingProbe(on: loop, limit, then) { child?.kill(SIGKILL) }
-        let program = Child.Program(
+        var program = Child.Program(
             words[0], Array(words.dropFirst()), output: .nothing, errors: .nothing)
+        // The timeout must also kill what a script has started.
+        program.leads = true
         do throws(LoopFailure) {
             child = try Child.start(on: loop, program) { exit in
                 child = nil

@@ -86,9 +86,8 @@ final class CatalogFeed {
     }
 
     private func tell(_ changed: [String]) {
-        var told: [String] = []
-        for name in changed where !told.contains(name) {
-            told.append(name)
+        var told: Set<String> = []
+        for name in changed where told.insert(name).inserted {
             for listener in listeners { listener(name) }
         }
     }

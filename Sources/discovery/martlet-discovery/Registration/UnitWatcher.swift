@@ -5,6 +5,8 @@ import Offers
 import SystemdBus
 
 /// Watches systemd's units and reads their `[X-Service]` sections. It never starts or stops a unit.
+///
+/// A failed read changes nothing: the unit keeps its services, and the read is retried.
 final class UnitWatcher {
     private let loop: Loop
     private let log: Log
@@ -15,6 +17,15 @@ final class UnitWatcher {
     private var loggedErrors: Set<String> = []
     /// Units last seen active or activating; compared with systemd's list after a reconnect.
     private var up: Set<String> = []
+    /// The reads of unit files in progress, with the number of each unit's latest.
+    private var reading: [String: Int] = [:]
+    private var lastRead = 0
+    /// Units whose last read failed.
+    private var unread: Set<String> = []
+    /// Units whose files have all been read once. A partial read does not replace their services.
+    private var fullyRead: Set<String> = []
+    private var rereadTimer: Timer?
+    private var hasListed = false
 
     private let onServices: (_ unit: String, [ServiceRegistration]) -> Void
     private let onState: (_ unit: String, UnitState) -> Void
@@ -43,6 +54,7 @@ final class UnitWatcher {
         retryTimer = Timer(on: loop) { [weak self] _ in
             self?.bus == nil ? self?.connect() : self?.list()
         }
+        rereadTimer = Timer(on: loop) { [weak self] _ in self?.retryReads() }
         connect()
     }
 
@@ -66,33 +78,42 @@ final class UnitWatcher {
                 "cannot watch systemd units: \(why); keeping their last known state, reconnecting")
         }
         isDisconnected = true
+        bus?.close()
         bus = nil
+        hasListed = false
+        reading = [:]
         retryTimer?.start(after: UnitWatcher.retryInterval)
     }
 
     /// Lists all units. Also called after each reload of systemd, which may change any unit file.
     private func list() {
-        bus?.list { [weak self] units in
-            guard let self else { return }
-            isDisconnected = false
-            for name in up.subtracting(units.map(\.name)).sorted() {
-                update(SystemdBus.Unit(name: name, active: "inactive", sub: "dead"))
+        bus?.listUnits { [weak self] result in
+            switch result {
+            case .success(let units): self?.update(all: units)
+            case .failure(let failure): self?.disconnected(failure.description)
             }
-            // Drain units are processed last, because their state overrides that of their unit.
-            let isCompanion = { (unit: SystemdBus.Unit) in
-                unit.name.hasPrefix(UnitWatcher.drainUnitPrefix)
-            }
-            // A unit is still active while it is drained, and must not be published as healthy in between.
-            let stopping = Set(units.filter { $0.active == "deactivating" }.map(\.name))
-            for unit in units where !isCompanion(unit) {
-                let isDraining = stopping.contains(
-                    "\(UnitWatcher.drainUnitPrefix)\(unit.name).service")
-                if !isDraining || !up.contains(unit.name) { update(unit, reread: true) }
-            }
-            for unit in units where isCompanion(unit) { update(unit) }
-            // The bus replies in order, so this reply follows those for all unit files.
-            bus?.list { [weak self] _ in self?.onLoaded() }
         }
+    }
+
+    private func update(all units: [SystemdBus.Unit]) {
+        if isDisconnected { log.info("watching systemd units again") }
+        isDisconnected = false
+        for name in up.subtracting(units.map(\.name)).sorted() {
+            update(SystemdBus.Unit(name: name, active: "inactive", sub: "dead"))
+        }
+        // Drain units are processed last, because their state overrides that of their unit.
+        let isDrainUnit = { (unit: SystemdBus.Unit) in
+            unit.name.hasPrefix(UnitWatcher.drainUnitPrefix)
+        }
+        // A unit is still active while it is drained, and must not be published as healthy in between.
+        let stopping = Set(units.filter { $0.active == "deactivating" }.map(\.name))
+        for unit in units where !isDrainUnit(unit) {
+            let isDraining = stopping.contains("\(UnitWatcher.drainUnitPrefix)\(unit.name).service")
+            if !isDraining || !up.contains(unit.name) { update(unit, reread: true) }
+        }
+        for unit in units where isDrainUnit(unit) { update(unit) }
+        hasListed = true
+        reportIfLoaded()
     }
 
     private func update(_ unit: SystemdBus.Unit, reread isAnew: Bool = false) {
@@ -104,12 +125,16 @@ final class UnitWatcher {
             onState(unit.name, .up)
         case "deactivating": onState(unit.name, .leaving)
         case "activating" where unit.sub != "auto-restart":
-            if up.insert(unit.name).inserted { read(unit.name) }
+            if up.insert(unit.name).inserted || isAnew { read(unit.name) }
             onState(unit.name, .down)
         default:
             guard up.remove(unit.name) != nil else { return }
             onState(unit.name, .down)
             onServices(unit.name, [])
+            reading[unit.name] = nil
+            unread.remove(unit.name)
+            fullyRead.remove(unit.name)
+            reportIfLoaded()
         }
     }
 
@@ -122,21 +147,77 @@ final class UnitWatcher {
         retryTimer?.start(after: UnitWatcher.retryInterval)
     }
 
+    // MARK: Unit files
+
     private func read(_ unit: String) {
-        bus?.files(of: unit) { [weak self] paths in
-            guard let self, up.contains(unit) else { return }
-            let text = ServiceSections(
-                paths.map { ($0, (try? SmallFile.read($0, limit: ServiceSections.limit)) ?? []) },
-                unit: unit)
-            for fault in text.faults where loggedErrors.insert("\(fault)").inserted {
-                log.warning("cannot register a service of '\(unit)': \(fault)")
+        lastRead += 1
+        reading[unit] = lastRead
+        bus?.unitFiles(of: unit) { [weak self, lastRead] result in
+            guard let self, reading[unit] == lastRead else { return }
+            reading[unit] = nil
+            switch result {
+            case .success(let paths): load(unit, from: paths)
+            case .failure(let failure): readFailed(unit, failure)
             }
-            onServices(unit, text.services)
+            reportIfLoaded()
         }
+    }
+
+    private func load(_ unit: String, from paths: [String]) {
+        var files: [(path: String, text: [UInt8])] = []
+        for path in paths {
+            do throws(SmallFile.Fault) {
+                files.append((path, try SmallFile.read(path, limit: ServiceSections.limit)))
+            } catch {
+                // systemd goes on using a file that was removed until it is reloaded.
+                if !error.isMissing {
+                    logOnce("cannot read '\(path)' for [X-Service] sections: \(error)")
+                }
+                if error.isTransient { return retryLater(unit) }
+            }
+        }
+        unread.remove(unit)
+        if files.count == paths.count {
+            fullyRead.insert(unit)
+        } else if fullyRead.contains(unit) {
+            return
+        }
+        let sections = ServiceSections(files, unit: unit)
+        for fault in sections.faults { logOnce("cannot register a service of '\(unit)': \(fault)") }
+        onServices(unit, sections.services)
+    }
+
+    private func readFailed(_ unit: String, _ failure: SystemdBus.Failure) {
+        if unread.isEmpty, failure.kind != .disconnected {
+            log.warning(
+                "cannot ask systemd for the files of '\(unit)': \(failure); keeping the known "
+                    + "services, retrying")
+        }
+        retryLater(unit)
+    }
+
+    private func retryLater(_ unit: String) {
+        unread.insert(unit)
+        if rereadTimer?.isActive == false { rereadTimer?.start(after: UnitWatcher.retryInterval) }
+    }
+
+    private func retryReads() {
+        guard bus != nil else { return }
+        for unit in unread.sorted() where reading[unit] == nil { read(unit) }
+    }
+
+    /// The records of a previous run are removed after this, so every unit must have been read.
+    private func reportIfLoaded() {
+        if hasListed, reading.isEmpty, unread.isEmpty { onLoaded() }
+    }
+
+    private func logOnce(_ message: String) {
+        if loggedErrors.insert(message).inserted { log.warning(message) }
     }
 
     func close() {
         bus?.close()
         retryTimer?.close()
+        rereadTimer?.close()
     }
 }
