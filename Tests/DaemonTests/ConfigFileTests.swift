@@ -142,7 +142,7 @@ struct ConfigFileTests {
                 default: if bytes.count > 1 { bytes.remove(at: at) }
                 }
             }
-            let lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).count
+            let lines = bytes.count { $0 == 0x0A || $0 == 0x0D } + 1
             do throws(ConfigFile.Faults) {
                 let file = try ConfigFile(bytes.span, file: "f", keys: keys)
                 #expect(file.entries.allSatisfy { !$0.value.isEmpty && $0.line <= lines })

@@ -46,11 +46,12 @@ struct MachineUnits {
     ) -> Action {
         { done in
             var done = Optional(done)
+            let name = unit == store ? "the store" : "'\(unit)'"
             bus.runJob(type, unit, onQueued: { if !waits { done.take()?(nil) } }) { result in
                 let reason = result.failure?.description ?? (try? result.get().reason)
                 done.take()?(
                     reason.map {
-                        .transient("cannot start '\(unit)': \($0); see 'journalctl -u \(unit)'")
+                        .transient("\(name) does not start: \($0); see 'journalctl -u \(unit)'")
                     })
             }
         }
