@@ -103,7 +103,8 @@ extension FakeMember {
         #expect(bench.range().isSuccess)
         bench.run { bench.members[1].count(.txn) == 1 }
         #expect(ended == ["lease", "campaign"])
-        #expect(bench.members[1].requests.map(\.header.method).suffix(2) == [.leaseGrant, .txn])
+        let methods = bench.members[1].requests.map(\.header.method)
+        #expect(methods.filter { $0 == .leaseGrant || $0 == .txn } == [.leaseGrant, .txn])
     }
 
     @Test func askingOneMemberOfAnotherClusterChangesNothing() {

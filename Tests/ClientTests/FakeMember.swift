@@ -54,8 +54,13 @@ final class FakeMember {
         server = Server(on: loop, Settings(software: "fake/1", clusterID: cluster))
         address = try! server.listen(on: place).address
         server.onConnection = { [unowned self] connection in
-            connection.onCancel = { connection, stream in
-                connection.fail(stream, .watch, WireError(code: .cancelled, message: "as told"))
+            connection.onCancel = { [unowned self] connection, stream in
+                let call = requests.last {
+                    $0.connection === connection && $0.header.stream == stream
+                }
+                connection.fail(
+                    stream, call?.header.method ?? .watch,
+                    WireError(code: .cancelled, message: "as told"))
             }
             connection.onFrame = { [unowned self] connection, header, body in
                 let request = Request(

@@ -49,13 +49,21 @@ def store(name):
 
 def await_healthy(name):
     for daemon, port in DAEMONS.items():
-        until(f"{daemon} on {name} is healthy", lambda: is_healthy(name, port))
+        until(f"{daemon} on {name} is healthy", lambda port=port: is_healthy(name, port))
 
 
 def instances(service, name="n2"):
     """The number of the service's records in the store."""
     done = martlet(name, "service", "show", service, "--json", check=False)
     return len(json.loads(done.stdout)["instances"]) if done.returncode == 0 else 0
+
+
+def await_log(name, daemon, text):
+    until(f"{daemon} on {name} logs '{text}'", lambda: text in journal(name, f"martlet-{daemon}"))
+
+
+def await_renamed(old, new):
+    until("all units were read again", lambda: (instances(new), instances(old)) == (UNITS, 0))
 
 
 def declare(name):
@@ -98,12 +106,19 @@ def test_each_daemon_starts_alone_on_a_fresh_node():
             systemctl(name, "start", f"martlet-{daemon}")
     for daemon in DAEMONS:
         unit = f"martlet-{daemon}"
-        until(f"{unit} shows the outage", lambda: "cannot reach the store" in show("n3", unit, "StatusText"))
-        until(f"{unit} logs it", lambda: "cannot reach the store" in journal("n3", unit))
+        await_log("n3", daemon, "cannot reach the store")
+        until("the status says so", lambda unit=unit: "cannot reach the store" in show("n3", unit, "StatusText"))
     systemctl("n3", "start", store("n3"))
     for name in MEMBERS:
         await_healthy(name)
     until("the outage is no longer shown", lambda: "cannot" not in show("n3", "martlet-scheduler", "StatusText"))
+
+
+def test_the_socket_outlasts_many_restarts_of_its_member():
+    for _ in range(6):
+        systemctl("n1", "restart", store("n1"))
+    assert show("n1", "martlet-store.socket", "ActiveState") == "active"
+    await_healthy("n1")
 
 
 def test_the_example_of_the_man_page_makes_a_cluster():
@@ -133,7 +148,7 @@ def test_the_example_of_the_man_page_makes_a_cluster():
 
 def test_without_tls_the_daemons_use_other_members_while_theirs_is_stopped():
     for daemon in DAEMONS:
-        until(f"{daemon} knows the others", lambda: "can fail over" in journal("n1", f"martlet-{daemon}"))
+        await_log("n1", daemon, "can fail over")
     systemctl("n1", "stop", store("n1"))
     until("the keys API works", lambda: curl("n1", "-XPUT", f"{KEYS}/k", "-d", "value=1").returncode == 0)
     run_everywhere("second.service")
@@ -146,7 +161,7 @@ def test_registrations_survive_a_reload():
     systemctl("n1", "start", *(f"many@{number}" for number in range(UNITS)))
     until("all are registered", lambda: instances("one") == UNITS)
     declare("two")
-    until("all were read again", lambda: (instances("two"), instances("one")) == (UNITS, 0))
+    await_renamed("one", "two")
 
 
 def test_errors_of_the_bus_keep_the_registrations_and_are_retried():
@@ -156,10 +171,10 @@ def test_errors_of_the_bus_keep_the_registrations_and_are_retried():
     ):
         deny(method)
         declare(new)
-        until(f"the error of {method} is logged", lambda: message in journal("n1", "martlet-discovery"))
+        await_log("n1", "discovery", message)
         assert instances(old) == UNITS
         deny(None)
-        until("all were read again", lambda: (instances(new), instances(old)) == (UNITS, 0))
+        await_renamed(old, new)
 
 
 def test_systemd_expands_nothing_in_a_remote_command():
@@ -168,7 +183,7 @@ def test_systemd_expands_nothing_in_a_remote_command():
     in_unit = ["unit", "exec", "web", "--machine", "n1"]
     for target in (in_unit, ["machine", "shell", "n1"]):
         command = [*target, "--", "printf", "[%s]", *words]
-        printed = until("the command runs", lambda: martlet("n2", *command, check=False).stdout)
+        printed = until("the command runs", lambda command=command: martlet("n2", *command, check=False).stdout)
         assert printed == "".join(f"[{word}]" for word in words), printed
     done = martlet("n2", *in_unit, "--", "sh", "-c", "echo ${DIR}/cache; exit 3", check=False)
     assert (done.stdout, done.returncode) == ("/srv/app/cache\n", 3), done
@@ -203,7 +218,7 @@ def test_discovery_resynchronises_after_a_restore():
     until("n1 has published its services again", lambda: instances("six") == UNITS - 1)
     until("n3 follows the restored store", lambda: resolves("six") and not resolves("five"))
     for daemon in ("discovery", "provision"):
-        until(f"{daemon} logs it", lambda: "was restored or replaced" in journal("n3", f"martlet-{daemon}"))
+        await_log("n3", daemon, "was restored or replaced")
 
 
 image_nodes.main(__doc__, globals())

@@ -76,7 +76,8 @@ extension SystemdBus {
     ) {
         watchJobs()
         let request = jobs.request()
-        call(type.rawValue, [unit, "replace"], read: { $0.text("o") }) { [self] reply in
+        let jobPath = { (reply: Reply) in reply.text("o") }
+        call(type.rawValue, [unit, "replace"], read: jobPath) { [self] reply in
             switch reply {
             case .failure(let failure):
                 jobs.forget(request)
@@ -98,7 +99,7 @@ extension SystemdBus {
         for job in jobs.awaited {
             call(
                 "Get", ["\(SystemdBus.manager).Job", "State"], path: job,
-                interface: SystemdBus.properties, read: { $0.variant() }
+                interface: SystemdBus.properties, read: Reply.string
             ) { [self] state in
                 guard state.failure?.isTransient == false else { return }
                 let reason = "the job ended while systemd was reloading, and its result is unknown"

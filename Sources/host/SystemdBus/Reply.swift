@@ -12,6 +12,10 @@ internal import Glibc
         return unsafe String(cString: path)
     }
 
+    /// Readers for replies without a value, and for a property that is a string.
+    static func nothing(_: Reply) -> Void? { () }
+    static func string(_ reply: Reply) -> String? { reply.variant() }
+
     var isSignal: Bool { unsafe sd_bus_message_is_signal(message, nil, nil) > 0 }
 
     /// The error, if this is an error reply.

@@ -49,7 +49,7 @@ extension SystemdBus {
     }
 
     private func enableSignals() {
-        call("Subscribe", read: { _ in () }) { [weak self] result in
+        call("Subscribe", read: Reply.nothing) { [weak self] result in
             guard let failure = result.failure,
                 failure.kind != .rejected("\(SystemdBus.manager).AlreadySubscribed")
             else { return }

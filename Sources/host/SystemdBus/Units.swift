@@ -32,7 +32,7 @@ extension SystemdBus {
 
     /// The paths of a unit's file and drop-ins, in the order in which systemd reads them.
     package func unitFiles(of unit: String, then: @escaping Completion<[String]>) {
-        get("FragmentPath", of: unit, read: { $0.variant() }) { [self] result in
+        get("FragmentPath", of: unit, read: Reply.string) { [self] result in
             switch result {
             case .failure(let failure): then(.failure(failure))
             case .success(let fragment):
@@ -45,21 +45,21 @@ extension SystemdBus {
 
     /// The path of a service's cgroup; nil if it has none.
     package func controlGroup(of service: String, then: @escaping Completion<String?>) {
-        get("ControlGroup", of: service, interface: "Service", read: { $0.variant() }) {
+        get("ControlGroup", of: service, interface: "Service", read: Reply.string) {
             then($0.map { $0.isEmpty ? nil : $0 })
         }
     }
 
     /// Clears a unit's failed state and its start rate limit. A unit that is not loaded has neither.
     package func resetFailed(_ unit: String, then: @escaping Completion<Void> = { _ in }) {
-        call("ResetFailedUnit", [unit], read: { _ in () }) {
+        call("ResetFailedUnit", [unit], read: Reply.nothing) {
             then($0.failure?.isNoSuchUnit == true ? .success(()) : $0)
         }
     }
 
     /// Reloads all unit files, and completes when that is done.
     package func daemonReload(then: @escaping Completion<Void>) {
-        call("Reload", timeout: Limits.reloadTimeout, read: { _ in () }, then: then)
+        call("Reload", timeout: Limits.reloadTimeout, read: Reply.nothing, then: then)
     }
 
     private func get<Value>(

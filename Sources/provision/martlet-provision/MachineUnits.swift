@@ -47,7 +47,8 @@ struct MachineUnits {
         { done in
             var done = Optional(done)
             let name = unit == store ? "the store" : "'\(unit)'"
-            bus.runJob(type, unit, onQueued: { if !waits { done.take()?(nil) } }) { result in
+            let onQueued = { if !waits { done.take()?(nil) } }
+            bus.runJob(type, unit, onQueued: onQueued) { result in
                 let reason = result.failure?.description ?? (try? result.get().reason)
                 done.take()?(
                     reason.map {
