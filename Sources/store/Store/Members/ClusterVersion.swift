@@ -15,8 +15,10 @@ package struct ClusterVersion: RawRepresentable, Comparable, Hashable, Sendable 
     package static let first = ClusterVersion(rawValue: 1)
     /// Program version 0.2: sessions, locks, the directory, users, alarms, replacing members.
     package static let second = ClusterVersion(rawValue: 2)
+    /// Secrets are encrypted.
+    package static let third = ClusterVersion(rawValue: 3)
     /// The newest that this program knows.
-    package static let newest = second
+    package static let newest = third
 
     /// As programs are called: "0.2".
     package var name: String { "0.\(rawValue)" }
@@ -130,8 +132,9 @@ extension Store {
         guard let known = ClusterVersion.since(method) else { throw .unknownMethod(method) }
         precondition(
             known >= .first && known <= .newest, "what is known is known since some version")
-        guard versions.cluster < .newest else { return }
-        if known > .first { try require(known, for: "this request") }
+        if known > versions.cluster { try require(known, for: "this request") }
+        // No later version depends on the body.
+        guard versions.cluster < .second else { return }
         if let since = try ClusterVersion.since(method, body) {
             try require(since, for: "a feature used by this request")
         }
