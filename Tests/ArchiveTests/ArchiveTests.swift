@@ -121,6 +121,13 @@ enum InMemoryArchive {
         checksum.append(little: CRC32C.of(Array(file[..<96])))
         file.replaceSubrange(96..<100, with: checksum)
         #expect(throws: Archive.Fault.newerFormat(2)) { try InMemoryArchive.unpack(file) }
+        // The start of a file from `etcdctl snapshot save`.
+        let etcd: [UInt8] = [
+            0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0xED, 0xDA, 0x0C, 0xED, 2,
+        ]
+        #expect(throws: Archive.Fault.etcdSnapshot) {
+            try InMemoryArchive.unpack(etcd + [UInt8](repeating: 0, count: 200))
+        }
         #expect(throws: Archive.Fault.noArchive) {
             try InMemoryArchive.unpack([UInt8](repeating: 0, count: 200))
         }

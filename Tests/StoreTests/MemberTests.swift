@@ -182,7 +182,7 @@ extension TestMember {
     @Test func anOlderProgramDoesNotJoin() throws {
         let cluster = TestCluster(3)
         let leader = cluster.settled()
-        #expect(leader.store.clusterVersion == .second)
+        #expect(leader.store.clusterVersion == .newest)
         #expect(try leader.code(leader.add(4, version: 1)) == .versionTooLow)
     }
 

@@ -112,10 +112,10 @@ import Wire
     @Test func isKeptOverARestartAndASnapshot() {
         let node = TestMember()
         node.becomeLeader()
-        #expect(node.store.clusterVersion == .second)
+        #expect(node.store.clusterVersion == .newest)
         let again = node.restarted(.init())
         again.becomeLeader()
-        #expect(again.store.clusterVersion == .second)
+        #expect(again.store.clusterVersion == .newest)
     }
 
     /// A member that was left out when the version rose is not listened to.
@@ -133,11 +133,11 @@ import Wire
         let leader = cluster.settled()
         let answer: ClusterVersionResponse = try leader.answer(
             .clusterVersion, ClusterVersionRequest(downgradeTo: 1).encoded)
-        #expect(answer.clusterVersion == 2)
-        #expect(answer.members.map(\.supported) == [2, 2, 2])
+        #expect(answer.clusterVersion == 3)
+        #expect(answer.members.map(\.supported) == [3, 3, 3])
         #expect(answer.objection.contains("export"))
         let same: ClusterVersionResponse = try leader.answer(
-            .clusterVersion, ClusterVersionRequest(downgradeTo: 2).encoded)
+            .clusterVersion, ClusterVersionRequest(downgradeTo: 3).encoded)
         #expect(same.objection.isEmpty)
     }
 
@@ -220,10 +220,10 @@ import Wire
     @Test func aVersionBeyondOursStopsTheMember() throws {
         let node = TestMember(1, of: [1, 2])
         var batch = Batch()
-        batch.append(InternalMethod.clusterVersion, [3, 0, 0, 0].span)
+        batch.append(InternalMethod.clusterVersion, [4, 0, 0, 0].span)
         let payload = batch.close(origin: 5, first: 1)
         append([EntryMessage(term: 1, index: 1, kind: .commands, payload: payload)], to: node)
-        #expect(try #require(node.halted).contains("0.3"))
+        #expect(try #require(node.halted).contains("0.4"))
     }
 
     @Test func aLogOfANewerProgramIsNoticed() {

@@ -97,6 +97,51 @@ void   martlet__raft__announcement__free_unpacked
   assert(message->base.descriptor == &martlet__raft__announcement__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__raft__secrets_key_exchange__init
+                     (Martlet__Raft__SecretsKeyExchange         *message)
+{
+  static const Martlet__Raft__SecretsKeyExchange init_value = MARTLET__RAFT__SECRETS_KEY_EXCHANGE__INIT;
+  *message = init_value;
+}
+size_t martlet__raft__secrets_key_exchange__get_packed_size
+                     (const Martlet__Raft__SecretsKeyExchange *message)
+{
+  assert(message->base.descriptor == &martlet__raft__secrets_key_exchange__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__raft__secrets_key_exchange__pack
+                     (const Martlet__Raft__SecretsKeyExchange *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__raft__secrets_key_exchange__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__raft__secrets_key_exchange__pack_to_buffer
+                     (const Martlet__Raft__SecretsKeyExchange *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__raft__secrets_key_exchange__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Raft__SecretsKeyExchange *
+       martlet__raft__secrets_key_exchange__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Raft__SecretsKeyExchange *)
+     protobuf_c_message_unpack (&martlet__raft__secrets_key_exchange__descriptor,
+                                allocator, len, data);
+}
+void   martlet__raft__secrets_key_exchange__free_unpacked
+                     (Martlet__Raft__SecretsKeyExchange *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__raft__secrets_key_exchange__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__raft__entry__init
                      (Martlet__Raft__Entry         *message)
 {
@@ -1315,6 +1360,70 @@ const ProtobufCMessageDescriptor martlet__raft__announcement__descriptor =
   martlet__raft__announcement__field_indices_by_name,
   1,  martlet__raft__announcement__number_ranges,
   (ProtobufCMessageInit) martlet__raft__announcement__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__raft__secrets_key_exchange__field_descriptors[3] =
+{
+  {
+    "held",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Raft__SecretsKeyExchange, n_held),
+    offsetof(Martlet__Raft__SecretsKeyExchange, held),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "keys",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_BYTES,
+    offsetof(Martlet__Raft__SecretsKeyExchange, n_keys),
+    offsetof(Martlet__Raft__SecretsKeyExchange, keys),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reply",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Raft__SecretsKeyExchange, reply),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__raft__secrets_key_exchange__field_indices_by_name[] = {
+  0,   /* field[0] = held */
+  1,   /* field[1] = keys */
+  2,   /* field[2] = reply */
+};
+static const ProtobufCIntRange martlet__raft__secrets_key_exchange__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__raft__secrets_key_exchange__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.raft.SecretsKeyExchange",
+  "SecretsKeyExchange",
+  "Martlet__Raft__SecretsKeyExchange",
+  "martlet.raft",
+  sizeof(Martlet__Raft__SecretsKeyExchange),
+  3,
+  martlet__raft__secrets_key_exchange__field_descriptors,
+  martlet__raft__secrets_key_exchange__field_indices_by_name,
+  1,  martlet__raft__secrets_key_exchange__number_ranges,
+  (ProtobufCMessageInit) martlet__raft__secrets_key_exchange__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__raft__entry__field_descriptors[4] =

@@ -907,6 +907,96 @@ void   martlet__upkeep__cluster_version_response__free_unpacked
   assert(message->base.descriptor == &martlet__upkeep__cluster_version_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__upkeep__secrets_keys_request__init
+                     (Martlet__Upkeep__SecretsKeysRequest         *message)
+{
+  static const Martlet__Upkeep__SecretsKeysRequest init_value = MARTLET__UPKEEP__SECRETS_KEYS_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__upkeep__secrets_keys_request__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysRequest *message)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__upkeep__secrets_keys_request__pack
+                     (const Martlet__Upkeep__SecretsKeysRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__upkeep__secrets_keys_request__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Upkeep__SecretsKeysRequest *
+       martlet__upkeep__secrets_keys_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Upkeep__SecretsKeysRequest *)
+     protobuf_c_message_unpack (&martlet__upkeep__secrets_keys_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__upkeep__secrets_keys_request__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__upkeep__secrets_keys_response__init
+                     (Martlet__Upkeep__SecretsKeysResponse         *message)
+{
+  static const Martlet__Upkeep__SecretsKeysResponse init_value = MARTLET__UPKEEP__SECRETS_KEYS_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__upkeep__secrets_keys_response__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysResponse *message)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__upkeep__secrets_keys_response__pack
+                     (const Martlet__Upkeep__SecretsKeysResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__upkeep__secrets_keys_response__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Upkeep__SecretsKeysResponse *
+       martlet__upkeep__secrets_keys_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Upkeep__SecretsKeysResponse *)
+     protobuf_c_message_unpack (&martlet__upkeep__secrets_keys_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__upkeep__secrets_keys_response__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 #define martlet__upkeep__metrics_request__field_descriptors NULL
 #define martlet__upkeep__metrics_request__field_indices_by_name NULL
 #define martlet__upkeep__metrics_request__number_ranges NULL
@@ -2515,6 +2605,82 @@ const ProtobufCMessageDescriptor martlet__upkeep__cluster_version_response__desc
   martlet__upkeep__cluster_version_response__field_indices_by_name,
   1,  martlet__upkeep__cluster_version_response__number_ranges,
   (ProtobufCMessageInit) martlet__upkeep__cluster_version_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__upkeep__secrets_keys_request__field_descriptors[1] =
+{
+  {
+    "keys",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_BYTES,
+    offsetof(Martlet__Upkeep__SecretsKeysRequest, n_keys),
+    offsetof(Martlet__Upkeep__SecretsKeysRequest, keys),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__upkeep__secrets_keys_request__field_indices_by_name[] = {
+  0,   /* field[0] = keys */
+};
+static const ProtobufCIntRange martlet__upkeep__secrets_keys_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.upkeep.SecretsKeysRequest",
+  "SecretsKeysRequest",
+  "Martlet__Upkeep__SecretsKeysRequest",
+  "martlet.upkeep",
+  sizeof(Martlet__Upkeep__SecretsKeysRequest),
+  1,
+  martlet__upkeep__secrets_keys_request__field_descriptors,
+  martlet__upkeep__secrets_keys_request__field_indices_by_name,
+  1,  martlet__upkeep__secrets_keys_request__number_ranges,
+  (ProtobufCMessageInit) martlet__upkeep__secrets_keys_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__upkeep__secrets_keys_response__field_descriptors[1] =
+{
+  {
+    "keys",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_BYTES,
+    offsetof(Martlet__Upkeep__SecretsKeysResponse, n_keys),
+    offsetof(Martlet__Upkeep__SecretsKeysResponse, keys),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__upkeep__secrets_keys_response__field_indices_by_name[] = {
+  0,   /* field[0] = keys */
+};
+static const ProtobufCIntRange martlet__upkeep__secrets_keys_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.upkeep.SecretsKeysResponse",
+  "SecretsKeysResponse",
+  "Martlet__Upkeep__SecretsKeysResponse",
+  "martlet.upkeep",
+  sizeof(Martlet__Upkeep__SecretsKeysResponse),
+  1,
+  martlet__upkeep__secrets_keys_response__field_descriptors,
+  martlet__upkeep__secrets_keys_response__field_indices_by_name,
+  1,  martlet__upkeep__secrets_keys_response__number_ranges,
+  (ProtobufCMessageInit) martlet__upkeep__secrets_keys_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCEnumValue martlet__upkeep__slow_cause__enum_values_by_number[7] =

@@ -71,7 +71,10 @@ extension Archive {
         }
 
         private mutating func header(_ piece: Bytes) throws(Fault) -> Part {
-            guard piece.little(UInt64.self, at: 0) == Archive.headerMagic else { throw .noArchive }
+            guard piece.little(UInt64.self, at: 0) == Archive.headerMagic else {
+                // A bbolt database has its magic number after the 16 bytes of a page header.
+                throw piece.little(UInt32.self, at: 16) == 0xED0C_DAED ? .etcdSnapshot : .noArchive
+            }
             let checksum = CRC32C.of(piece.extracting(0..<Archive.headerBytes - 4))
             guard checksum == piece.little(at: Archive.headerBytes - 4) else { throw .badHeader }
             let format = piece.little(UInt32.self, at: 8)
@@ -136,6 +139,8 @@ extension Archive {
     /// Why a file is no backup, or no longer one; offsets are bytes from the file's start.
     package enum Fault: Error, Equatable, Sendable {
         case noArchive
+        /// The file is from `etcdctl snapshot save`, or is etcd's database.
+        case etcdSnapshot
         case newerFormat(UInt32)
         case badHeader
         case badBlock(UInt64, at: Int)
@@ -156,6 +161,10 @@ extension Archive.Fault: CustomStringConvertible {
     package var description: String {
         switch self {
         case .noArchive: "it is not a store backup (byte 0)"
+        case .etcdSnapshot:
+            "it is an etcd snapshot, which Martlet cannot read. Copy the keys from a running etcd "
+                + "with 'martlet store import --from-etcd URL'; if only this file is left, first "
+                + "start etcd on a directory from 'etcdctl snapshot restore'"
         case .newerFormat(let format):
             "it was written by a newer version (format \(format); this version supports "
                 + "\(Archive.Limits.format)); install the newer version"

@@ -57,6 +57,8 @@ package final class ArchiveWriter {
     }
 
     package var totals: Archive.Totals { writing.totals }
+    /// The bytes of the file so far.
+    package var size: Int { offset }
 
     /// Writes the header; what was written before, of a try that came to nothing, is forgotten.
     package func begin(_ label: Archive.Header) throws(DiskFailure) {

@@ -35,6 +35,8 @@ package struct ForcedCluster {
         package var entries: Int
         /// Where the directory as it was is kept.
         package var kept: String
+        /// The ID of the key of each encrypted secret.
+        package var secretKeyIDs: [UInt64]
     }
 
     /// Opens the directory of a stopped member.
@@ -117,7 +119,7 @@ package struct ForcedCluster {
             return Outcome(
                 cluster: founding.cluster, member: founding.member.rawValue,
                 revision: state.revision.rawValue, keys: state.keyCount, entries: log.count,
-                kept: kept)
+                kept: kept, secretKeyIDs: state.secrets.keyIDs)
         } catch {
             builder.abandon()
             throw error

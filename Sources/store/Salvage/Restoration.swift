@@ -30,6 +30,8 @@ package struct Restoration {
         package var index: UInt64
         /// Entries of increments that were carried out.
         package var entries: Int
+        /// The ID of the key of each encrypted secret.
+        package var secretKeyIDs: [UInt64]
     }
 
     private let backups: [String]
@@ -150,7 +152,8 @@ package struct Restoration {
             return Outcome(
                 cluster: founding.cluster, member: founding.member.rawValue,
                 members: founding.members.count, revision: state.revision.rawValue + skipped,
-                keys: state.keyCount, index: state.mark.index, entries: entries)
+                keys: state.keyCount, index: state.mark.index, entries: entries,
+                secretKeyIDs: state.secrets.keyIDs)
         } catch {
             builder.abandon()
             throw error

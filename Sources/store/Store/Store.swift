@@ -105,6 +105,9 @@ package struct Store {
     var autoCompaction = AutoCompaction()
     /// The log holds what this program does not know; nothing is applied any more.
     var isHalted = false
+    /// The number of the last `InternalMethod.encryptSecret` that was proposed here.
+    var lastSecretsCommand: UInt64 = 0
+    var logPurge: LogPurge?
     var directory = Directory()
     /// Committed entries that are not applied yet, oldest first.
     var backlog = Backlog()

@@ -27,6 +27,14 @@ struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
+            "File with the key that secrets are encrypted with (mode 0600). It is created if "
+                + "needed, and members pass the key to each other. Default: "
+                + "/var/lib/martlet/keys/NAME/secrets.key for a data directory in "
+                + "/var/lib/martlet/store, otherwise DIRECTORY.secrets-key.", valueName: "file"))
+    var secretsKeyFile: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Unix socket to listen on for local clients. May be repeated. Default: "
                 + "/run/martlet/store.sock, if there is no other client listener.",
             valueName: "path"))
@@ -144,7 +152,8 @@ struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Highest cluster version to advertise, so that an upgrade can still be rolled back: 1 "
-                + "for 0.1, 2 for 0.2. Default: the highest supported.",
+                + "for 0.1, 2 for 0.2. Secrets are encrypted from 3. Default: the highest "
+                + "supported.",
             valueName: "n"))
     var highestVersion: UInt32?
 
@@ -296,6 +305,7 @@ private struct SettingLookup {
 struct Options {
     var name: String
     var data: String
+    var secretsKeyFile: String?
     var listenUnix: [String]
     var socketGroup: String?
     var listen: [Address]
@@ -327,7 +337,7 @@ struct Options {
             "no-unix-root", "cluster", "advertise-peer", "highest-version", "quota",
             "auto-compaction-age", "auto-compaction-revisions", "repair", "scrub-rate", "cert-file",
             "key-file", "ca-file", "client-cert-auth", "peer-cert-file", "peer-key-file",
-            "peer-ca-file", "crl-file", "peer-crl-file", "write-buffer",
+            "peer-ca-file", "crl-file", "peer-crl-file", "write-buffer", "secrets-key-file",
         ].map { ConfigFile.Key($0) }
         + ["listen-unix", "listen", "unix-user", "advertise"].map {
             ConfigFile.Key($0, repeats: true)
@@ -342,6 +352,7 @@ struct Options {
                 "invalid --name: it must be 1 to 64 bytes long, without whitespace")
         }
         data = said(flags.data, "data") ?? "/var/lib/martlet/store/\(name)"
+        secretsKeyFile = said(flags.secretsKeyFile, "secrets-key-file")
         listenUnix = said(flags.listenUnix, "listen-unix")
         socketGroup = said(flags.socketGroup, "socket-group") ?? Options.usualGroup
         listen = try said(flags.listen, "listen").map(Options.address)

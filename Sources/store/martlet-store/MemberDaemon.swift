@@ -5,6 +5,7 @@ import Disk
 import EventLoop
 import RPC
 import Raft
+import Secrets
 import Store
 import TLS
 import WAL
@@ -95,6 +96,7 @@ final class MemberDaemon {
             keyring: secrecy.peers)
         let shell = Shell(on: loop, opened, settings: options.settings, links: links)
         shell.report = { [weak self] in self?.handle($0) }
+        shell.startSecrets(with: secretsKeyFile())
         self.shell = shell
         let box = CrashDumpBuffers(capacity: shell.store.recordedPieces)
         shell.store.attach(box)
@@ -133,6 +135,17 @@ final class MemberDaemon {
             supported: options.settings.supportedVersion, bootstrap: founding,
             isExplicit: options.initialCluster != nil, wallClock: Loop.wallClock.nanoseconds,
             newBirth: Loop.seed(), acceptClock: options.acceptClock, repair: options.repair)
+    }
+
+    private func secretsKeyFile() -> SecretsKeyFile {
+        if let path = options.secretsKeyFile { return SecretsKeyFile(path: path) }
+        let file = SecretsKeyFile(dataDirectory: options.data)
+        if file == SecretsKeyFile(inside: options.data) {
+            log.warning(
+                "the secrets key file '\(file.path)' is inside the data directory, so a copy of "
+                    + "the directory reveals the secrets; move it and set --secrets-key-file")
+        }
+        return file
     }
 
     // MARK: Listeners
@@ -220,6 +233,7 @@ final class MemberDaemon {
             log.error("out of disk space: \(words); retrying automatically")
         case .slow(let words): log.warning("slow operation: \(words)")
         case .notice(let words): log.notice("\(words)")
+        case .warning(let words): log.warning("\(words)")
         case .snapshotFailed(let words): log.warning("snapshot transfer failed: \(words)")
         case .audit(let line, let peer): logAudit(line, from: peer)
         case .auditSkipped(let count):

@@ -27,6 +27,8 @@ final class PeerLinks {
     /// The body of a PeerMessage, and the member by whose connection it came; false when it says
     /// that it is of another.
     var onMessage: ((Bytes, MemberID) -> Bool)?
+    /// The body of a SecretsKeyExchange, and its sender.
+    var onSecretsKeys: ((Bytes, MemberID) -> Void)?
     var onLost: ((MemberID) -> Void)?
     var onState: ((Shell.Report) -> Void)?
     /// A member calls: its incarnation, a number of ours, and why it is not let in, if so.
@@ -185,11 +187,19 @@ final class PeerLinks {
         _ = connection.open(.peer, oneWay: true) { $0.append(body) }
     }
 
+    /// Sends, or loses, one message. It goes to the member's address, whoever asked for it.
+    func send(_ message: SecretsKeyExchange, to member: MemberID) {
+        guard let connection = links.first(where: { $0.member.id == member })?.small.connection,
+            connection.buffered <= PeerLinks.mostUnsent
+        else { return }
+        _ = connection.open(.peerSecretsKeys, oneWay: true) { message.encode(into: &$0) }
+    }
+
     /// Takes messages from a member that has connected to us.
     func serve(_ connection: Connection) {
         connection.onReady = { [weak self] in self?.greeted($0, $1) }
         connection.onFrame = { [weak self] connection, header, body in
-            guard header.method == .peer else {
+            guard header.method == .peer || header.method == .peerSecretsKeys else {
                 connection.fail(
                     header.stream, header.method,
                     WireError(
@@ -197,17 +207,18 @@ final class PeerLinks {
                         message: "this is a peer address; clients must use the client address"))
                 return
             }
-            self?.took(body, by: connection)
+            self?.took(header.method, body, by: connection)
         }
     }
 
     /// Who speaks is the member that HELLO named, and with TLS the certificate; nobody speaks for
     /// another.
-    private func took(_ body: Bytes, by connection: Connection) {
+    private func took(_ method: Method, _ body: Bytes, by connection: Connection) {
         guard let caller = callers.first(where: { $0.connection === connection }) else {
             return connection.refuse(
                 .memberMismatch, "peer did not send a member ID in HELLO")
         }
+        guard method == .peer else { return onSecretsKeys?(body, caller.member) ?? () }
         guard onMessage?(body, caller.member) == false else { return }
         connection.refuse(
             .memberMismatch,

@@ -6,6 +6,7 @@ import MVCC
 import Passwords
 import RPC
 import Raft
+import Secrets
 import Store
 import WAL
 import Wire
@@ -21,7 +22,7 @@ final class Shell {
     private var effects = Effects()
     private(set) var clients = ClientTable()
     let links: PeerLinks
-    private let log: Worker<LogThread>
+    let log: Worker<LogThread>
     /// The same that `log` has: for when that has nothing to do.
     private let logThread: LogThread
     /// What came in during this turn, and lately: each turn counts half of what the next one does.
@@ -30,15 +31,18 @@ final class Shell {
     /// The write that is done behind the output of the turn.
     private var promptWrite: LogJob?
     private var lastSync = Instant.Span.seconds(1)
-    private let state: Worker<StateThread>
+    let state: Worker<StateThread>
     private let spares: Worker<Spares>
     /// Deriving a hash from a password takes a tenth of a second, on purpose.
-    private let passwords: Worker<Void>
+    let passwords: Worker<Void>
     private let scrubber: Worker<SegmentScrub>
     private(set) var tables: LMDBTables
     /// Of its records, how many are known not to be what was written.
     private var knownDamage = 0
-    private let spare: Spares
+    /// A copy that has replaced the database. The store reads it from the next checkpoint on.
+    var rewrittenEngine: Engine?
+    private(set) var secrets: SecretsService!
+    let spare: Spares
     let directory: DataDirectory
     /// When the answers of this turn were there, if there are any.
     private var answered: Instant?
@@ -70,6 +74,7 @@ final class Shell {
         case removed
         case snapshotFailed(String)
         case notice(String)
+        case warning(String)
         case slow(String)
         /// An audit event and the client's address.
         case audit(AuditLine, String)
@@ -120,7 +125,10 @@ final class Shell {
             return self?.store.receive($0, from: $1, at: loop.now) ?? true
         }
         links.onLost = { [weak self] in self?.store.step(.peerLost($0), at: loop.now) }
-        links.onState = { [weak self] in self?.report($0) }
+        links.onState = { [weak self] in
+            self?.report($0)
+            self?.secrets?.wake()
+        }
         links.onCall = { [weak self] in
             self?.store.peerConnected(by: $0, incarnation: $1, connection: $2)
         }
@@ -131,6 +139,12 @@ final class Shell {
         loop.onTurn { [weak self] in self?.endTurn() }
         loop.onSent { [weak self] in self?.sent() }
         tendSpares()
+    }
+
+    /// Must be called before the loop runs.
+    func startSecrets(with file: SecretsKeyFile) {
+        secrets = SecretsService(self, file: file)
+        links.onSecretsKeys = { [weak self] in self?.secrets.keys.receive($0, from: $1) }
     }
 
     /// Reports that the database is a placeholder: the member serves no requests until it has a
@@ -179,6 +193,7 @@ final class Shell {
         // Not weakly, which is dear for each request: a connection lets go when it closes.
         connection.onFrame = { [self] _, header, body in take(header, body, session, at: loop.now) }
         connection.onCancel = { [weak self] connection, stream in
+            self?.secrets.calls.cancel(stream, of: session)
             self?.store.step(
                 .cancelled(session, stream: stream), at: connection.stream.loop.now)
         }
@@ -193,6 +208,7 @@ final class Shell {
 
     func left(_ connection: Connection) {
         guard let session = clients.remove(connection) else { return }
+        secrets.calls.connectionClosed(session)
         store.step(.closed(session), at: loop.now)
     }
 
@@ -204,6 +220,9 @@ final class Shell {
             header.deadline == FrameHeader.noDeadline
             ? nil : now + .milliseconds(UInt64(header.deadline))
         arrivals += 1
+        if SecretCalls.intercepts(request: header.method, body) {
+            return secrets.calls.take(header, body, from: session, deadline: deadline)
+        }
         if header.method == .status { refreshFacts() }
         if header.method == .metrics { refreshMachine() }
         store.request(
@@ -323,6 +342,11 @@ final class Shell {
         for (alarm, stands) in effects.alarms { report(.alarm(alarm.words, stands)) }
         if effects.healthChanged { report(.health(store.health)) }
         if effects.removed { report(.removed) }
+        if effects.secretsMigrationChanged || effects.versionRaised || effects.leaderChanged
+            || effects.membershipChanged
+        {
+            secrets.wake()
+        }
     }
 
     private func send(
@@ -336,10 +360,10 @@ final class Shell {
         for frame in frames {
             let method = Method(rawValue: Int32(bitPattern: frame.method))
             let body = bytes.extracting(frame.body)
-            if frame.type == .stream {
-                client.sendPaid(frame.stream, method, body)
+            if SecretCalls.intercepts(response: method, body) {
+                secrets.calls.send(frame, method, body, to: client)
             } else {
-                client.send(frame.type, stream: frame.stream, method: method, body: body)
+                client.send(frame, method, body)
             }
         }
         client.stream.push()
@@ -478,6 +502,7 @@ final class Shell {
     }
 
     private func work(_ job: StateJob) {
+        if case .restore(_, let records, _) = job { secrets.purge.inspect(snapshotChunk: records) }
         state.perform { thread in
             let start = Loop.clock
             let outcome = thread.perform(job)
@@ -556,7 +581,7 @@ final class Shell {
 
     private func renew() -> Bool {
         do throws(DiskFailure) {
-            try tables.renew()
+            if let engine = rewrittenEngine { try read(from: engine) } else { try tables.renew() }
             return true
         } catch {
             stop(error)
@@ -564,14 +589,30 @@ final class Shell {
         }
     }
 
+    private func read(from engine: Engine) throws(DiskFailure) {
+        tables = try engine.tables()
+        tables.isVerifying = true
+        knownDamage = 0
+        rewrittenEngine = nil
+    }
+
     private func restored(_ transfer: UInt64, _ engine: Engine) {
         do throws(DiskFailure) {
-            tables = try engine.tables()
-            tables.isVerifying = true
-            knownDamage = 0
+            try read(from: engine)
             store.step(.snapshot(.restored(transfer: transfer, tables: tables)), at: loop.now)
         } catch {
             stop(error)
+        }
+    }
+}
+
+extension Connection {
+    @inline(__always)
+    func send(_ frame: OutgoingFrame, _ method: Method, _ body: Bytes) {
+        if frame.type == .stream {
+            sendPaid(frame.stream, method, body)
+        } else {
+            send(frame.type, stream: frame.stream, method: method, body: body)
         }
     }
 }

@@ -44,6 +44,10 @@ enum StoreManPage {
                 "/var/lib/martlet/store/NAME",
                 "Data directory, accessible only to the daemon's user."
             ),
+            (
+                "/var/lib/martlet/keys/NAME/secrets.key",
+                "Key that secrets are encrypted with. Backups do not contain it."
+            ),
             ("/run/martlet/store.sock", "Unix socket for local clients."),
         ])
 

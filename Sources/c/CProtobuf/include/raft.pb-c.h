@@ -17,6 +17,7 @@ PROTOBUF_C__BEGIN_DECLS
 
 typedef struct Martlet__Raft__PeerMessage Martlet__Raft__PeerMessage;
 typedef struct Martlet__Raft__Announcement Martlet__Raft__Announcement;
+typedef struct Martlet__Raft__SecretsKeyExchange Martlet__Raft__SecretsKeyExchange;
 typedef struct Martlet__Raft__Entry Martlet__Raft__Entry;
 typedef struct Martlet__Raft__VoteRequest Martlet__Raft__VoteRequest;
 typedef struct Martlet__Raft__VoteResponse Martlet__Raft__VoteResponse;
@@ -154,6 +155,33 @@ struct  Martlet__Raft__Announcement
 #define MARTLET__RAFT__ANNOUNCEMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__raft__announcement__descriptor) \
     , (char *)protobuf_c_empty_string, 0,NULL }
+
+
+/*
+ * The body of a PEER_SECRETS_KEYS request. Members exchange it until each has every key that any of
+ * them has. A member encrypts with a key only when a majority of the voters has reported it.
+ */
+struct  Martlet__Raft__SecretsKeyExchange
+{
+  ProtobufCMessage base;
+  /*
+   * The ids of the keys that are durable in the sender's key file.
+   */
+  size_t n_held;
+  int64_t *held;
+  /*
+   * The keys that the receiver lacked in its last message.
+   */
+  size_t n_keys;
+  ProtobufCBinaryData *keys;
+  /*
+   * False: the receiver must respond with a message of its own.
+   */
+  protobuf_c_boolean reply;
+};
+#define MARTLET__RAFT__SECRETS_KEY_EXCHANGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__raft__secrets_key_exchange__descriptor) \
+    , 0,NULL, 0,NULL, 0 }
 
 
 /*
@@ -606,6 +634,25 @@ Martlet__Raft__Announcement *
 void   martlet__raft__announcement__free_unpacked
                      (Martlet__Raft__Announcement *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Raft__SecretsKeyExchange methods */
+void   martlet__raft__secrets_key_exchange__init
+                     (Martlet__Raft__SecretsKeyExchange         *message);
+size_t martlet__raft__secrets_key_exchange__get_packed_size
+                     (const Martlet__Raft__SecretsKeyExchange   *message);
+size_t martlet__raft__secrets_key_exchange__pack
+                     (const Martlet__Raft__SecretsKeyExchange   *message,
+                      uint8_t             *out);
+size_t martlet__raft__secrets_key_exchange__pack_to_buffer
+                     (const Martlet__Raft__SecretsKeyExchange   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Raft__SecretsKeyExchange *
+       martlet__raft__secrets_key_exchange__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__raft__secrets_key_exchange__free_unpacked
+                     (Martlet__Raft__SecretsKeyExchange *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Raft__Entry methods */
 void   martlet__raft__entry__init
                      (Martlet__Raft__Entry         *message);
@@ -975,6 +1022,9 @@ typedef void (*Martlet__Raft__PeerMessage_Closure)
 typedef void (*Martlet__Raft__Announcement_Closure)
                  (const Martlet__Raft__Announcement *message,
                   void *closure_data);
+typedef void (*Martlet__Raft__SecretsKeyExchange_Closure)
+                 (const Martlet__Raft__SecretsKeyExchange *message,
+                  void *closure_data);
 typedef void (*Martlet__Raft__Entry_Closure)
                  (const Martlet__Raft__Entry *message,
                   void *closure_data);
@@ -1042,6 +1092,7 @@ extern const ProtobufCEnumDescriptor    martlet__raft__entry_kind__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__raft__seat__descriptor;
 extern const ProtobufCMessageDescriptor martlet__raft__peer_message__descriptor;
 extern const ProtobufCMessageDescriptor martlet__raft__announcement__descriptor;
+extern const ProtobufCMessageDescriptor martlet__raft__secrets_key_exchange__descriptor;
 extern const ProtobufCMessageDescriptor martlet__raft__entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__raft__vote_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__raft__vote_response__descriptor;

@@ -36,6 +36,8 @@ typedef struct Martlet__Upkeep__BackupHead Martlet__Upkeep__BackupHead;
 typedef struct Martlet__Upkeep__ClusterVersionRequest Martlet__Upkeep__ClusterVersionRequest;
 typedef struct Martlet__Upkeep__MemberVersion Martlet__Upkeep__MemberVersion;
 typedef struct Martlet__Upkeep__ClusterVersionResponse Martlet__Upkeep__ClusterVersionResponse;
+typedef struct Martlet__Upkeep__SecretsKeysRequest Martlet__Upkeep__SecretsKeysRequest;
+typedef struct Martlet__Upkeep__SecretsKeysResponse Martlet__Upkeep__SecretsKeysResponse;
 
 
 /* --- enums --- */
@@ -576,6 +578,39 @@ struct  Martlet__Upkeep__ClusterVersionResponse
     , NULL, 0, 0,NULL, (char *)protobuf_c_empty_string }
 
 
+/*
+ * Reads the keys that the responding member encrypts and decrypts secrets with (raft.proto,
+ * SECRETS), or adds keys to them. Both methods need the role "root". Errors: VERSION_TOO_LOW for
+ * SECRETS_KEYS_GET before cluster version 3, INVALID_ARGUMENT.
+ */
+struct  Martlet__Upkeep__SecretsKeysRequest
+{
+  ProtobufCMessage base;
+  /*
+   * With SECRETS_KEYS_ADD: the keys to add, 64 bytes each. The member passes them on to its peers.
+   */
+  size_t n_keys;
+  ProtobufCBinaryData *keys;
+};
+#define MARTLET__UPKEEP__SECRETS_KEYS_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__upkeep__secrets_keys_request__descriptor) \
+    , 0,NULL }
+
+
+struct  Martlet__Upkeep__SecretsKeysResponse
+{
+  ProtobufCMessage base;
+  /*
+   * With SECRETS_KEYS_GET: all of the member's keys.
+   */
+  size_t n_keys;
+  ProtobufCBinaryData *keys;
+};
+#define MARTLET__UPKEEP__SECRETS_KEYS_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__upkeep__secrets_keys_response__descriptor) \
+    , 0,NULL }
+
+
 /* Martlet__Upkeep__MetricsRequest methods */
 void   martlet__upkeep__metrics_request__init
                      (Martlet__Upkeep__MetricsRequest         *message);
@@ -956,6 +991,44 @@ Martlet__Upkeep__ClusterVersionResponse *
 void   martlet__upkeep__cluster_version_response__free_unpacked
                      (Martlet__Upkeep__ClusterVersionResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Upkeep__SecretsKeysRequest methods */
+void   martlet__upkeep__secrets_keys_request__init
+                     (Martlet__Upkeep__SecretsKeysRequest         *message);
+size_t martlet__upkeep__secrets_keys_request__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysRequest   *message);
+size_t martlet__upkeep__secrets_keys_request__pack
+                     (const Martlet__Upkeep__SecretsKeysRequest   *message,
+                      uint8_t             *out);
+size_t martlet__upkeep__secrets_keys_request__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Upkeep__SecretsKeysRequest *
+       martlet__upkeep__secrets_keys_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__upkeep__secrets_keys_request__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Upkeep__SecretsKeysResponse methods */
+void   martlet__upkeep__secrets_keys_response__init
+                     (Martlet__Upkeep__SecretsKeysResponse         *message);
+size_t martlet__upkeep__secrets_keys_response__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysResponse   *message);
+size_t martlet__upkeep__secrets_keys_response__pack
+                     (const Martlet__Upkeep__SecretsKeysResponse   *message,
+                      uint8_t             *out);
+size_t martlet__upkeep__secrets_keys_response__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Upkeep__SecretsKeysResponse *
+       martlet__upkeep__secrets_keys_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__upkeep__secrets_keys_response__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysResponse *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Upkeep__MetricsRequest_Closure)
@@ -1018,6 +1091,12 @@ typedef void (*Martlet__Upkeep__MemberVersion_Closure)
 typedef void (*Martlet__Upkeep__ClusterVersionResponse_Closure)
                  (const Martlet__Upkeep__ClusterVersionResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Upkeep__SecretsKeysRequest_Closure)
+                 (const Martlet__Upkeep__SecretsKeysRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Upkeep__SecretsKeysResponse_Closure)
+                 (const Martlet__Upkeep__SecretsKeysResponse *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -1048,6 +1127,8 @@ extern const ProtobufCMessageDescriptor martlet__upkeep__backup_head__descriptor
 extern const ProtobufCMessageDescriptor martlet__upkeep__cluster_version_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__upkeep__member_version__descriptor;
 extern const ProtobufCMessageDescriptor martlet__upkeep__cluster_version_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_response__descriptor;
 
 PROTOBUF_C__END_DECLS
 

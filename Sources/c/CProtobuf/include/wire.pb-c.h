@@ -229,6 +229,10 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__PEER = 64,
   /*
+   * SecretsKeyExchange, always ONE_WAY
+   */
+  MARTLET__WIRE__METHOD__PEER_SECRETS_KEYS = 65,
+  /*
    * Directory tree (tree.proto)
    */
   /*
@@ -357,6 +361,14 @@ typedef enum _Martlet__Wire__Method {
    * ScrubRequest → ScrubResponse
    */
   MARTLET__WIRE__METHOD__SCRUB = 135,
+  /*
+   * SecretsKeysRequest → SecretsKeysResponse
+   */
+  MARTLET__WIRE__METHOD__SECRETS_KEYS_GET = 136,
+  /*
+   * SecretsKeysRequest → SecretsKeysResponse
+   */
+  MARTLET__WIRE__METHOD__SECRETS_KEYS_ADD = 137,
   /*
    * Served by martlet-scheduler (machine.proto)
    */

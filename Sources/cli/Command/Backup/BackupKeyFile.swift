@@ -1,21 +1,33 @@
+internal import Base
 internal import Disk
 
 /// The file with the key of encrypted backups.
 enum KeyFile {
-    /// All of it is the key, but for the end of the line at its end: so it may be typed or drawn by lot.
+    /// The whole file is the key, except a line end at its end. A text file gives the same key in
+    /// every encoding and with any line ends; any other file is taken byte for byte.
     static func read(_ path: String?) throws(CommandError) -> BackupKey? {
         guard let path else { return nil }
-        var secret = try Descriptor.readAll(path: path)
-        if secret.last == 0x0A { secret.removeLast() }
-        if secret.last == 0x0D { secret.removeLast() }
-        guard secret.count >= Limits.shortestKey else {
+        let bytes = try Descriptor.readAll(path: path)
+        let exact = withoutLineEnd(bytes)
+        guard exact.count >= Limits.shortestKey else {
             throw .failed(
                 "cannot use '\(path)' as an encryption key: it is too short "
-                    + "(\(Formatting.count(secret.count, "byte")); the minimum is "
+                    + "(\(Formatting.count(exact.count, "byte")); the minimum is "
                     + "\(Limits.shortestKey)). Generate one with 'head -c 32 /dev/urandom | "
                     + "base64'"
             )
         }
-        return BackupKey(secret)
+        guard let text = (try? TextFile.decode(bytes)).map(withoutLineEnd), text != exact,
+            text.count >= Limits.shortestKey
+        else { return BackupKey(exact) }
+        // Earlier releases took every file byte for byte.
+        return BackupKey(text, or: BackupKey(exact))
+    }
+
+    private static func withoutLineEnd(_ bytes: [UInt8]) -> [UInt8] {
+        var key = bytes
+        if key.last == 0x0A { key.removeLast() }
+        if key.last == 0x0D { key.removeLast() }
+        return key
     }
 }

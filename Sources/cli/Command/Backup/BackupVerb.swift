@@ -5,6 +5,7 @@ internal import Client
 internal import Disk
 internal import EventLoop
 internal import Salvage
+internal import Secrets
 internal import Wire
 
 package struct BackupVerb: Verb {
@@ -37,6 +38,9 @@ package struct BackupVerb: Verb {
                 earlier backup, plus the current value of all other state. It can be restored to \
                 any revision, but not to a time before its end. Once those revisions have been \
                 compacted, take a full backup.
+
+                Secrets are encrypted with the cluster's secrets key, which no backup contains. \
+                Save it once with 'martlet secret save-key FILE'.
 
                 With --encrypt, the file cannot be read or modified undetected without the key \
                 (AES-256-GCM, with a per-file key derived by scrypt). Generate a key with 'head -c \
@@ -95,6 +99,10 @@ package struct BackupVerb: Verb {
         try run(request, sink, session)
         progress.end()
         session.print(sink.json, or: sink.words)
+        guard sink.hasEncryptedSecrets else { return }
+        session.note(
+            "the secrets in this backup can be restored only with the cluster's secrets key. If you "
+                + "have not saved it yet, run 'martlet secret save-key FILE'")
     }
 
     private func run(
@@ -147,6 +155,7 @@ final class BackupSink {
     private var label: Archive.Header?
     /// Why it cannot be written.
     private(set) var broken: String?
+    private(set) var hasEncryptedSecrets = false
     var backup: Backup?
     var then: Client.Then<BackupResponse>?
     /// Hears what the backup waits for.
@@ -177,6 +186,8 @@ final class BackupSink {
             waiting = part.waiting
             note(waiting)
         }
+        hasEncryptedSecrets =
+            hasEncryptedSecrets || SecretResponses.hasEncryptedSecret(part.records.span)
         do throws(DiskFailure) {
             if let head = part.head { try begin(head, part.header) }
             try writer.add(part.records.span)
@@ -219,7 +230,7 @@ final class BackupSink {
 
     func discard() { writer.discard() }
 
-    private var size: Int64 { Int64(clamping: writer.totals.bytes) }
+    private var size: Int64 { Int64(writer.size) }
 
     var words: String {
         guard let label else { return "" }

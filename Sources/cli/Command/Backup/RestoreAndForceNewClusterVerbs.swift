@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import EventLoop
 internal import Salvage
+internal import Secrets
 
 package struct RestoreVerb: Verb {
     package static let examples = [
@@ -33,6 +34,10 @@ package struct RestoreVerb: Verb {
                 backup of kind 'changes', only keys and their leases advance to --to-revision; the \
                 v2 keys tree, users and all other state stay as in the preceding backup, and \
                 client sessions end.
+
+                Secrets need the old cluster's secrets key. A member that still has its key file \
+                needs nothing more; otherwise pass the file from 'martlet secret save-key' with \
+                --secrets-key. Without the key, all else is restored.
 
                 With --decrypt, every backup must be encrypted with that key; unencrypted backups \
                 are rejected because they cannot be authenticated.
@@ -80,6 +85,7 @@ package struct RestoreVerb: Verb {
         help: ArgumentHelp(
             "Decrypt the backups with the key in this file.", valueName: "key-file"))
     package var decrypt: String?
+    @Option(name: .customLong("secrets-key"), help: secretsKeyHelp) package var secretsKey: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -89,6 +95,7 @@ package struct RestoreVerb: Verb {
             throw .usage("--bump-revision must be between 0 and \(Limits.bump)")
         }
         let key = try KeyFile.read(decrypt)
+        let secretsKeys = try SecretsKeyring.read(secretsKey)
         let progress = OfflineProgress(session, "restore")
         defer { progress.end() }
         let outcome = try attempt { () throws(Salvage.Failure) in
@@ -97,7 +104,9 @@ package struct RestoreVerb: Verb {
                 token: token, skipping: bump, progress: progress.show)
         }
         progress.end()
-        session.print(json(outcome), or: words(outcome))
+        let secrets = try RestoredSecrets(outcome.secretKeyIDs, in: dataDir, adding: secretsKeys)
+        session.print(Rendering.object(json(outcome) + secrets.json), or: words(outcome))
+        secrets.warnIfKeyIsMissing(session)
     }
 
     private func limit() throws(CommandError) -> Restoration.Limit {
@@ -129,14 +138,14 @@ package struct RestoreVerb: Verb {
             + "\(Hex.id(outcome.cluster)) in '\(dataDir)'." + others
     }
 
-    private func json(_ outcome: Restoration.Outcome) -> JSON {
-        Rendering.object([
+    private func json(_ outcome: Restoration.Outcome) -> [(String, JSON)] {
+        [
             ("directory", .string(dataDir)), ("cluster", .string(Hex.id(outcome.cluster))),
             ("member", .string(Hex.id(outcome.member))), ("revision", .integer(outcome.revision)),
             ("keys", .integer(Int64(outcome.keys))),
             ("index", .integer(Int64(clamping: outcome.index))),
             ("entries", .integer(Int64(outcome.entries))),
-        ])
+        ]
     }
 }
 
@@ -167,15 +176,22 @@ package struct ForceNewClusterVerb: Verb {
         help: ArgumentHelp("The data directory of the stopped member.", valueName: "directory")
     )
     package var dataDir: String
+    @Option(name: .customLong("secrets-key"), help: secretsKeyHelp) package var secretsKey: String?
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let forced = try attempt { () throws(Salvage.Failure) in try ForcedCluster(dataDir) }
+        let given = try SecretsKeyring.read(secretsKey)
+        // A key file inside the directory is moved aside with it.
+        let keys = (try? SecretsKeyFile(inside: dataDir).read().adding(given)) ?? given
         try session.confirm(yes, question(forced))
         let outcome = try attempt { () throws(Salvage.Failure) in try forced.run() }
-        session.print(json(outcome, forced), or: words(outcome, forced))
+        let secrets = try RestoredSecrets(outcome.secretKeyIDs, in: dataDir, adding: keys)
+        session.print(
+            Rendering.object(json(outcome, forced) + secrets.json), or: words(outcome, forced))
+        secrets.warnIfKeyIsMissing(session)
     }
 
     private func question(_ forced: ForcedCluster) -> String {
@@ -197,14 +213,21 @@ package struct ForceNewClusterVerb: Verb {
             + "in '\(outcome.kept)'"
     }
 
-    private func json(_ outcome: ForcedCluster.Outcome, _ forced: ForcedCluster) -> JSON {
-        Rendering.object([
+    private func json(_ outcome: ForcedCluster.Outcome, _ forced: ForcedCluster) -> [(String, JSON)]
+    {
+        [
             ("name", .string(forced.name)), ("cluster", .string(Hex.id(outcome.cluster))),
             ("member", .string(Hex.id(outcome.member))), ("revision", .integer(outcome.revision)),
             ("keys", .integer(Int64(outcome.keys))),
             ("entries", .integer(Int64(outcome.entries))), ("kept", .string(outcome.kept)),
-        ])
+        ]
     }
+}
+
+private var secretsKeyHelp: ArgumentHelp {
+    ArgumentHelp(
+        "Add the key in this file, from 'martlet secret save-key', to the member's default "
+            + "secrets key file.", valueName: "file")
 }
 
 /// A deed on files, whose failure is told as it is.

@@ -8,7 +8,10 @@ package struct SecretNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
             "secret", "Manage secrets that are passed to units as credentials.",
-            [SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self])
+            [
+                SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self,
+                SecretSaveKeyVerb.self, SecretLoadKeyVerb.self,
+            ])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -95,7 +98,21 @@ package struct SecretListVerb: Verb {
         }
         session.print(
             .array(names.map { .string($0) }),
-            or: names.isEmpty ? "no secrets found" : names.joined(separator: "\n"))
+            or: names.isEmpty
+                ? "no secrets found" : names.map { TerminalText.escape($0) }.joined(separator: "\n")
+        )
+        if !names.isEmpty { noteIfNotEncrypted(session) }
+    }
+
+    private func noteIfNotEncrypted(_ session: CommandContext) {
+        let status: StatusResponse? = try? session.call("get the cluster version") {
+            $0.status(of: nil, session.retryPolicy, then: $1)
+        }
+        guard let version = status?.clusterVersion, version < 3 else { return }
+        session.note(
+            "secrets are not encrypted yet: that needs cluster version 0.3, and the cluster is at "
+                + "0.\(max(1, version)). Upgrade and start all members; see 'martlet store version'"
+        )
     }
 }
 

@@ -282,6 +282,58 @@ extension Announcement: @unsafe Packed {
     }
 }
 
+/// The body of a PEER_SECRETS_KEYS request. Members exchange it until each has every key that any
+/// of
+/// them has. A member encrypts with a key only when a majority of the voters has reported it.
+package struct SecretsKeyExchange: WireMessage {
+    /// The ids of the keys that are durable in the sender's key file.
+    package var held: [Int64]
+    /// The keys that the receiver lacked in its last message.
+    package var keys: [[UInt8]]
+    /// False: the receiver must respond with a message of its own.
+    package var reply: Bool
+
+    package init() { self.init(held: []) }
+
+    package init(held: [Int64] = [], keys: [[UInt8]] = [], reply: Bool = false) {
+        self.held = held
+        self.keys = keys
+        self.reply = reply
+    }
+}
+
+extension SecretsKeyExchange {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SecretsKeyExchange: @unsafe Packed {
+    static var name: StaticString { "SecretsKeyExchange" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SecretsKeyExchange>) {
+        unsafe martlet__raft__secrets_key_exchange__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Raft__SecretsKeyExchange) {
+        self.init()
+        held = unsafe Array(unpacking: raw.held, raw.n_held)
+        keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
+        reply = unsafe raw.reply != 0
+    }
+
+    func pack(into raw: inout Martlet__Raft__SecretsKeyExchange, _ arena: Arena) {
+        unsafe raw.n_held = held.count
+        unsafe raw.held = arena.copy(held)
+        unsafe raw.n_keys = keys.count
+        unsafe raw.keys = arena.copy(keys)
+        unsafe raw.reply = reply ? 1 : 0
+    }
+}
+
 /// One entry of the replicated log.
 ///
 /// Batch, the payload of COMMANDS: 32 bytes of header, then `count` commands.

@@ -1284,3 +1284,83 @@ extension ClusterVersionResponse: @unsafe Packed {
         unsafe raw.objection = arena.copy(objection)
     }
 }
+
+/// Reads the keys that the responding member encrypts and decrypts secrets with (raft.proto,
+/// SECRETS), or adds keys to them. Both methods need the role "root". Errors: VERSION_TOO_LOW for
+/// SECRETS_KEYS_GET before cluster version 3, INVALID_ARGUMENT.
+package struct SecretsKeysRequest: WireMessage {
+    /// With SECRETS_KEYS_ADD: the keys to add, 64 bytes each. The member passes them on to its
+    /// peers.
+    package var keys: [[UInt8]]
+
+    package init() { self.init(keys: []) }
+
+    package init(keys: [[UInt8]] = []) {
+        self.keys = keys
+    }
+}
+
+extension SecretsKeysRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SecretsKeysRequest: @unsafe Packed {
+    static var name: StaticString { "SecretsKeysRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysRequest>) {
+        unsafe martlet__upkeep__secrets_keys_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Upkeep__SecretsKeysRequest) {
+        self.init()
+        keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
+    }
+
+    func pack(into raw: inout Martlet__Upkeep__SecretsKeysRequest, _ arena: Arena) {
+        unsafe raw.n_keys = keys.count
+        unsafe raw.keys = arena.copy(keys)
+    }
+}
+
+package struct SecretsKeysResponse: WireMessage {
+    /// With SECRETS_KEYS_GET: all of the member's keys.
+    package var keys: [[UInt8]]
+
+    package init() { self.init(keys: []) }
+
+    package init(keys: [[UInt8]] = []) {
+        self.keys = keys
+    }
+}
+
+extension SecretsKeysResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SecretsKeysResponse: @unsafe Packed {
+    static var name: StaticString { "SecretsKeysResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysResponse>) {
+        unsafe martlet__upkeep__secrets_keys_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Upkeep__SecretsKeysResponse) {
+        self.init()
+        keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
+    }
+
+    func pack(into raw: inout Martlet__Upkeep__SecretsKeysResponse, _ arena: Arena) {
+        unsafe raw.n_keys = keys.count
+        unsafe raw.keys = arena.copy(keys)
+    }
+}

@@ -105,6 +105,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case memberWatch
     /// Between members (raft.proto)
     case peer
+    /// SecretsKeyExchange, always ONE_WAY
+    case peerSecretsKeys
     /// Directory tree (tree.proto)
     case tree
     /// TreeWatchRequest → stream of TreeResponse
@@ -165,6 +167,10 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case clusterVersion
     /// ScrubRequest → ScrubResponse
     case scrub
+    /// SecretsKeysRequest → SecretsKeysResponse
+    case secretsKeysGet
+    /// SecretsKeysRequest → SecretsKeysResponse
+    case secretsKeysAdd
     /// Served by martlet-scheduler (machine.proto)
     case machineStatus
     /// MachineReachRequest → MachineReachResponse
@@ -224,6 +230,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 41: self = .electionObserve
         case 42: self = .memberWatch
         case 64: self = .peer
+        case 65: self = .peerSecretsKeys
         case 80: self = .tree
         case 81: self = .treeWatch
         case 82: self = .treeStatistics
@@ -254,6 +261,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 133: self = .backup
         case 134: self = .clusterVersion
         case 135: self = .scrub
+        case 136: self = .secretsKeysGet
+        case 137: self = .secretsKeysAdd
         case 144: self = .machineStatus
         case 145: self = .machineReach
         case 146: self = .machineCall
@@ -304,6 +313,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .electionObserve: 41
         case .memberWatch: 42
         case .peer: 64
+        case .peerSecretsKeys: 65
         case .tree: 80
         case .treeWatch: 81
         case .treeStatistics: 82
@@ -334,6 +344,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .backup: 133
         case .clusterVersion: 134
         case .scrub: 135
+        case .secretsKeysGet: 136
+        case .secretsKeysAdd: 137
         case .machineStatus: 144
         case .machineReach: 145
         case .machineCall: 146

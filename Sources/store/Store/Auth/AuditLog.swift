@@ -80,7 +80,8 @@ enum Audit {
         case .compact, .memberAdd, .memberRemove, .memberPromote, .memberUpdate, .memberReplace,
             .moveLeader, .authenticate, .authEnable, .authDisable, .userAdd, .userDelete,
             .userPassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleDelete, .roleGrant,
-            .roleRevoke, .quotaSet, .alarms, .clusterVersion, .scrub, .backup, .recording:
+            .roleRevoke, .quotaSet, .alarms, .clusterVersion, .scrub, .backup, .recording,
+            .secretsKeysGet, .secretsKeysAdd:
             .administrative
         case .range, .watch, .watchProgress, .leaseKeepAlive, .leaseKeepAliveMany,
             .leaseTimeToLive, .leaseList, .status, .memberList, .memberWatch, .electionLeader,
@@ -89,7 +90,7 @@ enum Audit {
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
             .machineCall,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
-            .joinStatus, .join, .none, .peer, .unrecognized:
+            .joinStatus, .join, .none, .peer, .peerSecretsKeys, .unrecognized:
             .looking
         }
     }

@@ -71,12 +71,13 @@ enum RequiredPermissions {
         case .userPassword: [.specificUser(try UserPasswordRequest(request: body).name)]
         case .roleGet: [.role(try RoleGetRequest(request: body).name)]
         case .authEnable, .authDisable, .userAdd, .userList, .userDelete, .userGrantRole,
-            .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrant, .roleRevoke, .quotaSet:
+            .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrant, .roleRevoke, .quotaSet,
+            .secretsKeysGet, .secretsKeysAdd:
             [.root]
         // Served on the peer port, or by other daemons.
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .joinStatus, .join,
-            .unrecognized:
+            .peerSecretsKeys, .unrecognized:
             throw .unknownMethod(method)
         }
     }

@@ -313,6 +313,7 @@ extension Store {
         case InternalMethod.expireTree: endTreeNodes()
         case InternalMethod.digestMark: passDigestMark()
         case InternalMethod.alarm: changeAlarm(body)
+        case InternalMethod.encryptSecret: try encryptSecret(body)
         default: throw .unknownMethod(method)
         }
     }
@@ -342,6 +343,7 @@ extension Store {
         precondition(
             view.key.upperBound <= body.count && view.value.upperBound <= body.count,
             "key and value lie in the request")
+        notePut(key: body.extracting(view.key), value: body.extracting(view.value))
         // Not []: that builds an array at each put.
         var options = PutOptions()
         if view.previous && answer { options.insert(.previous) }
@@ -386,6 +388,10 @@ extension Store {
         precondition(view.putRange.upperBound <= body.count, "the put lies in the request")
         let before = mvcc.meta.revision
         let holds = mvcc.holds(try Transaction.Compare(view.compare))
+        if !holds {
+            let put = body.extracting(view.putRange)
+            notePut(key: put.extracting(view.put.key), value: put.extracting(view.put.value))
+        }
         let previous =
             holds ? try write(view.put, body.extracting(view.putRange), answer) : nil
         precondition((mvcc.meta.revision > before) == holds, "a put makes a revision")
@@ -401,6 +407,7 @@ extension Store {
     private mutating func transact(_ body: Bytes, _ answer: Bool) throws(RequestError) {
         if quotas.isEmpty, let view = SwapView(body) { return try swap(view, body, answer) }
         let transaction = try Transaction(TxnRequest(request: body))
+        try checkSecrets(in: transaction)
         let result: TransactionResult
         do throws(MVCC::Failure) {
             result =

@@ -134,6 +134,9 @@ enum InternalMethod {
     static let birth: UInt32 = 0x1009
     /// Body: 8 bytes, the new member of the replacement that is done.
     static let endReplacement: UInt32 = 0x100A
-    /// Those that this program knows.
+    /// Body: a KeyValue with a secret's encrypted value and the mod revision of its plain one; or
+    /// nothing, to finish the migration if no plain secret is left. See `SecretsMigration`.
+    static let encryptSecret: UInt32 = 0x100B
+    /// Those of cluster version 2.
     static let known: ClosedRange<UInt32> = 0x1000...0x100A
 }

@@ -38,6 +38,8 @@ package struct Effects {
     package var peerRejections: [PeerRejection] = []
     /// The cluster version was raised: see `Store.clusterVersion`.
     package var versionRaised = false
+    /// See `Store.secretsMigration`.
+    package var secretsMigrationChanged = false
     /// This member must stop: the log holds what it does not know.
     package var halted: String?
     /// What this member thinks of itself has changed: see `Store.health`.
@@ -54,6 +56,7 @@ package struct Effects {
             && !leaderChanged && !removed && !healthChanged && alarms.isEmpty && scrub.isEmpty
             && slow.isEmpty && passwords.isEmpty && audit.isEmpty
             && peerRejections.isEmpty && notices.isEmpty && !versionRaised && halted == nil
+            && !secretsMigrationChanged
     }
 
     /// Empties it, keeping its memory.
@@ -73,6 +76,7 @@ package struct Effects {
         peerRejections.removeAll(keepingCapacity: true)
         notices.removeAll()
         versionRaised = false
+        secretsMigrationChanged = false
         halted = nil
         healthChanged = false
         scrub.removeAll()

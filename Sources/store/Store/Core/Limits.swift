@@ -8,6 +8,12 @@ internal import Wire
 package enum Limits {
     /// Bytes of one request. Above: INVALID_ARGUMENT. Keeps one entry below one frame.
     package static let request = 3 << 19
+    /// Secrets, and their bytes, that one step of a migration encrypts; the rest follows.
+    static let migratedSecrets = 1_000
+    static let migratedBytes = 4 << 20
+    /// Revisions that the upgrade to cluster version 3 searches for secrets. A longer history is
+    /// assumed to have some. Changing it requires a new cluster version.
+    static let revisionsSearchedForSecrets: Int64 = 100_000
     /// Bytes at which a batch is closed and proposed before its turn ends.
     package static let batch = 256 << 10
     /// Percent of a queue below which everybody is let in and nobody is counted.

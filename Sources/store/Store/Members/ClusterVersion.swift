@@ -72,6 +72,7 @@ package struct ClusterVersion: RawRepresentable, Comparable, Hashable, Sendable 
             switch method {
             case InternalMethod.expireLeases, InternalMethod.clusterVersion: .first
             case InternalMethod.known: .second
+            case InternalMethod.encryptSecret: .third
             default: nil
             }
         case .none: nil
@@ -192,7 +193,9 @@ extension Store {
         guard version > versions.cluster else { return }
         mvcc.setRecord(.facts, Fact.version.key.span, body.array)
         precondition(Store.clusterVersion(of: mvcc) == version, "the state knows its version")
+        let startsEncryption = versions.cluster < .third && version >= .third
         versions.cluster = version
+        if startsEncryption { beginEncryptingSecrets() }
         precondition(versions.cluster > .first, "versions only rise")
         CoverageMark.versionRaised.mark()
         effects.versionRaised = true

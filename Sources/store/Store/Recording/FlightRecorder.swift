@@ -110,6 +110,17 @@ struct Recorder {
         checkInvariants()
     }
 
+    /// Forgets all events and the start facts.
+    mutating func discard() {
+        checkInvariants()
+        blocks.removeAll()
+        (closedEvents, closedBytes) = (0, 0)
+        open = Block(first: open.first + UInt64(open.count))
+        (spare, start) = ([], [])
+        precondition(count == 0 && byteCount == 0, "nothing is left")
+        showAll()
+    }
+
     /// From now on a dying program finds everything in there: payloads of blocks, in order.
     mutating func attach(_ box: CrashDumpBuffers) {
         self.box = box

@@ -101,6 +101,7 @@ extension Store {
         case .memberUpdate: try updateMember(call, body)
         case .memberReplace: try beginReplacement(call, body)
         case .clusterVersion: try answerVersion(call, body)
+        case .secretsKeysGet, .secretsKeysAdd: try authorizeSecretsKeys(call)
         case .moveLeader: try moveLeader(call, body)
         case .authenticate: try authenticate(call, body)
         case .authStatus: try accessStatus(call, body)
@@ -177,7 +178,7 @@ extension Request {
     static func isLogged(_ method: UInt32) -> Bool {
         switch Method(rawValue: Int32(truncatingIfNeeded: method)) {
         case .memberAdd, .memberRemove, .memberPromote, .memberUpdate, .memberReplace, .moveLeader,
-            .alarms, .scrub, .backup, .recording, .clusterVersion:
+            .alarms, .scrub, .backup, .recording, .clusterVersion, .secretsKeysGet, .secretsKeysAdd:
             false
         default: true
         }

@@ -271,6 +271,7 @@ extension Store {
         openBackups()
         precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")
         dropDamagedLog(below: mark)
+        purgeLog(below: mark)
         trimLog(below: mark)
     }
 

@@ -34,6 +34,7 @@ package struct Replay {
     package var keyCount: Int { store.mvcc.keyCount }
     package var clusterTime: Instant { store.mvcc.clusterTime }
     package var overlayBytes: Int { store.mvcc.overlayBytes }
+    package var secrets: SecretsSummary { store.secretsSummary }
     package var membership: [UInt8] { store.mvcc.membership }
     /// Who belongs to the cluster at this place of the log.
     package var members: [Member] {
