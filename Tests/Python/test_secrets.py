@@ -58,7 +58,8 @@ class Node:
         with self.log.open("w") as log:
             self.process = subprocess.Popen(
                 [*program, "--name", self.name, "--data", self.data, "--listen-unix", self.socket, "--peer-listen",
-                 self.peer, "--metrics-address", "none", "--election-ms", "1000", *more], stderr=log)
+                 self.peer, "--advertise", self.host, "--metrics-address", "none", "--election-ms", "1000", *more],
+                stderr=log)
         Member.alive.append(self.process)
         self.await_log("started")
         return self
@@ -82,7 +83,7 @@ class Node:
         return self.call("store", "get", "--base64", key, *words, **more)
 
     def secret(self, name, *words, **more):
-        return base64.b64decode(self.read(name, *words, **more).stdout).decode()
+        return self.read(name, *words, **more).stdout.removesuffix("\n")
 
     def put(self, name, value, **more):
         """Repeats the write, which a change of leader may fail."""
@@ -210,7 +211,7 @@ def an_upgraded_cluster_migrates(folder):
         assert node.secret("db", "--revision", revision) == PLAIN + "-old"
         assert node.call("store", "get", "k", "--revision", revision).stdout == "old\n"
     assert first.call("secret", "list").stderr == ""
-    first.call("store", "digest")
+    until("the digests match", lambda: first.call("store", "digest", code=None).returncode == 0)
 
     last.kill()
     last.key.unlink()
@@ -219,8 +220,7 @@ def an_upgraded_cluster_migrates(folder):
     last.start(*listed)
     until("m3 has the key again", last.key.exists)
     first.call("status", "--wait")
-    leader = next(node for node in nodes if Client(node.host, timeout=PATIENCE).status().role == store.LEADER)
-    joiner.start("--join", leader.host)
+    joiner.start("--join", first.host)
     until("m4 reads the secret", lambda: joiner.read("db", code=None).returncode == 0)
     assert joiner.secret("db") == PLAIN + "-new" and joiner.key.read_text() == first.key.read_text()
     assert plain_files(joiner.data) == []

@@ -362,8 +362,10 @@ final class Shell {
             let body = bytes.extracting(frame.body)
             if SecretCalls.intercepts(response: method, body) {
                 secrets.calls.send(frame, method, body, to: client)
+            } else if frame.type == .stream {
+                client.sendPaid(frame.stream, method, body)
             } else {
-                client.send(frame, method, body)
+                client.send(frame.type, stream: frame.stream, method: method, body: body)
             }
         }
         client.stream.push()
@@ -602,17 +604,6 @@ final class Shell {
             store.step(.snapshot(.restored(transfer: transfer, tables: tables)), at: loop.now)
         } catch {
             stop(error)
-        }
-    }
-}
-
-extension Connection {
-    @inline(__always)
-    func send(_ frame: OutgoingFrame, _ method: Method, _ body: Bytes) {
-        if frame.type == .stream {
-            sendPaid(frame.stream, method, body)
-        } else {
-            send(frame.type, stream: frame.stream, method: method, body: body)
         }
     }
 }

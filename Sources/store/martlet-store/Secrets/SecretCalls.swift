@@ -215,7 +215,11 @@ final class SecretCalls {
         do throws(SecretResponses.Failure) {
             let plain = try decrypt(method, body)
             sent = plain.count
-            client.send(frame, method, plain.span)
+            if frame.type == .stream {
+                client.sendPaid(frame.stream, method, plain.span)
+            } else {
+                client.send(.response, stream: frame.stream, method: method, body: plain.span)
+            }
         } catch {
             let mayHaveWritten = [.put, .deleteRange, .txn, .once].contains(method)
             let message = "\(error)" + (mayHaveWritten ? ". The request itself was applied" : "")
