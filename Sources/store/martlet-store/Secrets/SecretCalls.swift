@@ -2,6 +2,7 @@ import Base
 import EventLoop
 import Passwords
 import RPC
+import Raft
 import Secrets
 import Store
 import Wire
@@ -15,8 +16,10 @@ final class SecretCalls {
     private var held: [Request] = []
     /// The keys of SECRETS_KEYS_ADD calls that the store has yet to authorize.
     private var additions: [Call: SecretsKeyring] = [:]
-    /// Since when this member has had a leader.
-    private var leaderSince: Instant?
+    /// Since when this member has had a leader, and where its log ended then.
+    private var contact: (since: Instant, lastIndex: LogIndex)?
+    /// An upgrade of the cluster version that was due at the start would have been applied by now.
+    private var knowsVersion = false
     private var hasWarned = false
 
     /// A new or restarted member learns the cluster version this soon after it has a leader.
@@ -81,7 +84,7 @@ final class SecretCalls {
     /// Returns whether there is more to do.
     func advance() -> Bool {
         let now = shell.loop.now
-        leaderSince = shell.store.leader == nil ? nil : leaderSince ?? now
+        if !knowsVersion { awaitVersion(at: now) }
         for request in exchange(&held, with: []) where shell.clients[request.call.connection] != nil
         {
             if now >= min(request.deadline ?? .never, request.arrived + SecretCalls.timeout) {
@@ -91,15 +94,20 @@ final class SecretCalls {
             }
         }
         if !hasWarned, staysPlain, shell.store.secretsSummary.plain > 0 { warnOfPlainText() }
-        let awaitsVersion = shell.store.clusterVersion < .third && leaderSince != nil && !staysPlain
-        return !held.isEmpty || awaitsVersion
+        return !held.isEmpty || (!knowsVersion && contact != nil)
+    }
+
+    private func awaitVersion(at now: Instant) {
+        let lastIndex = shell.store.lastIndex
+        contact = shell.store.leader == nil ? nil : contact ?? (now, lastIndex)
+        guard let contact, now >= contact.since + SecretCalls.versionDelay else { return }
+        knowsVersion = shell.store.appliedIndex >= min(contact.lastIndex, lastIndex)
     }
 
     /// The cluster is known to be below version 3.
     private var staysPlain: Bool {
-        guard shell.store.clusterVersion < .third else { return false }
-        guard shell.store.settings.supportedVersion >= .third else { return true }
-        return leaderSince.map { shell.loop.now >= $0 + SecretCalls.versionDelay } ?? false
+        shell.store.clusterVersion < .third
+            && (knowsVersion || shell.store.settings.supportedVersion < .third)
     }
 
     /// Passes the request to the store, or fails it. False if it must wait.
