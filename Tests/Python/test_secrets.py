@@ -40,7 +40,8 @@ def until(what, question):
 
 
 def run(*words, stdin="", code=0, cli=CLI):
-    done = subprocess.run([cli, *map(str, words)], input=stdin, capture_output=True, text=True, timeout=2 * PATIENCE)
+    done = subprocess.run([cli, *map(str, words)], input=stdin, capture_output=True, text=True,
+                          timeout=2 * PATIENCE, check=False)
     assert code is None or done.returncode == code, f"{words}: exit code {done.returncode}: {done.stdout}{done.stderr}"
     return done
 

@@ -8,9 +8,10 @@ import Testing
 
     @Test func aKeyFileMayBeSavedByAnyEditor() throws {
         let file = keyring.file
-        let windows = file.flatMap { $0 == 0x0A ? [0x20, 0x0D, 0x0A] : [$0] }
-        let utf16 = [0xFF, 0xFE] + windows.flatMap { [$0, 0] }
-        for bytes in [file, Array(file.dropLast()), [0xEF, 0xBB, 0xBF] + windows, utf16] {
+        let windows = file.flatMap { byte -> [UInt8] in byte == 0x0A ? [0x20, 0x0D, 0x0A] : [byte] }
+        let utf16: [UInt8] = [0xFF, 0xFE] + windows.flatMap { byte -> [UInt8] in [byte, 0] }
+        let marked: [UInt8] = [0xEF, 0xBB, 0xBF] + windows
+        for bytes in [file, Array(file.dropLast()), marked, utf16] {
             #expect(try SecretsKeyring(file: bytes) == keyring)
         }
     }

@@ -12,8 +12,12 @@ func key(_ fill: UInt8) -> SecretsKey { SecretsKey(bytes: .init(repeating: fill,
     private let keyring = SecretsKeyring(key(1))
     private var stored: [UInt8] { key(1).encrypt(plain, of: name) }
 
+    private func carriesSecret(_ method: Method, _ body: [UInt8]) -> Bool {
+        SecretRequests.carriesSecret(method, body.span)
+    }
+
     private func encrypted(_ method: Method, _ body: [UInt8]) throws -> [UInt8] {
-        #expect(SecretRequests.carriesSecret(method, body.span))
+        #expect(carriesSecret(method, body))
         return try SecretRequests.encrypting(method, body.span) { key(1).encrypt($0, of: $1) }
     }
 
@@ -71,7 +75,7 @@ func key(_ fill: UInt8) -> SecretsKey { SecretsKey(bytes: .init(repeating: fill,
             ),
             (.range, RangeRequest(key: name).encoded), (.txn, [0xFF] + name),
         ]
-        for (method, body) in requests { #expect(!SecretRequests.carriesSecret(method, body.span)) }
+        for (method, body) in requests { #expect(!carriesSecret(method, body)) }
     }
 
     @Test func orderedAndRangeComparisonsAreRefused() {
@@ -108,8 +112,9 @@ func key(_ fill: UInt8) -> SecretsKey { SecretsKey(bytes: .init(repeating: fill,
 
     @Test func everyResponseIsDecryptedOrFails() throws {
         for ((method, body), (_, expected)) in zip(responses(stored), responses(plain)) {
-            #expect(SecretResponses.mayCarrySecret(method, body.span))
-            #expect(try SecretResponses.decrypting(method, body.span, with: keyring) == expected)
+            let isFound = SecretResponses.mayCarrySecret(method, body.span)
+            let decrypted = try SecretResponses.decrypting(method, body.span, with: keyring)
+            #expect(isFound && decrypted == expected)
             #expect(throws: SecretResponses.Failure.self) {
                 try SecretResponses.decrypting(method, body.span, with: SecretsKeyring())
             }

@@ -2,6 +2,7 @@ import Base
 import MVCC
 import Raft
 import Testing
+import WAL
 import Wire
 
 @testable import Store
@@ -47,15 +48,15 @@ import Wire
         #expect(member.store.secretsMigration.isPending)
     }
 
-    @Test func secretsAreRewrittenWithTheirLeases() throws {
+    @Test func secretsAreRewrittenWithTheirLeases() {
         let member = upgraded {
             $0.sendRequest(.leaseGrant, LeaseGrantRequest(ttl: 600, id: 5).encoded)
             $0.put(name, "plain", lease: 5)
         }
         migrate(member)
         let key = Array(name.utf8)
-        let record = try #require(member.store.mvcc.get(key.span))
-        #expect(record.facts.lease.rawValue == 5 && member.store.keyID(ofSecret: key) == 7)
+        let record = member.store.mvcc.get(key.span)
+        #expect(record?.facts.lease.rawValue == 5 && member.store.keyID(ofSecret: key) == 7)
         let migration = member.store.secretsMigration
         #expect(!migration.isPending && migration.revision == member.store.revision)
         #expect(member.store.mvcc.compacted == .zero)
