@@ -36,7 +36,7 @@ def until(what, question):
     deadline = time.monotonic() + PATIENCE
     while not question():
         assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        time.sleep(0.05)
+        test_start.select_nothing()
 
 
 def run(*words, stdin="", code=0, cli=CLI):
