@@ -242,7 +242,7 @@ def a_backup_key_file_may_be_saved_by_any_editor(folder):
     windows = text.replace("\n", "\r\n")
     key.write_bytes(windows.encode("utf-8-sig"))
     node.call("store", "backup", backup, "--encrypt", key)
-    for content in (text.encode(), windows.encode("utf-16")):
+    for content in (text.encode(), f"{text} \n\n".encode(), windows.encode("utf-16")):
         key.write_bytes(content)
         run("store", "verify", backup, "--decrypt", key)
     if OLD:

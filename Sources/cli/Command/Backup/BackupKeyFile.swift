@@ -4,7 +4,8 @@ internal import Disk
 /// The file with the key of encrypted backups.
 enum KeyFile {
     /// The whole file is the key, except a line end at its end. A text file gives the same key in
-    /// every encoding and with any line ends; any other file is taken byte for byte.
+    /// every encoding, with any line ends and with white space at its end; any other file is taken
+    /// byte for byte.
     static func read(_ path: String?) throws(CommandError) -> BackupKey? {
         guard let path else { return nil }
         let bytes = try Descriptor.readAll(path: path)
@@ -17,11 +18,17 @@ enum KeyFile {
                     + "base64'"
             )
         }
-        guard let text = (try? TextFile.decode(bytes)).map(withoutLineEnd), text != exact,
+        guard let text = (try? TextFile.decode(bytes)).map(withoutTrailingSpace), text != exact,
             text.count >= Limits.shortestKey
         else { return BackupKey(exact) }
         // Earlier releases took every file byte for byte.
         return BackupKey(text, or: BackupKey(exact))
+    }
+
+    private static func withoutTrailingSpace(_ text: [UInt8]) -> [UInt8] {
+        var key = text
+        while let last = key.last, last == 0x0A || last == 0x20 || last == 0x09 { key.removeLast() }
+        return key
     }
 
     private static func withoutLineEnd(_ bytes: [UInt8]) -> [UInt8] {
