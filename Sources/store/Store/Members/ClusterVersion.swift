@@ -15,8 +15,10 @@ package struct ClusterVersion: RawRepresentable, Comparable, Hashable, Sendable 
     package static let first = ClusterVersion(rawValue: 1)
     /// Program version 0.2: sessions, locks, the directory, users, alarms, replacing members.
     package static let second = ClusterVersion(rawValue: 2)
+    /// Secrets are encrypted.
+    package static let third = ClusterVersion(rawValue: 3)
     /// The newest that this program knows.
-    package static let newest = second
+    package static let newest = third
 
     /// As programs are called: "0.2".
     package var name: String { "0.\(rawValue)" }
@@ -70,6 +72,7 @@ package struct ClusterVersion: RawRepresentable, Comparable, Hashable, Sendable 
             switch method {
             case InternalMethod.expireLeases, InternalMethod.clusterVersion: .first
             case InternalMethod.known: .second
+            case InternalMethod.encryptSecret: .third
             default: nil
             }
         case .none: nil
@@ -130,8 +133,9 @@ extension Store {
         guard let known = ClusterVersion.since(method) else { throw .unknownMethod(method) }
         precondition(
             known >= .first && known <= .newest, "what is known is known since some version")
-        guard versions.cluster < .newest else { return }
-        if known > .first { try require(known, for: "this request") }
+        if known > versions.cluster { try require(known, for: "this request") }
+        // No later version depends on the body.
+        guard versions.cluster < .second else { return }
         if let since = try ClusterVersion.since(method, body) {
             try require(since, for: "a feature used by this request")
         }
@@ -189,7 +193,9 @@ extension Store {
         guard version > versions.cluster else { return }
         mvcc.setRecord(.facts, Fact.version.key.span, body.array)
         precondition(Store.clusterVersion(of: mvcc) == version, "the state knows its version")
+        let startsEncryption = versions.cluster < .third && version >= .third
         versions.cluster = version
+        if startsEncryption { beginEncryptingSecrets() }
         precondition(versions.cluster > .first, "versions only rise")
         CoverageMark.versionRaised.mark()
         effects.versionRaised = true
