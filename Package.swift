@@ -103,6 +103,7 @@ let package = Package(
         library("base/HTTP", ["CHTTP", "EventLoop", "Base"]),
         library("base/Fetch", ["CCurl", "EventLoop", "Base"]),
         library("base/TLS", ["CTLS", "Base"]),
+        library("base/TOML", ["Base"]),
         library("base/Prometheus", ["Base"]),
         // protocol
         library("protocol/Wire", ["CProtobuf", "Base"]),
@@ -131,25 +132,29 @@ let package = Package(
         library("store/Passwords", ["CTLS", "Base"]),
         library(
             "store/Disk", ["WAL", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Base"]),
+        library("store/Secrets", ["Passwords", "Disk", "Wire", "Base"]),
         library("store/Salvage", ["Archive", "WAL", "MVCC", "Raft", "Store", "Disk", "Base"]),
         program(
             "store/martlet-store",
             [
                 "Store", "Raft", "MVCC", "WAL", "Disk", "RPC", "EventLoop", "Daemon", "TLS",
-                "DaemonMain", "Passwords", "Wire", "Roff", "Base", argumentParser,
+                "DaemonMain", "Passwords", "Secrets", "Wire", "Roff", "Base", argumentParser,
             ]),
         // discovery
         library("discovery/DNS", ["CDNS", "Base"]),
         library("discovery/Catalog", ["Wire", "Base"]),
         library("discovery/KeysAPI", ["Wire", "Base"]),
-        library("discovery/GatewayAPI", ["Wire", "Base"]),
+        library("discovery/GatewayAPI", ["KeysAPI", "Wire", "Base"]),
         library("discovery/Names", ["Catalog", "DNS", "Wire", "Base"]),
         library("discovery/Balance", ["Wire", "Base"]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
         library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
             "discovery/TemplateFiles",
-            ["Templates", "Catalog", "Client", "Daemon", "EventLoop", "Wire", "Base"]),
+            [
+                "Templates", "Catalog", "Offers", "DNS", "CDNS", "TOML", "Client", "Daemon",
+                "EventLoop", "Wire", "Base",
+            ]),
         program(
             "discovery/martlet-discovery",
             [
@@ -191,18 +196,20 @@ let package = Package(
             "provision/martlet-provision",
             [
                 "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain", "EventLoop",
-                "Prometheus", "Provisioner", "Roff", "Base", argumentParser,
+                "Prometheus", "Provisioner", "Roff", "SystemdBus", "Base", argumentParser,
             ]),
         // cli
+        library("cli/KeyImport", ["Base"]),
         library(
             "cli/Command",
             [
+                "KeyImport", "Fetch",
                 "Join",
                 "Client", "EventLoop", "TLS", "Wire", "Base", "Archive", "Disk", "Salvage", "DNS",
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
                 "ReleaseBundle",
-                "CloudConfig", "Provisioner",
+                "CloudConfig", "Provisioner", "Secrets",
                 argumentParser,
             ]),
         program("cli/martlet", ["Command"]),
@@ -225,6 +232,7 @@ let package = Package(
         tests("WALTests", ["WAL", "Base"]),
         tests("ArchiveTests", ["Archive", "Base"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
+        tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
         tests("DiskTests", ["Disk", "WAL", "MVCC", "Base"]),
         tests(
             "SalvageTests",
@@ -232,6 +240,7 @@ let package = Package(
                 "Salvage", "Archive", "Disk", "Store", "Raft", "MVCC", "WAL", "Wire", "Base",
             ]),
         tests("EventLoopTests", ["EventLoop", "Base"]),
+        tests("SystemdBusTests", ["SystemdBus"]),
         tests("HTTPTests", ["HTTP", "EventLoop", "Base"]),
         tests("KeysAPITests", ["KeysAPI", "Wire", "Base"]),
         tests("GatewayAPITests", ["GatewayAPI", "Wire", "Base"]),
@@ -243,6 +252,7 @@ let package = Package(
         tests("BalanceTests", ["Balance", "Wire", "Base"]),
         tests("RelayTests", ["Relay", "EventLoop", "Base"]),
         tests("TemplatesTests", ["Templates", "Catalog", "Wire", "Base"]),
+        tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests("RecordsTests", ["Records", "Placement", "UnitFiles", "Wire", "Base"]),
@@ -262,6 +272,7 @@ let package = Package(
                 "Join", argumentParser,
             ],
             resources: ["Golden"]),
+        tests("KeyImportTests", ["KeyImport", "Base"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
         tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
         tests("StoreTests", ["Store", "Prometheus", "Raft", "MVCC", "WAL", "Wire", "Base"]),

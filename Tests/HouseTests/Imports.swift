@@ -12,8 +12,8 @@ enum Layers {
         "Base", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog", "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
-        "Simulation", "ClusterSimulation",
-        "CloudConfig", "Prometheus", "BootSlots",
+        "Simulation", "ClusterSimulation", "KeyImport",
+        "CloudConfig", "Prometheus", "TOML", "BootSlots",
     ]
 
     /// The system modules that all other targets may import.

@@ -365,7 +365,7 @@ import Wire
         try guarded.add("bob", [])
         let node = guarded.node
         var answers: [WireError] = []
-        for (user, password) in [("bob", "x"), ("eve", "x"), ("", ""), ("bob", "")] {
+        for (user, password) in [("bob", "x"), ("eve", "x"), ("", "x"), ("bob", "")] {
             node.open(60)
             let call = node.sendRequest(
                 .authenticate, AuthenticateRequest(user: user, password: password).encoded,

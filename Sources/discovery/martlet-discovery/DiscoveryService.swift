@@ -29,7 +29,9 @@ final class DiscoveryService: Service {
         let client = context.connect(options.store, keyring: keyring)
         let feed = CatalogFeed(client, machine: options.host.machine)
         self.feed = feed
-        let authenticator = Authenticator(client, anonymous: options.anonymous) { [loop] who in
+        let authenticator = Authenticator(
+            client, anonymous: options.anonymous, machine: options.host.machine
+        ) { [loop] who in
             Client(
                 on: loop, client.addresses, software: context.software, keyring: keyring,
                 credentials: .init(user: who.user, password: who.password))
@@ -42,7 +44,8 @@ final class DiscoveryService: Service {
         let tenants = AttachServer(on: loop, names, log)
         self.tenants = tenants
         let desk = Router(client, authenticator, tenants, advertised: options.advertise)
-        let server = Server(on: loop) { desk.serve($0) }
+        let server = Server(on: loop, limits: RequestLimits(body: Limits.body)) { desk.serve($0) }
+        ForeignProtocolLog.attach(to: server, on: loop, log)
         self.server = server
         let served = try open(server, given.http).joined(separator: ", ")
         kernelRoutes = options.hasKernelRoutes ? KernelRouteController(on: loop, log) : nil

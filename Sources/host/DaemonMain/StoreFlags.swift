@@ -17,7 +17,7 @@ package struct StoreFlags: ParsableArguments {
                 + "daemon's own TLS port. It is reloaded when it changes.", valueName: "file"))
     var certFile: String?
 
-    @Option(help: ArgumentHelp("The certificate's key, mode 0600 or 0640.", valueName: "file"))
+    @Option(help: ArgumentHelp("Its key (owner root:martlet, mode 0640).", valueName: "file"))
     var keyFile: String?
 
     @Option(

@@ -8,7 +8,13 @@ package final class BackupKey {
     /// To make a seal takes long on purpose, and a backup is opened more than once.
     private var known: [Seal] = []
 
-    package init(_ secret: [UInt8]) { self.secret = secret }
+    /// Also tried when a backup is opened.
+    private let alternative: BackupKey?
+
+    package init(_ secret: [UInt8], or alternative: BackupKey? = nil) {
+        self.secret = secret
+        self.alternative = alternative
+    }
 
     /// A new one for each file that is begun.
     fileprivate func seal(for path: String) throws(DiskFailure) -> Seal {
@@ -26,7 +32,9 @@ package final class BackupKey {
             switch error {
             case .newerFormat(let format): throw .newerFormat(format)
             case .badHead: throw .badHead
-            case .otherSecret: throw .otherKey
+            case .otherSecret:
+                guard let alternative else { throw .otherKey }
+                return try alternative.seal(of: head)
             }
         }
     }

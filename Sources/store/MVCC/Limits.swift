@@ -56,7 +56,7 @@ package enum Limits {
     /// Bytes of a record's key; the caller keeps below it.
     package static let recordKey = 8_192
     /// Bytes of a record; the caller keeps below it.
-    package static let record = 1 << 20
+    package static let record = (1 << 20) + (16 << 10)
     /// What a record in memory counts beyond its key and value.
     package static let recordOverhead = 64
     /// Bytes of a path in the tree; a longer one is refused (`Tree.Path.PathError`). Creating in order
@@ -64,9 +64,13 @@ package enum Limits {
     package static let treePath = 4_096
     /// Names in a path; one with more is refused (`Tree.Path.PathError`).
     package static let treeDepth = 128
-    /// Bytes of a value in the tree; the caller keeps below it. An event with two of them fits into
-    /// a frame.
-    package static let treeValue = (1 << 20) - (16 << 10)
+    /// Bytes of a value in the tree; the caller keeps below it.
+    package static let treeValue = 1 << 20
+    /// The same, up to cluster version 2.
+    package static let treeValueOfVersion2 = (1 << 20) - (16 << 10)
+    /// Bytes of the new and the previous value that fit into one frame. With more, a response omits
+    /// the previous value.
+    package static let treeEventValues = 2 * treeValueOfVersion2
     /// Seconds that a node of the tree may be given; more are refused (`Tree.Failure`, 202).
     package static let treeTimeToLive: UInt64 = 9_000_000_000
     /// Events of the tree that are remembered; then the oldest is forgotten for each new one.

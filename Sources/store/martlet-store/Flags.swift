@@ -65,7 +65,9 @@ struct Flags: ParsableArguments {
                 + "also used for peer traffic.", valueName: "file"))
     var certFile: String?
 
-    @Option(help: ArgumentHelp("Private key for --cert-file (mode 0600).", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "Private key for --cert-file (owner root:martlet, mode 0640).", valueName: "file"))
     var keyFile: String?
 
     @Option(
@@ -92,7 +94,9 @@ struct Flags: ParsableArguments {
                 + "for this member ('martlet cert member NAME').", valueName: "file"))
     var peerCertFile: String?
 
-    @Option(help: ArgumentHelp("Private key for --peer-cert-file (mode 0600).", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "Private key for --peer-cert-file (owner root:martlet, mode 0640).", valueName: "file"))
     var peerKeyFile: String?
 
     @Option(
@@ -291,6 +295,14 @@ private struct SettingLookup {
         flags.isEmpty ? file?.all(key).map(\.value) ?? [] : flags
     }
 
+    func callAsFunction(isOn flag: Bool, _ key: String) throws -> Bool {
+        do throws(ConfigFile.Fault) {
+            return try file?.isOn(key) == true || flag
+        } catch {
+            throw ValidationError(error.description)
+        }
+    }
+
     func callAsFunction(_ flag: UInt64?, _ key: String) throws -> UInt64? {
         if let flag { return flag }
         do throws(ConfigFile.Fault) {
@@ -385,7 +397,7 @@ struct Options {
         settings.audit = try Options.audit(said(flags.audit, "audit"))
         settings.unixUsers = try said(flags.unixUser, "unix-user")
             .map(Options.unixUser)
-        let isOff = flags.noUnixRoot || said(nil as String?, "no-unix-root") == "yes"
+        let isOff = try said(isOn: flags.noUnixRoot, "no-unix-root")
         settings.unixRoots = isOff ? [] : [0, getuid()]
         isLearner = flags.learner
         cluster = try Options.cluster(said(flags.cluster, "cluster"))
@@ -423,6 +435,8 @@ struct Options {
             settings.clientAddresses = try clients.map { try Options.address($0).description }
         } else if !isListed, !listen.contains(where: \.isWildcard), !clientAddresses.isEmpty {
             settings.clientAddresses = clientAddresses
+        } else {
+            settings.clientAddresses = founderClientAddresses
         }
     }
 
@@ -580,8 +594,11 @@ struct Options {
         guard let path else {
             throw ValidationError("--join-user requires --join-password-file")
         }
-        guard let bytes = try? SmallFile.read(path, limit: 4096) else {
-            throw ValidationError("cannot read '\(path)' for --join-password-file")
+        let bytes: [UInt8]
+        do {
+            bytes = try TextFile.removingByteOrderMark(SmallFile.read(path, limit: 4096))
+        } catch {
+            throw ValidationError("cannot read '\(path)' for --join-password-file: \(error)")
         }
         let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }
         return InitialCall(

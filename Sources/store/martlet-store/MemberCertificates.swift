@@ -4,7 +4,6 @@ import TLS
 
 /// Loads a member's client and peer certificates, and reloads them when their files change.
 final class MemberCertificates {
-    private let log: Daemon::Log
     /// Watches the files for changes.
     let reloader: CertificateReloader
     private(set) var clients: Keyring?
@@ -12,7 +11,6 @@ final class MemberCertificates {
 
     /// Loads all files and fails if any is invalid.
     init(_ options: Options, _ log: Daemon::Log) throws(StartupError) {
-        self.log = log
         reloader = CertificateReloader(log)
         if let files = options.clientTLSFiles {
             clients = try add(files, .clients(wantsCertificate: options.clientCertAuth))
@@ -20,7 +18,6 @@ final class MemberCertificates {
         var forMembers = options.peerTLSFiles
         if forMembers == nil { forMembers = try sharedPeerFiles(options) }
         if let files = forMembers { peers = try add(files, .members(name: options.name)) }
-        warnAboutPlaintext(options)
     }
 
     /// Uses the client-facing certificate for peers too if it is a member certificate. Otherwise
@@ -44,18 +41,6 @@ final class MemberCertificates {
         } catch {
             throw .other(error.description)
         }
-    }
-
-    private func warnAboutPlaintext(_ options: Options) {
-        let open =
-            (clients == nil ? options.listen.filter { !$0.isLoopback } : [])
-            + (peers == nil && !options.peerListen.isLoopback ? [options.peerListen] : [])
-        guard !open.isEmpty else { return }
-        let addresses = open.map(\.description).joined(separator: ", ")
-        log.warning(
-            "listening on \(addresses) without TLS: anyone on the network can read and write; "
-                + "create certificates with 'martlet cert' and set --cert-file and "
-                + "--peer-cert-file")
     }
 
     /// The TLS configuration for a join request.

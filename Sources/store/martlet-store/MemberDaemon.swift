@@ -28,7 +28,7 @@ enum ExitStatus: Int32, Comparable {
 final class MemberDaemon {
     private let options: Options
     private let log: Daemon::Log
-    private let notify = Notify()
+    private lazy var notify = Notify(on: loop)
     private let loop = Loop()
     private var shell: Shell?
     private var clients: Server?
@@ -182,6 +182,7 @@ final class MemberDaemon {
         }
         self.clients = clients
         self.peers = peers
+        shell.plaintextAddresses = PlaintextListeners.report([clients, peers], to: log)
         secrecy.reloader.onReloaded = { [weak secrecy] in
             if let ring = secrecy?.clients { clients.dismiss { ring.context.revokes($0) } }
             if let ring = secrecy?.peers { peers.dismiss { ring.context.revokes($0) } }

@@ -31,6 +31,7 @@ final class RejectedConnectionLog {
     /// Nil for closes that are not worth logging, such as load balancer probes and disconnects.
     private static func message(_ reason: Connection.CloseReason) -> String? {
         switch reason {
+        case .insecure(.noCommonGround(let words)): "\(words); \(ForeignProtocol.advice)"
         case .insecure(let failure): failure.description
         case .fault(let failure):
             switch failure.code {

@@ -47,6 +47,8 @@ final class Shell {
     /// When the answers of this turn were there, if there are any.
     private var answered: Instant?
     var probes = Probes()
+    /// The listeners that other machines can reach without TLS, for the status.
+    var plaintextAddresses: [String] = []
     private var timer: Timer?
     private var spaceTimer: Timer?
     /// Most of what is free lies with the thread of the state, where a gigabyte takes a fifth of a second.
@@ -364,6 +366,12 @@ final class Shell {
                 secrets.calls.send(frame, method, body, to: client)
             } else if frame.type == .stream {
                 client.sendPaid(frame.stream, method, body)
+            } else if method == .status, frame.type == .response {
+                client.send(.response, stream: frame.stream, method: method) {
+                    // Concatenated messages decode as one.
+                    $0.append(body)
+                    StatusResponse(plaintextAddresses: plaintextAddresses).encode(into: &$0)
+                }
             } else {
                 client.send(frame.type, stream: frame.stream, method: method, body: body)
             }

@@ -66,7 +66,9 @@ final class ServiceRegistrar {
         feed.onOwnRecord = { [weak self] in self?.ownRecordChanged($0, $1) }
         feed.onOwnNodeRecord = { [weak self] in self?.nodeRecordChanged(nodeRecord: $0) }
         feed.onWhole = { [weak self] in self?.markLoaded("records") }
-        let node = NodeRecord(name: host.machine, addresses: [host.address], zone: host.zone)
+        let node = NodeRecord(
+            name: host.machine, addresses: [host.address], zone: host.zone,
+            imports: options.legacyFormats.map(\.importName))
         publisher.set(SystemKeys.nodes + Array(host.machine.utf8), node.encoded)
         units = UnitWatcher(
             on: loop, log, onServices: { [weak self] in self?.declare($0, $1) },

@@ -67,6 +67,7 @@ extension Store {
         }
         precondition(call.connection != .probe, "a member signs in nowhere")
         precondition(call.method == Method.authenticate.number, "this is how somebody signs in")
+        if request.user.isEmpty, request.password.isEmpty { return logInAnonymously(call) }
         try read(call, body, serializable: raft.leader == nil)
     }
 
@@ -196,7 +197,8 @@ extension Store {
         auth.checkInvariants()
         checkServingInvariants()
         _ = try AuthEnableRequest(request: body)
-        guard auth.isEnabled || grants(of: call.connection)?.isRoot == true else {
+        let isRoot = grants(of: call.connection)?.isRoot == true
+        guard auth.isEnabled || isRoot || mayEnableAnonymously(call.connection) else {
             throw RequestError(
                 .notPermitted,
                 "cannot enable authentication: authenticate as a user with the role 'root' first, "

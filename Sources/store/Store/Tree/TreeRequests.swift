@@ -31,12 +31,13 @@ extension Tree.Path {
 }
 
 extension Tree.Command {
-    init(_ request: TreeRequest) throws(RequestError) {
+    init(_ request: TreeRequest, at version: ClusterVersion) throws(RequestError) {
         guard let action = Tree.Action(request.action) else {
             throw .invalid("action \(request.action.rawValue) is not one that changes the tree")
         }
-        guard request.value.count <= MVCC::Limits.treeValue else {
-            throw RequestError(MVCC::Failure.valueTooLarge(limit: MVCC::Limits.treeValue))
+        let limit = version > .second ? MVCC::Limits.treeValue : MVCC::Limits.treeValueOfVersion2
+        guard request.value.count <= limit else {
+            throw RequestError(MVCC::Failure.valueTooLarge(limit: limit))
         }
         self.init(action, try Tree.Path(request: request.path), value: request.value)
         isDirectory = request.directory
@@ -88,6 +89,11 @@ extension TreeResponse {
         action = event.action.message
         node = TreeNode(event.node)
         previous = event.previous.map(TreeNode.init)
+        let size = (event.node.value?.count ?? 0) + (event.previous?.value?.count ?? 0)
+        if size > MVCC::Limits.treeEventValues {
+            previous?.value = []
+            previous?.hasValue = false
+        }
     }
 }
 
@@ -107,7 +113,7 @@ extension Store {
             _ = try Tree.Path(request: request.path)
             return try read(call, body, serializable: request.serializable)
         }
-        let command = try Tree.Command(request)
+        let command = try Tree.Command(request, at: versions.cluster)
         do throws(Tree.Failure) {
             try command.check()
         } catch {
@@ -127,7 +133,7 @@ extension Store {
         precondition(
             directory.watches.delivered <= mvcc.treeIndex, "watches are told only what has happened"
         )
-        let command = try Tree.Command(TreeRequest(request: body))
+        let command = try Tree.Command(TreeRequest(request: body), at: versions.cluster)
         if mvcc.treeIndex - directory.watches.delivered >= Limits.treeUntold {
             deliverTreeEvents()
             // What watches were told is no part of the answer.
