@@ -258,7 +258,7 @@ def owners_are_kept_apart(house):
         until("it is placed", lambda: b"" != work(house, f"{name}:web.service"))
         house.report(f"{name}:web.service", "m1", "active")
         assert "m1" in house.martlet("unit", "list", **tenant(name))
-    house.martlet("unit", "stop", "web", **tenant("shop"))
+    house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
     with open(house.log) as log:
         words = log.read()
     assert re.search(r"audit: 'shop-dev' from .*put .*shop:web\.service.*: done", words), words

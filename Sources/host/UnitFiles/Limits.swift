@@ -8,6 +8,17 @@ package enum Limits {
     package static let file = 256 << 10
     /// Faults of one file that are told.
     package static let faults = 20
+    /// Characters of one fault's message.
+    static let message = 600
+    /// Bytes of a template's file times its instances; each assignment holds a copy of the file.
+    static let instanceBytes = 32 << 20
+    /// Values of a template's placement options times its instances.
+    static let instanceValues = 100_000
+    /// Bytes of a unit's patterns, each from its first wildcard on. Any unit's name may have to be
+    /// compared with all of them.
+    static let wildcardBytes = 2_048
+    /// Links that `[Install]` may request.
+    static let links = 256
     /// Entries of one list: labels, ports, names.
     package static let list = 64
     /// Instances of a template.

@@ -59,12 +59,19 @@ package struct RetryPolicy: Equatable, Sendable {
     }
 }
 
-/// Whether a unit is well beyond what systemd says of it: `Health=`.
+/// How a unit's health is checked: by `Health=`, or else by the checks of its services.
 package struct HealthPolicy: Equatable, Sendable {
     /// On the machine's own loopback; 0 where the check needs none.
     package var port: UInt16 = 0
     /// As `Check=` of `[X-Service]` has it.
     package var check: String
+    /// The unit's `[X-Service]` sections, if their checks apply instead of `check`.
+    package private(set) var serviceSections: String?
+
+    package init(servicesOf file: UnitFile) {
+        check = ""
+        serviceSections = file.serviceSections
+    }
 
     /// "8080 http:/healthz 200", "8080 tcp", "exec:/usr/bin/test -e /run/fine"
     init(_ text: String) throws(UnitFault) {

@@ -156,8 +156,8 @@ package struct SchedulingOption: Sendable {
                 instances are updated first and the rest wait for approval. An instance is done \
                 once it has been up and healthy for the duration 'healthy'. If it is not done \
                 within 'deadline', or keeps failing, the update stops; with 'revert=yes' all \
-                instances return to the previous unit file. Use Type=notify or Health= to define \
-                when an instance is ready.
+                instances return to the previous unit file. An instance is healthy if it passes \
+                Health= or, without that, the Check= of each of its [X-Service] sections.
                 """,
             values: """
                 any of parallel=N, surge=N, canary=N, healthy=DURATION, deadline=DURATION and \
@@ -176,7 +176,7 @@ package struct SchedulingOption: Sendable {
                 'PORT tcp' (or just PORT), 'PORT http:/PATH [STATUS] [body~TEXT]', the same with \
                 https:, 'PORT dns:NAME', or 'exec:/PROGRAM ARGUMENTS'
                 """,
-            defaultValue: "no check; an active unit counts as healthy",
+            defaultValue: "none; updates use the checks of [X-Service], which restart nothing",
             example: "8080 http:/healthz 200"),
         SchedulingOption(
             name: "Retry",

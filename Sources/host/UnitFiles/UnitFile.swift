@@ -5,6 +5,9 @@ package struct UnitFile: Equatable, Sendable {
         package var key: String
         package var value: String
         package var line: Int
+
+        var isSchedulingOption: Bool { section == "X-Martlet" || section == "X-Fleet" }
+        var isServiceOption: Bool { section == "X-Service" || section.hasPrefix("X-Service ") }
     }
 
     package private(set) var settings: [Setting] = []
@@ -61,6 +64,18 @@ package struct UnitFile: Equatable, Sendable {
 
     private mutating func complain(_ message: String, _ line: Int) {
         if faults.count < Limits.faults { faults.append(UnitFault(message, line: line)) }
+    }
+
+    /// The `[X-Service]` sections alone, in the syntax of a unit file.
+    package var serviceSections: String {
+        var (text, section) = ("", "")
+        for setting in settings where setting.isServiceOption {
+            if setting.section != section { text += "[\(setting.section)]\n" }
+            section = setting.section
+            // The blank keeps a final backslash from continuing the line.
+            text += "\(setting.key)=\(setting.value) \n"
+        }
+        return text
     }
 
     /// The last value of a setting, which is the one that counts.

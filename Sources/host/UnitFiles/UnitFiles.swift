@@ -9,6 +9,8 @@
 /// - `UnitSpec` is the parsed `[X-Fleet]` and `[X-Martlet]`; `Requirement` is one condition on a
 ///   machine's labels.
 /// - `SchedulingOption` is the table of those options, shared by the parser and the man page.
+/// - `UnitWarnings` finds likely mistakes in a valid file, and `UnitCost` refuses a file that would
+///   stall the scheduler. Both apply at submission, never to a stored unit.
 /// - `Calendar` computes when a scheduled job is due.
 ///
 /// Invariants:
@@ -17,6 +19,7 @@
 /// - A unit file is parsed the same way on every machine.
 ///
 /// Imports: `Base`. Never: systemd, the file system, the cluster's machines.
+internal import Base
 
 /// What is wrong with a unit, and where.
 package struct UnitFault: Error, Equatable, Sendable, CustomStringConvertible {
@@ -24,9 +27,14 @@ package struct UnitFault: Error, Equatable, Sendable, CustomStringConvertible {
     package var line: Int
     package var message: String
 
+    /// `message` may quote the file: control characters are escaped, and a long one is shortened.
     package init(_ message: String, line: Int = 0) {
+        let (scalars, half) = (message.unicodeScalars, Limits.message / 2)
+        let isLong = !scalars.dropFirst(Limits.message).isEmpty
         self.line = line
-        self.message = message
+        self.message = TerminalText.escape(
+            isLong
+                ? "\(Substring(scalars.prefix(half)))…\(Substring(scalars.suffix(half)))" : message)
     }
 
     package var description: String { line == 0 ? message : "line \(line): \(message)" }
@@ -127,25 +135,38 @@ package struct UnitName: Hashable, Comparable, Sendable, CustomStringConvertible
 
     /// What `%n %N %p %i %%` stand for; systemd.unit(5). All other specifiers are systemd's own.
     package static func expand(_ text: String, of unit: String) -> String {
+        let percent = UInt8(ascii: "%")
+        guard text.utf8.contains(percent) else { return text }
         let stem = unit.lastIndex(of: ".").map { unit[..<$0] } ?? unit[...]
         let halves = stem.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
-        var out = ""
-        var rest = text[...]
-        while let character = rest.popFirst() {
-            guard character == "%", let next = rest.popFirst() else {
-                out.append(character)
+        var out: [UInt8] = []
+        var bytes = text.utf8.makeIterator()
+        while let byte = bytes.next() {
+            guard byte == percent, let next = bytes.next() else {
+                out.append(byte)
                 continue
             }
             switch next {
-            case "n": out += unit
-            case "N": out += stem
-            case "p": out += halves[0]
-            case "i": out += halves.count > 1 ? halves[1] : ""
-            case "%": out += "%"
-            default: out += "%\(next)"
+            case UInt8(ascii: "n"): out += unit.utf8
+            case UInt8(ascii: "N"): out += stem.utf8
+            case UInt8(ascii: "p"): out += halves[0].utf8
+            case UInt8(ascii: "i"): if halves.count > 1 { out += halves[1].utf8 }
+            case percent: out.append(percent)
+            default: out += [percent, next]
             }
         }
-        return out
+        return String(decoding: out, as: UTF8.self)
+    }
+
+    /// Whether `text` has a specifier that differs between the instances of a template.
+    static func dependsOnInstance(_ text: String) -> Bool {
+        var bytes = text.utf8.makeIterator()
+        while let byte = bytes.next() {
+            if byte == UInt8(ascii: "%"), let next = bytes.next(), "inN".utf8.contains(next) {
+                return true
+            }
+        }
+        return false
     }
 }
 

@@ -53,29 +53,88 @@ package struct UnitSpec: Equatable, Sendable {
     /// When a job starts, in the syntax of `OnCalendar=` and in UTC; systemd.time(7).
     package var schedule: Calendar?
 
+    /// The unit has an `[X-Service]` section and no `Health=`. Its service checks then decide
+    /// whether an update succeeds, and nothing else.
+    package var usesServiceChecks = false
+    /// Bytes of the patterns in `conflicts` and `replaces`, each from its first wildcard on.
+    private(set) var wildcardBytes = 0
+    /// A template's options, if one of them depends on the instance; otherwise empty.
+    private(set) var instanceOptions: [UnitFile.Setting] = []
+
     package init() {}
 
-    /// Parses the options of the unit `name`, and appends every error to `faults`.
+    /// Parses the options of the unit `name`, and appends every error to `faults`. In a template,
+    /// a value with `%i` cannot be judged yet, and is no error.
     package init(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
         faults += file.faults
-        for setting in file.settings {
-            let isOurs = setting.section == "X-Martlet"
-            guard isOurs || setting.section == "X-Fleet" else { continue }
-            let key = SchedulingOption.currentNames[setting.key] ?? setting.key
-            do throws(UnitFault) {
-                let known = isOurs ? SchedulingOption.martletNames : SchedulingOption.fleetNames
-                guard known.contains(key) else {
-                    throw UnitFault(
-                        "unknown option '\(setting.key)' in [\(setting.section)]"
-                            + Suggestion.question(setting.key, among: known))
-                }
-                try set(key, name.expand(setting.value), name.namespace.map(String.init))
-            } catch {
-                faults.append(UnitFault(error.message, line: setting.line))
-            }
+        let options = file.settings.filter(\.isSchedulingOption)
+        read(options, of: name, &faults)
+        usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
+        if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
+            instanceOptions = options
         }
         faults += conflictingOptions(name).map { UnitFault($0) }
         faults = Array(faults.prefix(Limits.faults))
+    }
+
+    /// Parses the options of a file that was validated before.
+    package init(_ text: String, of name: UnitName) {
+        var faults: [UnitFault] = []
+        self.init(UnitFile(text), of: name, &faults)
+    }
+
+    /// Whether this is a template whose instances have different options.
+    package var variesByInstance: Bool { !instanceOptions.isEmpty }
+
+    /// The options of one instance of this template, with `%i` expanded.
+    package func resolved(for instance: UnitName) -> UnitSpec {
+        variesByInstance ? resolving(for: instance).spec : self
+    }
+
+    /// Like `resolved`, with the errors that the expanded values have. Requires `variesByInstance`.
+    package func resolving(for instance: UnitName) -> (spec: UnitSpec, faults: [UnitFault]) {
+        var (resolved, faults) = (UnitSpec(), [UnitFault]())
+        resolved.read(instanceOptions, of: instance, &faults)
+        resolved.isGlobal = isGlobal
+        resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
+        return (resolved, faults)
+    }
+
+    private mutating func read(
+        _ options: [UnitFile.Setting], of name: UnitName, _ faults: inout [UnitFault]
+    ) {
+        let (owner, isTemplate) = (name.namespace.map(String.init), name.isTemplate)
+        for setting in options where faults.count < Limits.faults {
+            let key = SchedulingOption.currentNames[setting.key] ?? setting.key
+            let known =
+                setting.section == "X-Martlet"
+                ? SchedulingOption.martletNames : SchedulingOption.fleetNames
+            guard known.contains(key) else {
+                faults.append(UnitSpec.unknownOption(setting, among: known))
+                continue
+            }
+            do throws(UnitFault) {
+                try set(key, name.expand(setting.value), owner)
+            } catch {
+                if isTemplate, !hasOverlongList, UnitName.dependsOnInstance(setting.value) {
+                    continue
+                }
+                faults.append(UnitFault(error.message, line: setting.line))
+            }
+        }
+    }
+
+    private static func unknownOption(_ setting: UnitFile.Setting, among known: [String])
+        -> UnitFault
+    {
+        let lowered = setting.key.lowercased()
+        let advice =
+            SchedulingOption.martletNames.contains(setting.key)
+            ? "; it belongs in [X-Martlet]"
+            : known.first { $0.lowercased() == lowered }.map { "; did you mean '\($0)'?" }
+                ?? Suggestion.question(setting.key, among: known)
+        return UnitFault(
+            "unknown option '\(setting.key)' in [\(setting.section)]" + advice, line: setting.line)
     }
 
     private mutating func set(
@@ -84,14 +143,16 @@ package struct UnitSpec: Equatable, Sendable {
         switch key {
         case "MachineID": machine = machine ?? (value.isEmpty ? nil : value)
         case "MachineOf":
-            for word in UnitSpec.splitList(value) {
+            for word in UnitSpec.splitList(value) where !hasOverlongList {
                 machineOf.append(try UnitName(word, of: owner))
             }
         case "MachineMetadata":
-            for word in UnitSpec.splitList(value) { add(try Requirement(word)) }
-        case "Conflicts": conflicts += try UnitSpec.patterns(value, of: owner)
-        case "Replaces": replaces += try UnitSpec.patterns(value, of: owner)
-        case "Global": isGlobal = ["true", "yes", "1", "on", "t"].contains(value.lowercased())
+            for word in UnitSpec.splitList(value) where !hasOverlongList {
+                add(try Requirement(word))
+            }
+        case "Conflicts": conflicts += try patterns(value, of: owner)
+        case "Replaces": replaces += try patterns(value, of: owner)
+        case "Global": isGlobal = UnitSpec.fleetTrue.contains(value.lowercased())
         case "CPU": cpu = try UnitSpec.parseCPU(value)
         case "Memory": memory = try UnitSpec.parseMemory(value)
         case "Ports":
@@ -121,11 +182,15 @@ package struct UnitSpec: Equatable, Sendable {
         case "Priority": priority = try UnitSpec.number(value, 0...Limits.priority, "priority")
         default: preconditionFailure("the option '\(key)' is in the table but has no parser")
         }
-        let longest = max(
-            machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
-        guard max(longest, prefer.count, avoid.count, secrets.count) <= Limits.list else {
+        guard !hasOverlongList else {
             throw UnitFault("too many values: a list option can have at most \(Limits.list)")
         }
+    }
+
+    private var hasOverlongList: Bool {
+        let longest = max(
+            machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
+        return max(longest, prefer.count, avoid.count, secrets.count) > Limits.list
     }
 
     /// Several values for one label are alternatives.
@@ -151,7 +216,8 @@ package struct UnitSpec: Equatable, Sendable {
         if !conflicts.isEmpty, !replaces.isEmpty {
             found.append("Conflicts= cannot be combined with Replaces=")
         }
-        for other in machineOf where (conflicts + replaces).contains(where: { $0.matches(other) }) {
+        for other in machineOf
+        where !hasOverlongList && (conflicts + replaces).contains(where: { $0.matches(other) }) {
             found.append("'\(other)' is in MachineOf= but also matches Conflicts= or Replaces=")
         }
         if let namespace, namespace != name.namespace ?? "" {
@@ -168,8 +234,11 @@ package struct UnitSpec: Equatable, Sendable {
 
     // MARK: Values
 
+    /// The values of `Global=` that fleet reads as true.
+    static let fleetTrue = ["true", "yes", "1", "on", "t"]
+
     /// Splits at white space. Double quotes keep a value with spaces together.
-    private static func splitList(_ text: String) -> [String] {
+    static func splitList(_ text: String) -> [String] {
         var words: [String] = []
         var word = ""
         var isQuoted = false
@@ -187,14 +256,15 @@ package struct UnitSpec: Equatable, Sendable {
     }
 
     /// A pattern without a colon matches units of the same namespace.
-    private static func patterns(
+    private mutating func patterns(
         _ text: String, of owner: String?
     ) throws(UnitFault) -> [Glob] {
         var patterns: [Glob] = []
-        for word in splitList(text) {
+        for word in UnitSpec.splitList(text).prefix(Limits.list + 1) {
             let word = owner == nil || word.contains(":") ? word : "\(owner!):\(word)"
             do throws(Glob.Fault) {
                 patterns.append(try Glob(Array(word.utf8)))
+                wildcardBytes += word.utf8.drop { !"*?[".utf8.contains($0) }.count
             } catch {
                 throw UnitFault("invalid pattern '\(word)': \(error)")
             }

@@ -3,13 +3,15 @@
 /// - `SchedulerState` holds desired states, machines, assignments and reports. It is updated key by key,
 ///   in any order.
 /// - `FleetPlan` is the result of a request: a response, or a write followed by a response.
+/// - `UnitSubmission` validates a unit file before it is stored, for this API and for the CLI.
 /// - `FleetResponse` is a status and a body; `FleetUnitOptions` converts between unit files and fleet's
 ///   option lists.
 ///
 /// Paths, fields, status codes and page tokens match fleet. The differences:
 /// - A list that exactly fills its last page is not followed by an empty page.
+/// - A page of units with large files ends early.
 /// - A metadata value may be a string, as fleet documented, or an object, as fleet required.
 /// - Metadata for an unknown machine is rejected; fleet stored it forever.
 ///
-/// Imports: `Prometheus`, `UnitFiles`, `Wire`, `Base`. Never: `HTTP`, `Client`, clocks.
+/// Imports: `Prometheus`, `Offers`, `UnitFiles`, `Wire`, `Base`. Never: `HTTP`, `Client`, clocks.
 internal import Wire

@@ -113,7 +113,8 @@ private struct RequestHandler {
             try requireMethod("GET")
             let names = Set(cluster.units).union(cluster.desiredStates.keys).sorted()
                 .filter { cluster.desiredState(of: $0) != nil }
-            return try page(of: names, "units", query) {
+            let size = { cluster.desiredState(of: $0)?.text.utf8.count ?? 0 }
+            return try page(of: names, "units", query, size: size) {
                 cluster.entity(unit: $0).map { [$0] } ?? []
             }
         case ("units", 2):
@@ -158,20 +159,22 @@ private struct RequestHandler {
 
     /// One name may produce several entities, which stay on the same page.
     private func page(
-        of names: [String], _ title: String, _ query: Query, _ entities: (String) -> [JSON]
+        of names: [String], _ title: String, _ query: Query, size: (String) -> Int = { _ in 0 },
+        _ entities: (String) -> [JSON]
     ) throws(FleetFault) -> FleetPlan {
-        var number = 0
-        if let token = query["nextPageToken"] {
-            guard let known = PageToken.number(token) else {
-                throw FleetFault(400, "invalid value of nextPageToken query parameter")
-            }
-            number = known
+        guard let offset = query["nextPageToken"].map(PageToken.offset) ?? 0 else {
+            throw FleetFault(400, "invalid value of nextPageToken query parameter")
         }
-        let start = min(names.count, number * Limits.page)
-        let end = min(names.count, start + Limits.page)
+        let start = min(names.count, offset)
+        let last = min(names.count, (start / Limits.page + 1) * Limits.page)
+        var (end, bytes) = (start, 0)
+        while end < last, bytes < Limits.pageBytes || end > PageToken.largestOffset {
+            bytes += size(names[end])
+            end += 1
+        }
         var members = [JSON.Member(title, .array(names[start..<end].flatMap(entities)))]
         if end < names.count {
-            members.append(.init("nextPageToken", .string(PageToken.text(number + 1))))
+            members.append(.init("nextPageToken", .string(PageToken.text(offset: end))))
         }
         return .answer(FleetResponse(200, .object(members)))
     }
@@ -198,10 +201,25 @@ private struct RequestHandler {
             guard let entity = cluster.entity(unit: name) else { throw notFound(name) }
             return .answer(FleetResponse(200, entity))
         case "DELETE":
-            guard cluster.desiredStates[name] != nil else { throw notFound(name) }
-            return .write([change(name, nil)], then: FleetResponse(204))
+            try refuseCountedInstance(name)
+            let unit = (try? UnitName(name)).flatMap { $0.description == name ? $0 : nil }
+            let changes =
+                (cluster.desiredStates[name] == nil ? [] : [change(name, nil)])
+                + (unit.map(cluster.removals(ofUnassigned:)) ?? [])
+            guard !changes.isEmpty else { throw notFound(name) }
+            return .write(changes, then: FleetResponse(204))
         default: return try put(name)
         }
+    }
+
+    /// An instance that its template's count created has no record of its own to change.
+    private func refuseCountedInstance(_ text: String) throws(FleetFault) {
+        guard cluster.desiredStates[text] == nil, let name = try? UnitName(text),
+            let template = name.template, cluster.desiredState(of: text)?.covers(name) == true
+        else { return }
+        throw FleetFault(
+            request.method == "DELETE" ? 404 : 409,
+            "'\(name)' is managed by its template; change '\(template)' instead")
     }
 
     private func change(_ unit: String, _ desired: UnitWish?) -> FleetPlan.Change {
@@ -214,7 +232,8 @@ private struct RequestHandler {
             throw FleetFault(415, "unsupported content type '\(kind)'; use application/json")
         }
         do throws(JSON.Fault) {
-            return try JSON(parsing: request.body)
+            return try JSON(
+                parsing: (try? TextFile.removingByteOrderMark(request.body)) ?? request.body)
         } catch {
             throw FleetFault(400, "invalid JSON in the body: \(error.what), at byte \(error.at)")
         }
@@ -223,6 +242,7 @@ private struct RequestHandler {
     private func put(_ text: String) throws(FleetFault) -> FleetPlan {
         let json = try document()
         guard case .object = json else { throw FleetFault(400, "the body must be a JSON object") }
+        try checkFieldTypes(json)
         if let other = json["name"]?.text, !other.isEmpty, other != text {
             throw FleetFault(
                 400, "the unit name '\(other)' in the body differs from '\(text)' in the path")
@@ -249,12 +269,23 @@ private struct RequestHandler {
         return desired == known ? .answer(answer) : .write([change(text, desired)], then: answer)
     }
 
+    private func checkFieldTypes(_ unit: JSON) throws(FleetFault) {
+        for field in ["name", "desiredState"] {
+            guard let value = unit[field], value != .null, value.text == nil else { continue }
+            throw FleetFault(400, "'\(field)' must be a string")
+        }
+        if let options = unit["options"], options != .null, options.items == nil {
+            throw FleetFault(400, "'options' must be an array")
+        }
+    }
+
     /// Applies the options to the desired state. Returns whether the unit file changed.
     private func applyOptions(
         _ options: [JSON], for name: UnitName, into desired: inout UnitWish, _ known: UnitWish?
     ) throws(FleetFault) -> Bool {
         guard !options.isEmpty else {
             guard known == nil else { return false }
+            try refuseCountedInstance(name.description)
             // fleetctl sends the template's options with an instance; other clients may not.
             throw FleetFault(
                 409, "unit '\(name)' not found, and the request has no options to create it from")
@@ -264,7 +295,7 @@ private struct RequestHandler {
             let text = try FleetUnitOptions.text(options)
             if let known, FleetUnitOptions.areEquivalent(text, known.text) { return false }
             desired.text = text
-            _ = UnitSpec(UnitFile(text), of: name, &faults)
+            faults = UnitSubmission(desired, as: name).faults
         } catch {
             faults = [error]
         }
@@ -275,9 +306,9 @@ private struct RequestHandler {
     }
 
     private func checkTemplate(_ name: UnitName, _ desired: UnitWish) throws(FleetFault) {
-        guard name.isTemplate, desired.target != .inactive, desired.count == 0 else { return }
-        var faults: [UnitFault] = []
-        guard UnitSpec(UnitFile(desired.text), of: name, &faults).count == nil else { return }
+        guard name.isTemplate, desired.target != .inactive,
+            desired.instanceCount(UnitSpec(desired.text, of: name)) == nil
+        else { return }
         throw FleetFault(400, "cannot run the template '\(name)': start an instance, or set Count=")
     }
 
@@ -295,9 +326,9 @@ private struct RequestHandler {
             let known = marks.firstIndex { $0.machine == machine }
             if known == nil { marks.append((machine, cluster.marks[machine] ?? MachineMark())) }
             let index = known ?? marks.count - 1
-            marks[index].mark.labels.removeAll { $0.name == label }
-            // An empty value hides the label that the machine reports itself.
-            marks[index].mark.labels.append(MachineLabel(name: label, value: value))
+            guard marks[index].mark.setLabel(label, to: value) else {
+                throw FleetFault(400, "a machine can have at most \(Limits.labels) labels")
+            }
         }
         let changes = marks.map {
             FleetPlan.Change(
@@ -334,17 +365,22 @@ private struct RequestHandler {
     }
 }
 
-/// Which page comes next: how many entities a page has, and its number, 16 bits each.
+/// Where the next page starts: a page size and a page number, 16 bits each. The size is 1 after a
+/// page that ended early.
 enum PageToken {
-    static func text(_ page: Int) -> String {
-        let numbers = [UInt16(clamping: Limits.page), UInt16(clamping: page)]
+    /// The largest offset that need not be a multiple of `Limits.page`.
+    static let largestOffset = Int(UInt16.max)
+
+    static func text(offset: Int) -> String {
+        let size = offset.isMultiple(of: Limits.page) ? Limits.page : 1
+        let numbers = [UInt16(size), UInt16(clamping: offset / size)]
         return Base64.encode(numbers.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] })
     }
 
     /// Nil unless it is one of ours.
-    static func number(_ text: String) -> Int? {
+    static func offset(_ text: String) -> Int? {
         guard let bytes = Base64.decode(text), bytes.count == 4 else { return nil }
         let numbers = [0, 2].map { Int(bytes[$0]) | Int(bytes[$0 + 1]) << 8 }
-        return numbers[0] == Limits.page ? numbers[1] : nil
+        return numbers[0] == Limits.page || numbers[0] == 1 ? numbers[0] * numbers[1] : nil
     }
 }

@@ -62,8 +62,7 @@ extension SchedulerState {
         guard let unit = try? UnitName(name), let desired = desiredState(of: name) else {
             return false
         }
-        var faults: [UnitFault] = []
-        return UnitSpec(UnitFile(desired.text), of: unit, &faults).isGlobal
+        return UnitSpec(desired.text, of: unit).isGlobal
     }
 
     /// fleet's `currentState`. It says how far the unit was deployed, not whether it is healthy.
@@ -108,7 +107,7 @@ extension SchedulerState {
     /// Finds a machine by name or ID.
     func machine(called text: String) -> String? {
         if machines[text] != nil { return text }
-        return machines.keys.sorted().first { machines[$0]?.id == text }
+        return machines.filter { $0.value.id == text }.keys.min()
     }
 
     /// The cluster's metrics in the Prometheus text format.

@@ -18,6 +18,7 @@ enum FleetUnitOptions {
             throw UnitFault("too many options: \(options.count) (limit: \(Limits.items))")
         }
         var sections: [(name: String, lines: String)] = []
+        var places: [String: Int] = [:]
         for option in options {
             let words = ["section", "name", "value"].map { option[$0]?.text }
             guard let section = words[0], let name = words[1], let value = words[2] else {
@@ -30,9 +31,10 @@ enum FleetUnitOptions {
                 )
             }
             // Group the settings by section, keeping their order.
-            let place = sections.firstIndex { $0.name == section }
-            if place == nil { sections.append((section, "")) }
-            sections[place ?? sections.count - 1].lines += "\(name)=\(value)\n"
+            let place = places[section] ?? sections.count
+            places[section] = place
+            if place == sections.count { sections.append((section, "")) }
+            sections[place].lines += "\(name)=\(value)\n"
         }
         return sections.map { "[\($0.name)]\n\($0.lines)" }.joined(separator: "\n")
     }
@@ -44,13 +46,13 @@ enum FleetUnitOptions {
             }
     }
 
-    /// A value may contain a line break only after a backslash.
+    /// A value may contain a line break only after a backslash, and must not continue past its end.
     private static func isOneSetting(_ value: String) -> Bool {
         let lines = value.split(
             omittingEmptySubsequences: false, whereSeparator: { $0.isNewline })
-        return lines.dropLast().allSatisfy { $0.hasSuffix("\\") }
-            && lines.last?.hasSuffix("\\") != true && !value.utf8.contains(0)
-            && UnitLines("Key=\(value)").all.count == 1
+        let parsed = UnitLines("Key=\(value)\nNext=").all
+        return lines.dropLast().allSatisfy { $0.hasSuffix("\\") } && !value.utf8.contains(0)
+            && parsed.count == 2 && parsed[1].text == "Next="
     }
 
     /// Whether two unit files have the same settings, ignoring layout and comments.

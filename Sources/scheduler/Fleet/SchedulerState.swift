@@ -15,6 +15,11 @@ package struct SchedulerState: Equatable {
     package private(set) var machines: [String: MachineRecord] = [:]
     package private(set) var marks: [String: MachineMark] = [:]
 
+    /// The leader's progress with jobs and rolling updates, for clients that read it. It is not
+    /// under `prefixes`.
+    package var jobs: [String: JobRecord] = [:]
+    package var rollouts: [String: RolloutRecord] = [:]
+
     package init() {}
 
     package static let prefixes = [
@@ -59,8 +64,9 @@ package struct SchedulerState: Equatable {
         }
     }
 
-    /// Drops everything under one of `prefixes`, before that prefix is read again.
-    package mutating func removeAll(_ prefix: [UInt8]) {
+    /// Drops everything under one of `prefixes(of:)`, before that prefix is read again.
+    package mutating func removeAll(_ range: [UInt8]) {
+        guard let prefix = SchedulerState.prefixes.first(where: range.starts) else { return }
         switch prefix {
         case SystemKeys.units: desiredStates = [:]
         case SystemKeys.machines: machines = [:]
@@ -122,5 +128,21 @@ extension MachineRecord {
         let marked = mark?.labels ?? []
         return labels.filter { own in !marked.contains { $0.name == own.name } }
             + marked.filter { !$0.value.isEmpty }
+    }
+}
+
+extension MachineMark {
+    /// Sets a label. An empty value hides the label that the machine reports itself. Returns false
+    /// if the label is new and there are `Limits.labels` already.
+    package mutating func setLabel(_ name: String, to value: String) -> Bool {
+        let count = labels.count
+        labels.removeAll { $0.name == name }
+        // Removed labels are remembered, so the oldest of them makes room.
+        if labels.count == count, count >= Limits.labels {
+            guard let removed = labels.firstIndex(where: \.value.isEmpty) else { return false }
+            labels.remove(at: removed)
+        }
+        labels.append(MachineLabel(name: name, value: value))
+        return true
     }
 }

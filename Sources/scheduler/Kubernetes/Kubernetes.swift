@@ -19,6 +19,7 @@
 /// would be a reason to revisit this.
 ///
 /// Imports: `YAML`, `UnitFiles`, `Base`. Never: the store, the file system, running podman.
+internal import Base
 package import UnitFiles
 internal import YAML
 
@@ -44,8 +45,15 @@ package enum Manifests {
 
     package static func units(from manifests: [UInt8]) -> Imported {
         var imported = Imported()
+        let text: [UInt8]
+        do throws(TextFile.Fault) {
+            text = try TextFile.decode(manifests)
+        } catch {
+            imported.faults = [UnitFault(error.description)]
+            return imported
+        }
         do throws(YAML.Fault) {
-            let documents = try YAML.documents(manifests).flatMap(Manifests.items)
+            let documents = try YAML.documents(text).flatMap(Manifests.items)
             if documents.isEmpty { imported.faults = [UnitFault("the file contains no manifests")] }
             if documents.count > Limits.manifests {
                 imported.faults = [

@@ -51,7 +51,7 @@ extension Placement {
     }
 
     mutating func updateExtras(_ job: Int, _ body: (inout UnitExtras) -> Void) {
-        var note = extras[job] ?? UnitExtras()
+        var note = extras.removeValue(forKey: job) ?? UnitExtras()
         body(&note)
         extras[job] = note.isEmpty ? nil : note
         jobs[job].hasExtras = !note.isEmpty
@@ -124,7 +124,7 @@ extension Placement {
         guard let end = beginning.firstIndex(of: "@") else { return nil }
         return UnitName.kinds.flatMap { kind in
             familyPlaces["\(beginning[..<end])@.\(kind)"].map { families[Int($0)].members } ?? []
-        }.map { Int($0) }
+        }.map { Int($0) }.filter { jobs[$0].name.description.hasPrefix(beginning) }
     }
 
     mutating func turn(_ job: Int, into kind: Int32?) {
@@ -191,6 +191,11 @@ extension Placement {
         let host = Int(assignment.host)
         let old = jobs[job].assignments[on: host] ?? HostAssignment(host: host)
         var assignment = assignment
+        let isOnlyUnready = assignment.reported == .unwell && jobs[job].usesServiceChecks
+        assignment.condition = isOnlyUnready ? .up : assignment.reported
+        if (assignment.condition == .hopeless) != (old.condition == .hopeless) {
+            countFailing(job, on: host, old.condition == .hopeless ? -1 : 1)
+        }
         let isCurrent = assignment.isAssigned && assignment.assigned?.revision == jobs[job].revision
         if !assignment.usesCapacity {
             assignment.kind = nil

@@ -29,10 +29,12 @@ extension Placement {
 
     /// Whether it may stop to run by another text.
     mutating func mayRestart(_ job: Int, in family: Int) -> Bool {
-        expireDisruptions(of: family)
         let update = families[family].desired?.unitSpec.update
         let budget = update.map { max($0.parallel, $0.surge) } ?? 1
-        guard families[family].disruptions.count >= budget else { return true }
+        // `job` does not count against itself, so a budget for all instances is never exhausted.
+        guard families[family].disruptions.count >= budget, families[family].members.count > budget
+        else { return true }
+        expireDisruptions(of: family)
         // Whose turn it is runs well until it gets its text.
         let away = families[family].disruptions.count { other in
             other.job != job && !jobs[Int(other.job)].assignments.contains { isSettled($0) }

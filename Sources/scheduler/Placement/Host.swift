@@ -92,6 +92,8 @@ struct Host: Equatable, Sendable {
     var cramped: [Int32] = []
     /// For whom others make room here.
     var claim: Int32?
+    /// The units that keep failing here, counted by template or unit name.
+    var failing: [String: Int] = [:]
 
     init(name: String) { self.name = name }
 }
@@ -111,8 +113,8 @@ struct Capacity: Equatable, Sendable {
     private var perMemory = 0.0
     private var measuredCPU = 0.0
     private var measuredMemory = 0.0
-    private var pressure = 0.0
-    /// A penalty for recent unit failures on the machine.
+    private(set) var pressure = 0.0
+    /// A penalty for units that keep failing on the machine.
     var failurePenalty = 0.0
 
     var freeCPU: Int { max(0, cpuSize - cpu) }
@@ -175,6 +177,6 @@ struct Capacity: Equatable, Sendable {
             memoryShare + weight.likelyMemory * perMemory)
     }
 
-    /// The penalty for pressure and recent failures.
+    /// The penalty for pressure and failing units.
     var penalty: Double { pressure + failurePenalty }
 }

@@ -7,6 +7,10 @@ struct HostAssignment: Equatable, Sendable {
     /// The `Kind` whose capacity it uses there. That follows the unit file on that machine, which
     /// may be older than the desired one. Nil: it uses no capacity.
     var kind: Int32?
+    /// The condition that the machine reports.
+    var reported: Placement.Condition?
+    /// The condition for placement: a unit that only fails its service checks counts as up, so that
+    /// it blocks no drain. `Placement.put` derives it.
     var condition: Placement.Condition?
     /// The version that runs there; see `DesiredState`.
     var version: UInt64 = 0
@@ -94,6 +98,8 @@ struct Job: Equatable, Sendable {
     /// Somebody wants it, by its own name or by its template's.
     var isWanted = false
     var isOwn = false
+    /// See `UnitSpec.usesServiceChecks`.
+    var usesServiceChecks = false
     var isDirty = false
     var isWaiting = false
     /// There is a `UnitExtras` about it.
@@ -149,6 +155,8 @@ struct Family: Equatable, Sendable {
     var zones: [Int32] = []
     /// The instances that are down by a decision of the scheduler; see `Disruption`.
     var disruptions: [Disruption] = []
+    /// The options of the instances may not be expanded one by one; see `UnitCost`.
+    var isTooCostly = false
 
     var count: Int { desired?.unitSpec.count ?? 0 }
 

@@ -8,6 +8,8 @@ struct JobInstances: Equatable, Sendable {
     let edition: Controller.Edition
     /// The numbers of the running instances. A unit that is not a template has the number 1.
     var running: [Int] = []
+    /// The run that `running` belongs to; see `Run.due`.
+    var due: UInt64?
     /// When the next run is due, in seconds since 1970; nil: not computed yet.
     var next: UInt64?
 
@@ -92,11 +94,14 @@ extension Controller {
 
     private mutating func runInstances(_ wanted: [Int], _ instances: inout JobInstances, _ run: Run)
     {
-        for number in instances.running where !wanted.contains(number) {
+        let kept = Set(wanted)
+        for number in instances.running where !kept.contains(number) {
             stopInstance(number, instances)
         }
         let edition = Edition(instances.edition, again: run.due)
-        for number in wanted {
+        let placed = instances.due == run.due ? Set(instances.running) : []
+        instances.due = run.due
+        for number in wanted where !placed.contains(number) {
             place(
                 instances.unit(number),
                 Controller.desiredState(instances.unitSpec, edition, .running))

@@ -39,7 +39,8 @@ package struct Run: Equatable, Sendable {
     package func next(_ width: Int, of count: Int) -> [Int] {
         guard through < count else { return [] }
         var numbers: [Int] = []
-        for number in (through + 1)...count where !beyond.contains(number) {
+        let ended = Set(beyond)
+        for number in (through + 1)...count where !ended.contains(number) {
             guard numbers.count < width else { break }
             numbers.append(number)
         }

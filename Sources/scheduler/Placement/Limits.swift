@@ -26,7 +26,7 @@ package enum Limits {
     /// Decisions of one plan; the next goes on.
     package static let plan = 4_096
     /// What is weighed against how full a machine is, 1 being full: a wish that it meets, each sibling there,
-    /// that the unit was there before, all of its time spent waiting, each failure of late.
+    /// that the unit was there before, all of its time spent waiting, each failing unit but the first.
     static let preference = 0.5
     static let sibling = 0.3
     static let familiar = 0.1
@@ -40,8 +40,7 @@ package enum Limits {
     /// Thousandths of the time that some, or all, wait for memory; above it a machine gets nothing new.
     static let memoryPressure = 200
     static let memoryStall = 50
-    /// A machine's failures count half after so long; a unit is tried again where it failed.
-    static let halfLife = Instant.Span.seconds(300)
+    /// After this time a unit is tried again on a machine where it failed.
     static let forgiven = Instant.Span.seconds(600)
     /// When those that wait for each other are looked at again, though nothing was heard.
     static let again = Instant.Span.seconds(1)

@@ -131,10 +131,8 @@ package struct Placement: Equatable, Sendable {
     /// When all that wait are looked at again.
     var review = Instant.never
     var shortlists = Shortlists()
-    /// Units that failed just now, and machines where some did of late.
+    /// Units that have failed since the last plan.
     var failures: [Int] = []
-    var troubled: [Int] = []
-    var calmed = Instant.zero
     var vanished: [Instant] = []
     var mayMove = Instant.zero
     var generator: SeededGenerator
@@ -198,6 +196,8 @@ package struct Placement: Equatable, Sendable {
         let family = place(ofFamily: name)
         let old = families[family].count
         families[family].desired = desired
+        families[family].isTooCostly =
+            desired.map { Placement.isTooCostly($0.unitSpec, name) } ?? false
         for number in 1..<(max(old, families[family].count) + 1) {
             let instance = name.instance(number)
             let job = places[instance.description].map { Int($0) }
@@ -208,6 +208,12 @@ package struct Placement: Equatable, Sendable {
                 drop(job)
             }
         }
+    }
+
+    /// Only a template that was stored without the checks of `UnitCost` can be.
+    private static func isTooCostly(_ spec: UnitSpec, _ name: UnitName) -> Bool {
+        spec.variesByInstance
+            && (try? UnitCost.checkPlacement(spec, of: name, instances: spec.count ?? 0)) == nil
     }
 
     /// There is a wish that cannot be read: what was known of it holds, and where nothing was, all stays as it
@@ -246,7 +252,13 @@ package struct Placement: Equatable, Sendable {
     }
 
     private mutating func want(_ job: Int, _ desired: DesiredState) {
-        let kind = kind(desired.unitSpec, jobs[job].name)
+        let isTooCostly = jobs[job].family.map { families[Int($0)].isTooCostly } ?? false
+        let spec = isTooCostly ? desired.unitSpec : desired.unitSpec.resolved(for: jobs[job].name)
+        if jobs[job].usesServiceChecks != spec.usesServiceChecks {
+            jobs[job].usesServiceChecks = spec.usesServiceChecks
+            for assignment in jobs[job].assignments { put(assignment, of: job) }
+        }
+        let kind = kind(spec, jobs[job].name)
         let isSame =
             jobs[job].kind == kind && jobs[job].isWanted && jobs[job].target == desired.target
             && jobs[job].revision == desired.revision && jobs[job].version == desired.version
@@ -283,7 +295,7 @@ package struct Placement: Equatable, Sendable {
         _ unit: UnitName, on machine: String, _ condition: Condition?, version: UInt64 = 0
     ) {
         change(unit, machine) {
-            $0.condition = condition
+            $0.reported = condition
             $0.version = version
         }
     }
@@ -302,7 +314,7 @@ package struct Placement: Equatable, Sendable {
     ) {
         var news = HostAssignment(host: 0)
         body(&news)
-        let isNothing = news.assigned == nil && news.condition == nil
+        let isNothing = news.assigned == nil && news.reported == nil
         guard !isNothing || places[unit.description] != nil else { return }
         let job = place(of: unit)
         let host = machines.place(of: machine)
@@ -311,7 +323,7 @@ package struct Placement: Equatable, Sendable {
         body(&assignment)
         guard assignment != old else { return }
         put(assignment, of: job)
-        if assignment.condition == .hopeless, let revision = assignment.assigned?.revision {
+        if assignment.reported == .hopeless, let revision = assignment.assigned?.revision {
             fail(job, host, revision)
         }
         touch(job)
@@ -326,7 +338,7 @@ package struct Placement: Equatable, Sendable {
             return AssignmentStatus(
                 machine: host.name, isMachinePresent: host.machine != nil,
                 assigned: assignment.assigned,
-                condition: assignment.condition, version: assignment.version)
+                condition: assignment.reported, version: assignment.version)
         }
     }
 

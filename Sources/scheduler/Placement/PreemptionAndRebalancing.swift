@@ -26,14 +26,17 @@ extension Placement {
         }
         if isToBeginAnew, others.isEmpty, mayRestart(job, in: family) { return true }
         expireDisruptions(of: family)
-        let away = families[family].members.count { member in
-            let other = jobs[Int(member)]
-            return Int(member) != job && other.target == .running
-                && (others.contains(Int(member)) || !other.assignments.contains { isUp($0) }
-                    || families[family].disruptions.contains { $0.job == member })
-        }
         // What runs by a text from before has the budget of the one that is wanted now.
-        return away < families[family].desired?.unitSpec.drain ?? budget
+        let allowed = families[family].desired?.unitSpec.drain ?? budget
+        let disrupted = Set(families[family].disruptions.map { Int($0.job) } + others)
+        var away = 0
+        for member in families[family].members.lazy.map({ Int($0) })
+        where member != job && jobs[member].target == .running {
+            guard away < allowed else { break }
+            let isDown = !jobs[member].assignments.contains { isUp($0) }
+            if isDown || disrupted.contains(member) { away += 1 }
+        }
+        return away < allowed
     }
 
     /// Some of the machines that it may have.
@@ -223,12 +226,9 @@ extension Placement {
             $0.failures.append(UnitExtras.Failure(host: host, revision: revision))
         }
         failures.append(job)
-        if !troubled.contains(host) { troubled.append(host) }
-        machines.capacities[host].failurePenalty = min(
-            1, machines.capacities[host].failurePenalty + Limits.failure)
     }
 
-    /// What went wrong counts less and less.
+    /// Timestamps the new failures, which are forgiven after `Limits.forgiven`.
     mutating func calm(at now: Instant) {
         for job in failures {
             updateExtras(job) { note in
@@ -239,17 +239,6 @@ extension Placement {
             alarms.add(job, at: now + Limits.forgiven)
         }
         failures.removeAll(keepingCapacity: true)
-        guard !troubled.isEmpty, now.since(calmed) >= Limits.halfLife else { return }
-        calmed = now
-        shortlists.forget()
-        for host in troubled { machines.capacities[host].failurePenalty /= 2 }
-        troubled.removeAll { host in
-            guard machines.capacities[host].failurePenalty < Limits.failure / 4 else {
-                return false
-            }
-            machines.capacities[host].failurePenalty = 0
-            return true
-        }
     }
 
     /// A moment that a unit waits for has come.

@@ -55,6 +55,8 @@ extension Controller {
         var unseen: [String] = []
         var begun: [String] = []
         var before: String?
+        // The previous files by hash, each parsed once however many instances run it.
+        var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
             noteStrays(member, desired.edition, old)
             for assignment in assignments(of: member, isGlobal: unitSpec.isGlobal, old) {
@@ -72,7 +74,10 @@ extension Controller {
                 before = before ?? its.text
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
-                if !unitSpec.isGlobal { keep(member, its) }
+                guard !unitSpec.isGlobal else { continue }
+                let spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
+                specs[its.hash] = spec
+                keep(member, its, spec)
             }
         }
         guard before != nil || isUnfinished(id, desired) else {
@@ -127,8 +132,7 @@ extension Controller {
         if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
         if unitSpec.isGlobal {
             // Where it runs as before, it takes the room that it took.
-            var faults: [UnitFault] = []
-            let old = UnitSpec(UnitFile(active.before), of: active.name, &faults)
+            let old = UnitSpec(active.before, of: active.name)
             unitSpec.cpu = max(unitSpec.cpu, old.cpu)
             unitSpec.memory = max(unitSpec.memory, old.memory)
         }
@@ -176,9 +180,7 @@ extension Controller {
         }
     }
 
-    private mutating func keep(_ unit: UnitName, _ edition: Edition) {
-        var faults: [UnitFault] = []
-        let unitSpec = UnitSpec(UnitFile(edition.text), of: unit, &faults)
+    private mutating func keep(_ unit: UnitName, _ edition: Edition, _ unitSpec: UnitSpec) {
         holdings[unit.description] = edition
         place(unit, Controller.desiredState(unitSpec, edition, .running))
     }
@@ -193,9 +195,7 @@ extension Controller {
 
     mutating func advance(_ id: String, at now: Instant, _ decisions: inout [Decision]) {
         guard var active = rollouts[id] else { return }
-        for label in active.rollout.watched {
-            active.rollout.see(label, instanceState(label, active), at: now)
-        }
+        active.rollout.see(at: now) { [active] in instanceState($0, active) }
         let absent = placement.countDisruptions(
             of: active.name, besides: active.rollout.watched, at: now)
         let ready = active.rollout.step(at: now, absent: absent)

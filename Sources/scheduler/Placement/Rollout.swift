@@ -81,14 +81,24 @@ package struct Rollout: Equatable, Sendable {
     package mutating func drop(_ name: String) { staying.remove(name) }
 
     package mutating func see(_ name: String, _ state: InstanceState, at now: Instant) {
-        guard let place = open.firstIndex(where: { $0.name == name }) else { return }
-        switch state {
-        case .coming: open[place].good = nil
-        case .good: open[place].good = open[place].good ?? now
-        case .gone: open.remove(at: place)
-        case .failed(let why):
-            open.remove(at: place)
-            fail(name, why)
+        see(at: now) { $0 == name ? state : nil }
+    }
+
+    /// Updates each of `watched` for which `state` returns a value.
+    mutating func see(at now: Instant, _ state: (String) -> InstanceState?) {
+        let watched = open
+        open = watched.compactMap { instance in
+            var instance = instance
+            switch state(instance.name) {
+            case nil: break
+            case .coming: instance.good = nil
+            case .good: instance.good = instance.good ?? now
+            case .gone: return nil
+            case .failed(let why):
+                fail(instance.name, why)
+                return nil
+            }
+            return instance
         }
     }
 
@@ -136,12 +146,12 @@ package struct Rollout: Equatable, Sendable {
         for one in open {
             let end = one.begun + policy.deadline
             if now >= end {
-                open.removeAll { $0.name == one.name }
                 fail(one.name, "did not become healthy within \(policy.deadline.words)")
             } else {
                 due = min(due, end, one.good.map { $0 + policy.healthy } ?? .never)
             }
         }
+        open.removeAll { [policy] in now >= $0.begun + policy.deadline }
     }
 }
 

@@ -1,3 +1,4 @@
+internal import Base
 package import UnitFiles
 
 /// The options of a unit that the agent applies.
@@ -7,6 +8,10 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var isExclusive = false
     package var secrets: [String] = []
 
+    /// How long the unit may run without passing a check before it is restarted. The checks of
+    /// `[X-Service]` never restart it.
+    var startTimeout: Instant.Span { health?.serviceSections == nil ? Limits.proof : .forever }
+
     init() {}
 
     package init(_ text: String, of name: String) {
@@ -15,7 +20,7 @@ package struct RuntimeOptions: Equatable, Sendable {
         var faults: [UnitFault] = []
         let unitSpec = UnitSpec(file, of: name, &faults)
         retry = unitSpec.retry
-        health = unitSpec.health
+        health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
         isExclusive = unitSpec.isExclusive
         secrets = unitSpec.secrets
     }

@@ -22,7 +22,8 @@ package struct MachineDrainVerb: Verb {
                 Each unit is started on another machine before it is stopped on this one, unless \
                 it sets Exclusive=. A unit that fits on no other machine stays, unless --deadline \
                 is given. Global units also stay. The command waits until no units are left to \
-                move, for at most --timeout (default: 10m).
+                move, for at most --timeout (default: 10m), and names each unit that cannot \
+                move. It fails at once if only units pinned with MachineID= are left.
                 """)
     }
     @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
@@ -53,22 +54,45 @@ package struct MachineDrainVerb: Verb {
             $0.draining = true
             $0.deadline = end?.nanoseconds ?? 0
         }
-        if noBlock { return }
-        var shown = -1
-        let span = session.globalOptions.timeout?.span ?? Limits.drain
-        let (after, isEmpty) = try session.watchUnits(for: span, allNamespaces: true) { book in
-            let left = book.toMove(from: machine).count
-            if left != shown {
-                session.terminal.show(bar: "\(Formatting.count(left, "unit")) left to move")
-            }
-            shown = left
-            return left == 0
+        let pinned = book.pinnedUnits(on: machine)
+        for unit in pinned.sorted() {
+            session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
         }
-        guard !isEmpty else { return session.note("'\(machine)' drained") }
+        if !noBlock { try wait(for: machine, pinned, session) }
+    }
+
+    private func wait(
+        for machine: String, _ pinned: Set<String>, _ session: CommandContext
+    ) throws(CommandError) {
+        var (shown, named) = (-1, pinned)
+        let span = session.globalOptions.timeout?.span ?? Limits.drain
+        let (after, isOver) = try session.watchUnits(for: span, allNamespaces: true) { book in
+            let left = book.toMove(from: machine)
+            for unit in left {
+                guard let reason = book.pendingReasons[unit], named.insert(unit).inserted else {
+                    continue
+                }
+                session.note("'\(unit)' cannot move yet: \(TerminalText.escape(reason))")
+                shown = -1
+            }
+            if left.count != shown {
+                session.terminal.show(bar: "\(Formatting.count(left.count, "unit")) left to move")
+            }
+            shown = left.count
+            return left.isEmpty || (deadline == nil && left.allSatisfy(pinned.contains))
+        }
         let left = after.toMove(from: machine)
-        throw .failed(
-            "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
-                + (left.compactMap { after.pendingReasons[$0] }.first ?? "the drain continues"))
+        guard isOver else {
+            throw .failed(
+                "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
+                    + (left.compactMap { after.pendingReasons[$0] }.first ?? "the drain continues"))
+        }
+        guard left.isEmpty else {
+            throw .failed(
+                "'\(machine)' still runs \(Formatting.names(left)), pinned there with MachineID=. "
+                    + "Use 'martlet unit unload', or drain with --deadline to stop such units")
+        }
+        session.note("'\(machine)' drained")
     }
 
     private func printDryRun(
@@ -98,6 +122,19 @@ package struct MachineDrainVerb: Verb {
 }
 
 extension SchedulerState {
+    /// The units that `MachineID=` pins to the machine, except jobs, which end on their own.
+    fileprivate func pinnedUnits(on machine: String) -> Set<String> {
+        var specs = SpecCache(self)
+        let id = machines[machine]?.id ?? machine
+        return Set(
+            toMove(from: machine).filter { unit in
+                guard let spec = specs[unit]?.spec, !spec.isJob, let name = try? UnitName(unit)
+                else { return false }
+                return [machine, id, String(id.prefix(8))].contains(
+                    spec.resolved(for: name).machine)
+            })
+    }
+
     /// The scheduler's placement state, rebuilt from the store's current data.
     func placement() -> Placement {
         var placement = Placement(seed: 0)

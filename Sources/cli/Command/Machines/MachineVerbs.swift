@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import Client
 internal import Fleet
+internal import Records
 internal import Wire
 
 package struct MachineNoun: ParsableCommand {
@@ -12,7 +13,7 @@ package struct MachineNoun: ParsableCommand {
                 MachineListVerb.self, MachineShowVerb.self, MachineWhyVerb.self,
                 MachineLabelVerb.self,
                 MachineCordonVerb.self, MachineUncordonVerb.self, MachineDrainVerb.self,
-                MachineShellVerb.self,
+                MachineRemoveVerb.self, MachineShellVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions
@@ -56,23 +57,29 @@ extension CommandContext {
     }
 
     func updateMachines(
-        _ names: [String], _ done: String, _ body: (inout MachineMark) -> Void
+        _ names: [String], _ done: String, _ body: (inout MachineMark) throws(CommandError) -> Void
     ) throws(CommandError) {
         guard !names.isEmpty else { throw .usage("specify at least one machine") }
         let book = try clusterSnapshot(allNamespaces: true)
         var known: [String] = []
-        for name in names { known.append(try resolveMachine(name, book)) }
-        for name in known {
-            var mark = book.marks[name] ?? MachineMark()
-            body(&mark)
-            let key = SystemKeys.machineMarks + Array(name.utf8)
-            let _: PutResponse = try call("update machine '\(name)'") {
-                $0.put(PutRequest(key: key, value: mark.encoded), retryPolicy, then: $1)
+        for name in names {
+            let machine = try resolveMachine(name, book)
+            if !known.contains(machine) { known.append(machine) }
+        }
+        try commit("update \(Formatting.names(known))") { () throws(CommandError) in
+            try known.map { name throws(CommandError) in
+                let key = SystemKeys.machineMarks + Array(name.utf8)
+                let pair = try readKey(key, "read machine '\(name)'")
+                var mark =
+                    pair.flatMap { try? MachineMark(decoding: $0.value.span) } ?? MachineMark()
+                try body(&mark)
+                return GuardedWrite(
+                    key: key, revision: pair?.modRevision ?? 0, operation: .put(key, mark.encoded))
             }
         }
         print(
             .array(known.map { .string($0) }),
-            or: known.map { "'\($0)' \(done)" }.joined(separator: "\n"))
+            or: Rendering.escapedLines(known.map { "'\($0)' \(done)" }))
     }
 }
 
@@ -133,9 +140,6 @@ package struct MachineLabelVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard labels.count <= Limits.labels else {
-            throw .usage("a machine can have at most \(Limits.labels) labels")
-        }
         var changes: [(name: String, value: String)] = []
         for text in labels {
             let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
@@ -143,12 +147,17 @@ package struct MachineLabelVerb: Verb {
                 throw .usage(
                     "invalid label '\(text)': use KEY=VALUE, or KEY= to remove a label")
             }
+            if halves[0].contains(where: "!<>".contains) {
+                session.note(
+                    "warning: MachineMetadata= cannot select the label "
+                        + "'\(TerminalText.escape(String(halves[0])))': its name has '!', '<' or '>'"
+                )
+            }
             changes.append((String(halves[0]), String(halves[1])))
         }
-        try session.updateMachines([machine], "labeled") { mark in
-            for change in changes {
-                mark.labels.removeAll { $0.name == change.name }
-                mark.labels.append(MachineLabel(name: change.name, value: change.value))
+        try session.updateMachines([machine], "labeled") { mark throws(CommandError) in
+            for change in changes where !mark.setLabel(change.name, to: change.value) {
+                throw .usage("a machine can have at most \(Fleet.Limits.labels) labels")
             }
         }
     }

@@ -9,44 +9,76 @@ extension CommandContext {
     func clusterSnapshot(allNamespaces ofAll: Bool = false) throws(CommandError) -> SchedulerState {
         var book = SchedulerState()
         for prefix in SchedulerState.prefixes(of: ofAll ? nil : namespace) {
-            let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-            let _: RangeResponse = try call("read the units and machines") { client, then in
-                client.scan(
-                    request, retryPolicy,
-                    onPart: { part in for pair in part.kvs { book.apply(pair.key, pair.value) } },
-                    then: then)
-            }
+            try scan(prefix, "read the units and machines") { book.apply($0.key, $0.value) }
         }
         return book
     }
 
+    /// Like `clusterSnapshot`, with the results of jobs if the user may read them.
+    func snapshotWithJobs() throws(CommandError) -> SchedulerState {
+        var book = try clusterSnapshot()
+        let prefix = SchedulerState.progressPrefixes(of: namespace)[0]
+        let client = try client()
+        let outcome: Result<RangeResponse, ClientFailure> = client.wait { then in
+            scan(client, prefix, each: { book.applyProgress($0.key, $0.value) }, then: then)
+        }
+        if case .failure(let failure) = outcome, failure.code != .notPermitted {
+            throw commandError("read the results of jobs", failure)
+        }
+        return book
+    }
+
+    func scan(
+        _ prefix: [UInt8], _ what: String, each: @escaping (KeyValue) -> Void
+    ) throws(CommandError) {
+        let _: RangeResponse = try call(what) { scan($0, prefix, each: each, then: $1) }
+    }
+
+    private func scan(
+        _ client: Client, _ prefix: [UInt8], each: @escaping (KeyValue) -> Void,
+        then: @escaping Client.Then<RangeResponse>
+    ) {
+        client.scan(
+            RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix)), retryPolicy,
+            onPart: { $0.kvs.forEach(each) }, then: then)
+    }
+
     /// Watches the units until `isOver` returns true or the time is up. Returns the last state, and
-    /// whether the condition was met.
+    /// whether the condition was met. `withProgress` adds jobs and rolling updates, if the user may
+    /// read them.
     func watchUnits(
-        for span: Instant.Span, allNamespaces ofAll: Bool = false,
+        for span: Instant.Span, allNamespaces ofAll: Bool = false, withProgress: Bool = false,
         until isOver: (SchedulerState) -> Bool
     ) throws(CommandError) -> (SchedulerState, Bool) {
         let client = try client()
         var book = SchedulerState()
-        let sources = SchedulerState.prefixes(of: ofAll ? nil : namespace)
-        var missing = sources.count
-        let replicas = sources.map { prefix in
-            client.replica(prefix, to: SystemKeys.end(of: prefix)) { notice in
+        let required = SchedulerState.prefixes(of: ofAll ? nil : namespace)
+        let optional =
+            withProgress ? SchedulerState.progressPrefixes(of: ofAll ? nil : namespace) : []
+        var missing = Set(required + optional)
+        let replicas = (required + optional).map { prefix in
+            let isOptional = optional.contains(prefix)
+            let apply = { (key: [UInt8], value: [UInt8]?) in
+                isOptional ? book.applyProgress(key, value) : book.apply(key, value)
+            }
+            return client.replica(prefix, to: SystemKeys.end(of: prefix)) { notice in
                 switch notice {
                 case .whole(let pairs, _):
-                    missing -= 1
-                    for pair in pairs { book.apply(pair.key, pair.value) }
+                    missing.remove(prefix)
+                    book.removeAll(prefix)
+                    for pair in pairs { apply(pair.key, pair.value) }
                 case .changed(let events, _):
                     for event in events {
                         guard let pair = event.kv else { continue }
-                        book.apply(pair.key, event.type == .put ? pair.value : nil)
+                        apply(pair.key, event.type == .put ? pair.value : nil)
                     }
-                case .stale, .fresh: break
+                case .stale: if isOptional { missing.remove(prefix) }
+                case .fresh: break
                 }
             }
         }
         defer { for replica in replicas { replica.cancel() } }
-        let held = loop.run(for: span) { missing <= 0 && isOver(book) }
+        let held = loop.run(for: span) { missing.isEmpty && isOver(book) }
         return (book, held)
     }
 }

@@ -38,7 +38,9 @@ package struct UnitJournalVerb: Verb {
         let name = try session.resolveUnit(unit, book)
         let paper = CallTicket(lines: lines, follow: follow, json: session.isJSON)
         let reader = try JournalReader(session, name, paper) { text in
-            session.terminal.print(text)
+            let shown =
+                session.isJSON ? text : Array(TerminalText.escape(text, keepingLayout: true).utf8)
+            session.terminal.print(shown)
             session.terminal.flush()
         }
         defer { reader.close() }

@@ -89,15 +89,13 @@ final class JournalReader {
                 "machine '\(place.machine)': "
                     + Formatting.line(Array(output.errors.prefix { $0 != 0x0A })))
         }
-        var text = parts[place, default: []] + output.output
         // Lines of several machines do not mix.
-        guard let end = text.lastIndex(of: 0x0A) else {
-            parts[place] = text
+        guard let end = output.output.lastIndex(of: 0x0A) else {
+            parts[place, default: []] += output.output
             return
         }
-        parts[place] = Array(text[(end + 1)...])
-        text.removeSubrange((end + 1)...)
-        onLine(text)
+        let start = parts.updateValue(Array(output.output[(end + 1)...]), forKey: place) ?? []
+        onLine(start + output.output[...end])
     }
 
     private func ended(_ outcome: Result<UInt32, ClientFailure>, _ place: Place, _ address: Address)

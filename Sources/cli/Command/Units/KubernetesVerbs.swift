@@ -79,7 +79,7 @@ extension CommandContext {
                         ])
                     }))
         }
-        terminal.print(units.map { "# \($0.name)\n\($0.text)" }.joined(separator: "\n"))
+        terminal.print(Array(units.map { "# \($0.name)\n\($0.text)\n" }.joined().utf8))
     }
 
     /// Writes nothing if one of the files already exists.
@@ -168,7 +168,7 @@ package struct UnitExportKubernetesVerb: Verb {
             guard units.isEmpty else { throw .usage("specify units or --file, not both") }
             return try session.localUnitFiles(file).map { Manifests.Unit($0.name, $0.text) }
         }
-        let known = try session.unitSpecs()
+        let known = try session.storedUnits()
         guard !units.isEmpty else {
             return known.keys.sorted().compactMap { text in
                 (try? UnitName(text)).map { Manifests.Unit($0, known[text]!.spec.asFile) }
@@ -196,7 +196,7 @@ extension UnitWish {
     /// The unit file, with `Count=` as set by 'martlet unit scale'.
     fileprivate var asFile: String {
         guard count > 0 else { return text }
-        let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+        let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
         return lines.map { $0.hasPrefix("Count=") ? "Count=\(count)" : $0 }.joined(separator: "\n")
     }
 }

@@ -10,9 +10,22 @@ struct PlacementExplainer {
     private let snapshot: SchedulerState
     /// The units assigned to each machine.
     private var unitsByMachine: [String: [String]] = [:]
+    /// Each unit's desired state as if it had been started, if its file is valid.
+    private var specs: [String: Placement.DesiredState] = [:]
+    private let placement: Placement
 
     init(_ book: SchedulerState) {
         self.snapshot = book
+        placement = book.placement()
+        var (cache, inherited) = (SpecCache(book), [String: Placement.DesiredState]())
+        for unit in Set(book.units).union(book.desiredStates.keys) {
+            guard var entry = cache[unit], entry.isValid else { continue }
+            entry.wish.target = .launched
+            let template = book.desiredStates[unit] == nil ? (try? UnitName(unit))?.template : nil
+            let owner = template?.description ?? unit
+            inherited[owner] = inherited[owner] ?? entry.wish.placementState(entry.spec)
+            specs[unit] = inherited[owner]
+        }
         for unit in book.locations.keys.sorted() {
             for place in book.currentLocations(unit) {
                 unitsByMachine[place.machine, default: []].append(unit)
@@ -23,14 +36,14 @@ struct PlacementExplainer {
     /// Why the unit cannot run on the machine, such as "cordoned"; nil if it can.
     private func obstacle(on machine: String, for unit: String) -> String? {
         guard let record = snapshot.machines[machine] else { return "offline" }
-        guard let name = try? UnitName(unit), let wish = spec(unit, name) else {
+        guard let name = try? UnitName(unit), let wish = specs[unit] else {
             return "invalid unit file"
         }
         var placement = Placement(seed: 0)
         placement.set(
             machine: machine, Machine(record, snapshot.marks[machine], name: machine), at: .zero)
         for other in unitsByMachine[machine] ?? [] {
-            guard let name = try? UnitName(other), let wish = self.spec(other, name) else {
+            guard let name = try? UnitName(other), let wish = specs[other] else {
                 continue
             }
             placement.set(unit: name, wish)
@@ -48,15 +61,23 @@ struct PlacementExplainer {
         return "not eligible"
     }
 
-    /// The unit's spec as if it had been started; nil if its file is missing or invalid.
-    private func spec(_ unit: String, _ name: UnitName) -> Placement.DesiredState? {
-        guard var wish = snapshot.desiredState(of: unit) else { return nil }
-        wish.target = .launched
-        var faults: [UnitFault] = []
-        // An inherited file is parsed under the template's name: only there is Count= valid.
-        let owner = snapshot.desiredStates[unit] == nil ? name.template ?? name : name
-        let unitSpec = UnitSpec(UnitFile(wish.text), of: owner, &faults)
-        return faults.isEmpty ? wish.placementState(unitSpec) : nil
+    /// What makes the machine rank below others that are equally full.
+    private func penalties(of machine: String) -> [String] {
+        let penalties = placement.penalties(of: machine)
+        let percent = { (share: Double) in Int((share * 100).rounded()) }
+        var phrases: [String] = []
+        if penalties.failingUnits > 0 {
+            let amount = percent(penalties.forFailures)
+            phrases.append(
+                (amount == 0 ? "no penalty" : "penalty of \(amount)% load")
+                    + " for \(Formatting.count(penalties.failingUnits, "failing unit"))")
+        }
+        if percent(penalties.forPressure) > 0 {
+            phrases.append(
+                "penalty of \(percent(penalties.forPressure))% load for CPU, memory or I/O pressure"
+            )
+        }
+        return phrases
     }
 
     /// "0/1 machines are available: 1 cordoned" → "cordoned"
@@ -85,14 +106,21 @@ struct PlacementExplainer {
         return [
             "  \(Formatting.count(answers.count, "machine")): \(PlacementExplainer.counts(answers))"
         ]
-            + zip(machines, answers).prefix(Limits.shownReasons).map { "    \($0): \($1)" }
+            + zip(machines, answers).prefix(Limits.shownReasons).map { machine, answer in
+                (["    \(machine): \(answer)"] + penalties(of: machine)).joined(separator: "; ")
+            }
     }
 
     /// The lines of `machine why`: why the other units are not on this machine.
     func lines(machine: String) -> [String] {
+        penalties(of: machine).map { "  \($0)" } + absentUnits(machine)
+    }
+
+    private func absentUnits(_ machine: String) -> [String] {
+        let present = Set(unitsByMachine[machine] ?? [])
         let others = snapshot.units.filter { unit in
             snapshot.desiredState(of: unit).map { $0.target != .inactive } ?? false
-                && !(unitsByMachine[machine] ?? []).contains(unit)
+                && !present.contains(unit)
         }.prefix(Limits.reasons)
         guard !others.isEmpty else { return ["  no other units to schedule"] }
         let answers = others.map { unit in

@@ -1,100 +1,66 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import EventLoop
 internal import Fleet
+internal import Placement
 internal import Records
 internal import UnitFiles
 internal import Wire
 
 extension CommandContext {
-    /// Modifies the spec of an existing unit by compare-and-swap, and returns the new spec.
-    fileprivate func change(
-        _ name: UnitName, _ body: (inout UnitWish) throws(CommandError) -> Void
-    ) throws(CommandError) -> UnitWish {
-        let key = SystemKeys.units + Array(name.description.utf8)
-        let known: RangeResponse = try call("read unit '\(name)'") {
-            $0.range(RangeRequest(key: key), retryPolicy, then: $1)
-        }
-        guard let pair = known.kvs.first, var wish = try? UnitWish(decoding: pair.value.span)
-        else { throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'") }
-        let old = wish
-        try body(&wish)
-        guard wish != old else { return wish }
-        let request = TxnRequest(
-            compare: [Compare(target: .mod, key: key, number: pair.modRevision)],
-            success: [Operation(operation: .put(PutRequest(key: key, value: wish.encoded)))])
-        let answer: TxnResponse = try call("update '\(name)'") {
-            $0.transact(request, retryPolicy, then: $1)
-        }
-        guard answer.succeeded else {
-            throw .failed(
-                "cannot update '\(name)': another client changed it at the same time. "
-                    + "Check 'martlet unit cat \(name)' and try again")
-        }
-        return wish
-    }
+    /// How long an instance may fail its health check before the user is told.
+    private static let slowCheck = Instant.Span.seconds(10)
 
     fileprivate func rollout(of name: UnitName) throws(CommandError) -> RolloutRecord? {
         let key = SystemKeys.rollouts + Array(name.description.utf8)
-        let answer: RangeResponse = try call("read the update status of '\(name)'") {
-            $0.range(RangeRequest(key: key), retryPolicy, then: $1)
+        return try readKey(key, "read the update status of '\(name)'").flatMap {
+            try? RolloutRecord(decoding: $0.value.span)
         }
-        return answer.kvs.first.flatMap { try? RolloutRecord(decoding: $0.value.span) }
     }
 
     /// Waits until all instances are updated, or the update pauses, stops or is rolled back.
-    fileprivate func waitForRollout(_ name: UnitName, _ wish: UnitWish) throws(CommandError) {
-        let hash = Hash64.of(Array(wish.text.utf8))
-        let key = SystemKeys.rollouts + Array(name.description.utf8)
-        var record: RolloutRecord?
-        let replica = try client().replica(key, to: key + [0]) { notice in
-            switch notice {
-            case .whole(let pairs, _):
-                record = pairs.first.flatMap { try? RolloutRecord(decoding: $0.value.span) }
-            case .changed(let events, _):
-                record = events.last?.kv.flatMap { try? RolloutRecord(decoding: $0.value.span) }
-            case .stale, .fresh: break
+    fileprivate func waitForRollout(_ change: UnitChange) throws(CommandError) {
+        let (name, text) = (change.name, change.new?.text ?? "")
+        let hash = Hash64.of(Array(text.utf8))
+        var (shown, changed) = ("", loop.now)
+        let pulse = Timer(on: loop) { _ in }
+        pulse.start(every: .seconds(1))
+        defer { pulse.close() }
+        let span = globalOptions.timeout?.span ?? Limits.drain
+        let (book, isOver) = try watchUnits(for: span, withProgress: true) { book in
+            let progress = RolloutProgress(of: name, hash, book)
+            if progress.summary != shown {
+                terminal.show(bar: "\(progress.summary) updated")
+                (shown, changed) = (progress.summary, loop.now)
+            }
+            if let unit = progress.unhealthy, loop.now >= changed + CommandContext.slowCheck {
+                let deadline = UnitSpec(text, of: name).update.deadline.words
+                note("'\(unit)' has not passed its health check yet; it has \(deadline) to do so")
+                changed = .never
+            }
+            switch book.rolloutState(of: name, hash) {
+            case .running: return false
+            case .unknown: return (change.isNoOp ? progress.active : progress.done) == progress.all
+            case .done, .held, .failed: return true
             }
         }
-        defer { replica.cancel() }
-        var shown = ""
-        let (book, isOver) = try watchUnits(for: globalOptions.timeout?.span ?? Limits.drain) {
-            book in
-            if record?.isOver(hash) == true { return true }
-            let (done, all) = book.progress(of: name, hash)
-            let bar = "\(done) of \(Formatting.count(all, "instance")) updated"
-            if bar != shown { terminal.show(bar: bar) }
-            shown = bar
-            return done == all && (record == nil || record?.hash != hash)
-        }
-        let (done, all) = book.progress(of: name, hash)
-        let count = "\(done) of \(Formatting.count(all, "instance"))"
-        try reportRollout(name, record, hash, count, isOver: isOver)
+        try reportRollout(name, hash, book, isOver: isOver)
     }
 
     private func reportRollout(
-        _ name: UnitName, _ record: RolloutRecord?, _ hash: UInt64, _ count: String, isOver: Bool
+        _ name: UnitName, _ hash: UInt64, _ book: SchedulerState, isOver: Bool
     ) throws(CommandError) {
-        if let record, record.phase == .reverted, record.hash != hash {
-            throw .failed("the update of '\(name)' was rolled back: \(record.reason)")
-        }
+        var words = "\(RolloutProgress(of: name, hash, book).summary) of '\(name)' updated"
         guard isOver else {
             throw .failed(
-                "timed out with \(count) of '\(name)' updated. The update continues; "
+                "timed out with \(words). The update continues; "
                     + "follow it with 'martlet unit update \(name)'")
         }
-        var words = "\(count) of '\(name)' updated"
-        let resume = "Continue with 'martlet unit update \(name) --resume'"
-        if let record, record.hash == hash {
-            switch record.phase {
-            case .stopped:
-                throw .failed(
-                    "the update of '\(name)' has stopped: \(record.reason). See 'martlet unit "
-                        + "journal \(name)', and roll back with 'martlet unit revert \(name)'")
-            case .asking: words += "; the canaries are healthy. \(resume)"
-            case .paused: words += "; the update is paused. \(resume)"
-            case .spreading, .reverted, .done, .unrecognized: break
-            }
+        switch book.rolloutState(of: name, hash) {
+        case .failed(let message): throw .failed(message)
+        case .held(let advice): words += "; \(advice)"
+        case .unknown, .running, .done: break
         }
         print(
             Rendering.object([("unit", .string(name.description)), ("state", .string(words))]),
@@ -102,25 +68,28 @@ extension CommandContext {
     }
 }
 
-extension RolloutRecord {
-    /// Whether the update to the file with this hash will make no more progress on its own.
-    fileprivate func isOver(_ text: UInt64) -> Bool {
-        if phase == .reverted, hash != text { return Hash64.of(Array(before.utf8)) == text }
-        return hash == text && phase != .spreading
-    }
-}
+/// Counts the instances that run one version of a unit file.
+private struct RolloutProgress {
+    private(set) var all = 0
+    private(set) var active = 0
+    /// Those that are active and healthy.
+    private(set) var done = 0
+    /// One that is active and not healthy.
+    private(set) var unhealthy: String?
 
-extension SchedulerState {
-    /// The number of instances that are active with this unit file, and the total.
-    fileprivate func progress(of name: UnitName, _ hash: UInt64) -> (done: Int, all: Int) {
-        let units = locations.keys.filter { unit in
-            unit == name.description
-                || (desiredStates[unit] == nil && (try? UnitName(unit))?.template == name)
+    init(of name: UnitName, _ hash: UInt64, _ book: SchedulerState) {
+        for unit in book.placedUnits(of: name) {
+            for place in book.currentLocations(unit) {
+                all += 1
+                guard let report = place.report, report.hash == hash, report.active == "active"
+                else { continue }
+                active += 1
+                if report.passesChecks { done += 1 } else { unhealthy = unhealthy ?? unit }
+            }
         }
-        let all = units.flatMap { currentLocations($0) }
-        let done = all.count { $0.report?.hash == hash && $0.report?.active == "active" }
-        return (done, all.count)
     }
+
+    var summary: String { "\(done) of \(Formatting.count(all, "instance"))" }
 }
 
 package struct UnitUpdateVerb: Verb {
@@ -137,7 +106,9 @@ package struct UnitUpdateVerb: Verb {
             more: """
                 Update= in the [X-Martlet] section of the unit file sets how many instances are \
                 updated at a time and what happens if one fails, for example 'Update=parallel=2 \
-                surge=1 canary=1 healthy=10s deadline=5m revert=yes'. The command waits until all \
+                surge=1 canary=1 healthy=10s deadline=5m revert=yes'. An instance counts as \
+                updated once it passes Health= or, without that, the Check= of its [X-Service] \
+                sections. The command waits until all \
                 instances are updated, for at most --timeout (default: 10m). Interrupting it does \
                 not stop the update.
                 """)
@@ -160,11 +131,14 @@ package struct UnitUpdateVerb: Verb {
             throw .usage("--resume and --pause are mutually exclusive")
         }
         let name = try session.unitName(unit)
-        let text = try file.map { path throws(CommandError) in
-            try CommandContext.read(path, as: name)
-        }
-        let wish = try session.change(name) { wish throws(CommandError) in
-            if let text { wish.text = text }
+        // An instance would be told that Count= is invalid in its template's file.
+        _ = try session.requireStoredUnit(name)
+        let draft = try file.map { path throws(CommandError) in try LocalUnitFile(path, as: name) }
+        let changes = try session.modifyUnits([name]) { _, wish throws(CommandError) in
+            if let draft, !draft.isSame(as: wish.text) {
+                try session.admit(draft, count: wish.count)
+                wish.text = draft.text
+            }
             let hash = Hash64.of(Array(wish.text.utf8))
             if resumes {
                 wish.approved = hash
@@ -179,7 +153,7 @@ package struct UnitUpdateVerb: Verb {
                 Rendering.object([("unit", .string(name.description)), ("state", .string(words))]),
                 or: words)
         }
-        try session.waitForRollout(name, wish)
+        try session.waitForRollout(changes[0])
     }
 }
 
@@ -197,19 +171,20 @@ package struct UnitRevertVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let name = try session.unitName(unit)
+        _ = try session.requireStoredUnit(name)
         guard let record = try session.rollout(of: name), !record.before.isEmpty else {
             throw .failed("cannot roll back '\(name)': no previous unit file is recorded")
         }
         guard record.phase != .reverted else {
             throw .failed("'\(name)' was already rolled back: \(record.reason)")
         }
-        let wish = try session.change(name) { $0.text = record.before }
+        let changes = try session.modifyUnits([name]) { $1.text = record.before }
         guard !noBlock else {
             let words = "'\(name)' will be rolled back"
             return session.print(
                 Rendering.object([("unit", .string(name.description)), ("state", .string(words))]),
                 or: words)
         }
-        try session.waitForRollout(name, wish)
+        try session.waitForRollout(changes[0])
     }
 }

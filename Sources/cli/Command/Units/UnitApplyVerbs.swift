@@ -1,56 +1,11 @@
 package import ArgumentParser
 internal import Base
 internal import Client
-internal import Daemon
 internal import EventLoop
 internal import Fleet
 internal import Templates
 internal import UnitFiles
 internal import Wire
-
-/// A unit file that was read locally and has passed validation.
-struct LocalUnitFile {
-    var name: UnitName
-    var path: String
-    var text: String
-
-    /// The path of podman in `ExecStart=`; nil if the unit does not run podman.
-    var podman: String? {
-        UnitFile(text).settings.lazy.filter { $0.section == "Service" && $0.key == "ExecStart" }
-            .compactMap { $0.value.drop { "-@:+!".contains($0) }.split(separator: " ").first }
-            .first { $0.hasSuffix("/podman") }.map(String.init)
-    }
-}
-
-extension CommandContext {
-    /// Reads the given files, and all unit files in the given directories.
-    func localUnitFiles(_ paths: [String]) throws(CommandError) -> [LocalUnitFile] {
-        guard !paths.isEmpty else { throw .usage("specify at least one file or directory") }
-        var drafts: [LocalUnitFile] = []
-        for path in paths {
-            for file in try CommandContext.unitFiles(at: path) {
-                let name = try unitFile(file).name
-                if let other = drafts.first(where: { $0.name == name }) {
-                    throw .failed(
-                        "unit '\(name)' is defined twice: in '\(other.path)' and in '\(file)'")
-                }
-                drafts.append(
-                    LocalUnitFile(
-                        name: name, path: file, text: try CommandContext.read(file, as: name)))
-            }
-        }
-        return drafts
-    }
-
-    private static func unitFiles(at path: String) throws(CommandError) -> [String] {
-        guard let names = try? SmallFile.names(in: path) else { return [path] }
-        let units = names.sorted().filter { name in
-            UnitName.kinds.contains { name.hasSuffix("." + $0) }
-        }
-        guard !units.isEmpty else { throw .failed("no unit files found in '\(path)'") }
-        return units.map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
-    }
-}
 
 // MARK: verify
 
@@ -76,6 +31,7 @@ package struct UnitVerifyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         var isSound = true
         for draft in try session.localUnitFiles(paths) {
+            let warnings = try session.admit(draft)
             let complaints = try SystemdAnalyzer(session).problems(of: draft)
             isSound = isSound && complaints.isEmpty
             let missing = draft.podman.flatMap { Descriptor.exists($0) ? nil : $0 }
@@ -83,6 +39,7 @@ package struct UnitVerifyVerb: Verb {
                 Rendering.object([
                     ("unit", .string(draft.name.description)), ("sound", .bool(complaints.isEmpty)),
                     ("complaints", .array(complaints.map { .string($0) })),
+                    ("warnings", .array(warnings.map { .string($0.description) })),
                     ("missing", .array(missing.map { [.string($0)] } ?? [])),
                 ]),
                 or: complaints.isEmpty
@@ -90,7 +47,7 @@ package struct UnitVerifyVerb: Verb {
                         + (missing.map {
                             "; it needs '\($0)', which is not installed on this machine"
                         } ?? "")
-                    : complaints.map { "\(draft.path): \($0)" }.joined(separator: "\n"))
+                    : Rendering.escapedLines(complaints.map { "\(draft.path): \($0)" }))
         }
         if !isSound { throw .failed("verification failed: systemd-analyze reported problems") }
     }
@@ -148,10 +105,10 @@ package struct UnitDiffVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         for draft in try session.localUnitFiles(paths) {
-            let known = try session.unitSpec(draft.name)?.text
-            let isSame = known == draft.text
+            let known = try session.storedUnit(draft.name)?.spec.text
+            let isSame = known.map(draft.isSame) ?? false
             let changes = Difference.unified(
-                Array((known ?? "").utf8), Array(draft.text.utf8),
+                LocalUnitFile.normalized(known ?? ""), LocalUnitFile.normalized(draft.text),
                 names: ("cluster/\(draft.name)", draft.path))
             if session.isJSON {
                 session.print(
@@ -160,7 +117,8 @@ package struct UnitDiffVerb: Verb {
                         Rendering.bytes("diff", isSame ? [] : changes),
                     ]))
             } else if !isSame {
-                session.terminal.print(changes)
+                session.terminal.print(
+                    Array(TerminalText.escape(changes, keepingLayout: true).utf8))
             }
         }
     }
@@ -182,7 +140,8 @@ package struct UnitApplyVerb: Verb {
             more: """
                 New units are started; new templates only if they set Count=. A unit whose file \
                 has changed keeps its desired state and, if it is running, is restarted with the \
-                new file. Unchanged units are not touched.
+                new file by a rolling update, which the command waits for. Unchanged units are \
+                not touched.
                 """)
     }
     @Option(
@@ -201,30 +160,24 @@ package struct UnitApplyVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let drafts = try session.localUnitFiles(file)
-        let known = try session.unitSpecs()
-        var steps: [UnitChange] = []
-        for draft in drafts {
-            if let step = UnitChange(draft, known[draft.name.description]) { steps.append(step) }
-        }
-        if prune { steps += gone(drafts, known, session) }
-        session.printChanges(steps, of: drafts.count)
-        guard !dryRun, !steps.isEmpty else { return }
-        let lost = steps.filter { $0.spec == nil }.map { "'\($0.name)'" }
-        if !lost.isEmpty {
-            try session.confirm(yes, "stop and delete \(lost.joined(separator: ", "))")
-        }
-        try session.applyChanges(steps, noBlock: noBlock)
+        let known = try session.storedUnits()
+        let changes = try session.changes(drafts, known) + (prune ? pruned(drafts, known) : [])
+        session.printChanges(changes, of: drafts.count)
+        guard !dryRun, !changes.isEmpty else { return }
+        let lost = changes.filter { $0.new == nil }.map(\.name)
+        if !lost.isEmpty { try session.confirm(yes, "stop and delete \(Formatting.names(lost))") }
+        try session.applyChanges(changes, noBlock: noBlock)
     }
 
-    private func gone(
-        _ drafts: [LocalUnitFile], _ known: [String: StoredUnitSpec], _ session: CommandContext
-    ) -> [UnitChange] {
-        let owners = Set(drafts.map(\.name.namespace))
+    private func pruned(_ drafts: [LocalUnitFile], _ known: [String: StoredUnitSpec])
+        -> [UnitChange]
+    {
+        let (owners, kept) = (Set(drafts.map(\.name.namespace)), Set(drafts.map(\.name)))
         return known.keys.sorted().compactMap { text in
             guard let name = try? UnitName(text), owners.contains(name.namespace),
-                !drafts.contains(where: { $0.name == name })
+                !kept.contains(name)
             else { return nil }
-            return UnitChange(name: name, spec: nil, revision: known[text]!.revision, isNew: false)
+            return UnitChange(name: name, old: known[text], new: nil)
         }
     }
 }
@@ -232,117 +185,62 @@ package struct UnitApplyVerb: Verb {
 extension CommandContext {
     /// Creates or updates the cluster's units from these files.
     func apply(_ drafts: [LocalUnitFile], noBlock: Bool) throws(CommandError) {
-        let known = try unitSpecs()
-        let steps = drafts.compactMap { UnitChange($0, known[$0.name.description]) }
-        printChanges(steps, of: drafts.count)
-        try applyChanges(steps, noBlock: noBlock)
+        let changes = try changes(drafts, try storedUnits())
+        printChanges(changes, of: drafts.count)
+        try applyChanges(changes, noBlock: noBlock)
     }
 
-    fileprivate func printChanges(_ steps: [UnitChange], of count: Int) {
+    /// The changes for the files that are new or differ from the stored ones.
+    fileprivate func changes(
+        _ drafts: [LocalUnitFile], _ known: [String: StoredUnitSpec]
+    ) throws(CommandError) -> [UnitChange] {
+        var changes: [UnitChange] = []
+        for draft in drafts {
+            let old = known[draft.name.description]
+            if let old, draft.isSame(as: old.spec.text) { continue }
+            var wish = old?.spec ?? UnitWish()
+            wish.text = draft.text
+            try admit(draft, count: wish.count)
+            if old == nil {
+                let canRun =
+                    !draft.name.isTemplate || UnitSpec(draft.text, of: draft.name).count != nil
+                wish.target = canRun ? .launched : .inactive
+            }
+            changes.append(UnitChange(name: draft.name, old: old, new: wish))
+        }
+        return changes
+    }
+
+    fileprivate func printChanges(_ changes: [UnitChange], of count: Int) {
         print(
-            .array(steps.map(\.json)),
-            or: steps.isEmpty
+            .array(
+                changes.map {
+                    Rendering.object([
+                        ("unit", .string($0.name.description)), ("deed", .string($0.action)),
+                    ])
+                }),
+            or: changes.isEmpty
                 ? "\(Formatting.count(count, "unit")): nothing to change"
-                : steps.map(\.text).joined(separator: "\n"))
+                : changes.map { "\($0.action) \($0.name)" }.joined(separator: "\n"))
     }
 
-    fileprivate func applyChanges(_ steps: [UnitChange], noBlock: Bool) throws(CommandError) {
-        for start in stride(from: 0, to: steps.count, by: Limits.unitsTogether) {
-            try commitChanges(Array(steps[start..<min(steps.count, start + Limits.unitsTogether)]))
-        }
-        let started = steps.filter { $0.spec?.target == .launched }.map(\.name.description)
-        if !noBlock, !started.isEmpty { try waitFor(started, .launched) }
-    }
-}
-
-/// A unit's stored spec, and the revision at which it was last modified.
-struct StoredUnitSpec {
-    var spec: UnitWish
-    var revision: Int64
-}
-
-/// One change that `unit apply` makes.
-private struct UnitChange {
-    var name: UnitName
-    /// The new spec; nil to destroy the unit.
-    var spec: UnitWish?
-    /// The mod revision that was read; 0 if the unit did not exist.
-    var revision: Int64
-    var isNew: Bool
-
-    init(name: UnitName, spec wish: UnitWish?, revision: Int64, isNew: Bool) {
-        self.name = name
-        self.spec = wish
-        self.revision = revision
-        self.isNew = isNew
-    }
-
-    /// Fails if the unit file is unchanged.
-    init?(_ draft: LocalUnitFile, _ known: StoredUnitSpec?) {
-        guard known?.spec.text != draft.text else { return nil }
-        var wish = known?.spec ?? UnitWish()
-        wish.text = draft.text
-        if known == nil {
-            var faults: [UnitFault] = []
-            let unitSpec = UnitSpec(UnitFile(draft.text), of: draft.name, &faults)
-            let canRun = !draft.name.isTemplate || unitSpec.count != nil
-            wish.target = canRun ? .launched : .inactive
-        }
-        self.init(
-            name: draft.name, spec: wish, revision: known?.revision ?? 0, isNew: known == nil)
-    }
-
-    private var action: String { spec == nil ? "destroy" : isNew ? "add" : "change" }
-
-    var text: String { "\(action) \(name)" }
-
-    var json: JSON {
-        Rendering.object([("unit", .string(name.description)), ("deed", .string(action))])
-    }
-
-    var key: [UInt8] { SystemKeys.units + Array(name.description.utf8) }
-
-    var operation: Operation {
-        let choice: Operation.Choice =
-            spec.map { .put(PutRequest(key: key, value: $0.encoded)) }
-            ?? .deleteRange(DeleteRangeRequest(key: key))
-        return Operation(operation: choice)
-    }
-}
-
-extension CommandContext {
-    func unitSpecs() throws(CommandError) -> [String: StoredUnitSpec] {
-        let prefix = SchedulerState.prefixes(of: namespace)[0]
-        var known: [String: StoredUnitSpec] = [:]
-        let _: RangeResponse = try call("read the unit files") { client, then in
-            client.scan(
-                RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix)), retryPolicy,
-                onPart: { part in
-                    for pair in part.kvs {
-                        guard let wish = try? UnitWish(decoding: pair.value.span) else { continue }
-                        let name = pair.key.dropFirst(SystemKeys.units.count)
-                        known[String(decoding: name, as: UTF8.self)] = StoredUnitSpec(
-                            spec: wish, revision: pair.modRevision)
-                    }
-                }, then: then)
-        }
-        return known
-    }
-
-    /// Commits the changes in one transaction, which fails if another client has changed any unit.
-    fileprivate func commitChanges(_ steps: [UnitChange]) throws(CommandError) {
-        let request = TxnRequest(
-            compare: steps.map { Compare(target: .mod, key: $0.key, number: $0.revision) },
-            success: steps.map(\.operation))
-        let answer: TxnResponse = try call("apply the unit files") {
-            $0.transact(request, retryPolicy, then: $1)
-        }
-        guard answer.succeeded else {
+    fileprivate func applyChanges(_ changes: [UnitChange], noBlock: Bool) throws(CommandError) {
+        guard try commit("apply the unit files", changes.map(\.write)) else {
             throw .failed(
                 "cannot apply the unit files: another client changed the same units. "
                     + "Check 'martlet unit diff' and try again")
         }
+        guard !noBlock else { return }
+        try waitForArrival(
+            changes.filter { $0.new?.target == .launched }.map { UnitGoal($0, .started) })
+        try wait(for: changes.filter { $0.new == nil }.map { UnitGoal($0, .destroyed) }) {
+            _, _, _ in
+        }
     }
+}
+
+extension UnitChange {
+    fileprivate var action: String { new == nil ? "destroy" : old == nil ? "add" : "change" }
 }
 
 extension CommandContext {

@@ -11,22 +11,53 @@ extension SchedulerState {
     }
 
     func units(on machine: String) -> [String] {
-        units.filter { currentLocations($0).contains { $0.machine == machine } }
+        locations.keys.filter { currentLocations($0).contains { $0.machine == machine } }.sorted()
     }
 
     /// The units that a drain must move: all on the machine except global ones.
     func toMove(from machine: String) -> [String] {
-        units(on: machine).filter { unit in
-            guard let name = try? UnitName(unit), let wish = desiredState(of: unit) else {
-                return false
+        var specs = SpecCache(self)
+        return units(on: machine).filter { specs[$0]?.spec.isGlobal == false }
+    }
+}
+
+/// Parses each stored unit file once, however many instances share it.
+struct SpecCache {
+    typealias Entry = (wish: UnitWish, spec: UnitSpec, isValid: Bool)
+
+    private let book: SchedulerState
+    private var entries: [UnitName: Entry] = [:]
+
+    init(_ book: SchedulerState) { self.book = book }
+
+    /// The unit's own file, or else its template's; nil if there is neither.
+    subscript(unit: String) -> Entry? {
+        mutating get {
+            guard let name = try? UnitName(unit), let wish = book.desiredState(of: unit) else {
+                return nil
             }
+            // An inherited file is parsed under the template's name: only there is Count= valid.
+            let owner = book.desiredStates[unit] == nil ? name.template ?? name : name
+            if let entry = entries[owner] { return entry }
             var faults: [UnitFault] = []
-            return !UnitSpec(UnitFile(wish.text), of: name, &faults).isGlobal
+            let spec = UnitSpec(UnitFile(wish.text), of: owner, &faults)
+            entries[owner] = (wish, spec, faults.isEmpty)
+            return entries[owner]
         }
     }
 }
 
+extension SchedulerState.JobState {
+    /// The corresponding active state of systemd.
+    var activeState: String { self == .failed ? "failed" : "inactive" }
+}
+
 extension Rendering {
+    /// Joins lines that contain text from users or machines.
+    static func escapedLines(_ lines: [String]) -> String {
+        lines.map { TerminalText.escape($0) }.joined(separator: "\n")
+    }
+
     /// The first seven hex digits of the hash, as in fleetctl.
     static func hash(_ text: String) -> String {
         let digits = String(Hash64.of(Array(text.utf8)), radix: 16)
@@ -36,6 +67,7 @@ extension Rendering {
     static func json(_ unit: String, _ book: SchedulerState, saying lines: [String]? = nil) -> JSON
     {
         let log = lines.map { [("log", JSON.array($0.map { .string($0) }))] } ?? []
+        let job = book.jobState(of: unit).map { [("job", JSON.string($0.rawValue))] } ?? []
         return object(
             [
                 ("unit", .string(unit)), ("waits", .string(book.pendingReasons[unit] ?? "")),
@@ -51,7 +83,7 @@ extension Rendering {
                             ])
                         })
                 ),
-            ] + log)
+            ] + job + log)
     }
 
     static func plainText(_ units: [String], _ book: SchedulerState) -> String {
@@ -62,11 +94,16 @@ extension Rendering {
         for unit in units {
             let places = book.currentLocations(unit)
             for place in places {
+                let isUnmanaged = place.assignment == nil && book.desiredState(of: unit) == nil
                 table.add([
-                    unit, place.machine, place.report?.active ?? "-", place.report?.sub ?? "-",
+                    unit, place.machine, place.report?.active ?? "-",
+                    (place.report?.sub ?? "-")
+                        + (isUnmanaged ? " (no unit file in the cluster)" : ""),
                 ])
             }
-            if places.isEmpty {
+            if places.isEmpty, let job = book.jobState(of: unit) {
+                table.add([unit, "-", job.activeState, job.rawValue])
+            } else if places.isEmpty {
                 table.add([unit, "-", "pending", book.pendingReasons[unit] ?? "-"])
             }
         }
@@ -83,10 +120,12 @@ extension Rendering {
             let state = report.map { "\($0.active) (\($0.sub))" } ?? "no status reported yet"
             lines.append("  on \(place.machine): \(state)\(since)")
             if let trouble = report?.trouble, !trouble.isEmpty { lines.append("  \(trouble)") }
+            if report?.health == .unproven { lines.append("  its health check does not pass yet") }
         }
         if let reason = book.pendingReasons[unit] { lines.append("  pending: \(reason)") }
+        if let job = book.jobState(of: unit) { lines.append("  job \(job.rawValue)") }
         if lines.count == 1 { lines.append("  not assigned to a machine") }
-        return lines.joined(separator: "\n")
+        return escapedLines(lines)
     }
 
     static func reason(_ unit: String, _ book: SchedulerState) -> String {
@@ -96,9 +135,12 @@ extension Rendering {
             return places.isEmpty
                 ? "'\(unit)' has no unit file in the cluster"
                 : "'\(unit)' runs on '\(places[0].machine)' but has no unit file in the cluster. "
-                    + "To stop it, submit it and then run 'martlet unit stop'"
+                    + "To stop it, run 'martlet unit destroy \(unit)'"
         }
         if wish.target == .inactive { return "'\(unit)' is submitted but not started" }
+        if places.isEmpty, let job = book.jobState(of: unit) {
+            return "'\(unit)' is a job that \(job == .scheduled ? "is" : "has") \(job.rawValue)"
+        }
         if let name = try? UnitName(unit), name.isTemplate {
             return "'\(unit)' is a template: specify an instance, such as '\(name.instance(1))'"
         }
@@ -156,7 +198,9 @@ extension Rendering {
                 name, record?.address ?? "-", stateLabel(name, book),
                 Formatting.count(book.units(on: name).count),
                 labels.isEmpty
-                    ? "-" : labels.map { "\($0.name)=\($0.value)" }.joined(separator: ","),
+                    ? "-"
+                    : labels.map { TerminalText.escape("\($0.name)=\($0.value)") }.joined(
+                        separator: ","),
             ])
         }
         return table.text
@@ -171,6 +215,6 @@ extension Rendering {
             lines.append("  memory   \(record.memory >> 20) MiB")
         }
         for unit in book.units(on: name) { lines.append("  unit     \(unit)") }
-        return lines.joined(separator: "\n")
+        return escapedLines(lines)
     }
 }

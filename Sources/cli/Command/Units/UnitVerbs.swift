@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import Client
 internal import Fleet
+internal import Records
 internal import UnitFiles
 internal import Wire
 
@@ -35,7 +36,11 @@ package struct UnitArguments: ParsableArguments {
     func named(_ session: CommandContext) throws(CommandError) -> [(name: UnitName, path: String)] {
         guard !units.isEmpty else { throw .usage("specify at least one unit") }
         var named: [(UnitName, String)] = []
-        for word in units { named.append(try session.unitFile(word)) }
+        var seen: Set<UnitName> = []
+        for word in units {
+            let unit = try session.unitFile(word)
+            if seen.insert(unit.name).inserted { named.append(unit) }
+        }
         return named
     }
 }
@@ -67,7 +72,7 @@ extension CommandContext {
         guard namespace == nil, plain.namespace == nil, Descriptor.exists(path) else {
             return (try unitName(base), path)
         }
-        let file = UnitFile(String(decoding: try Descriptor.readAll(path: path), as: UTF8.self))
+        let file = UnitFile(try LocalUnitFile.text(at: path))
         return (try CommandContext.unitName(base, of: file.value("X-Martlet", "Namespace")), path)
     }
 }
@@ -92,147 +97,131 @@ package struct UnitSubmitOptions: ParsableArguments {
 // MARK: Desired state
 
 extension CommandContext {
-    static func read(_ path: String, as name: UnitName) throws(CommandError) -> String {
-        let bytes = try Descriptor.readAll(path: path)
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw .failed("invalid unit file '\(path)': it is not valid UTF-8")
-        }
-        var faults: [UnitFault] = []
-        _ = UnitSpec(UnitFile(text), of: name, &faults)
-        guard faults.isEmpty else {
-            throw .failed(
-                "invalid unit file '\(path)': " + faults.map { "\($0)" }.joined(separator: "; ")
-            )
-        }
-        return text
-    }
-
     /// The unit file to use, in fleet's order: the cluster's, the local one, the cluster's template,
     /// the local template.
-    fileprivate func text(
+    private func text(
         _ name: UnitName, _ path: String, _ known: UnitWish?, replace: Bool
     ) throws(CommandError) -> String {
-        let isFile = Descriptor.exists(path)
-        if let known, !replace {
-            if isFile, try CommandContext.read(path, as: name) != known.text {
+        if Descriptor.exists(path) {
+            let file = try LocalUnitFile(path, as: name)
+            guard let known, !replace else {
+                if file.text != known?.text { try admit(file, count: known?.count ?? 0) }
+                return file.text
+            }
+            if !file.isSame(as: known.text) {
                 note(
                     "ignoring '\(path)', which differs from the unit file in the cluster. "
                         + "Add --replace to use it")
             }
-            return known.text
         }
-        if isFile { return try CommandContext.read(path, as: name) }
         if let known { return known.text }
-        if let template = name.template {
-            if let wish = try unitSpec(template) { return wish.text }
-            let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
-            let file = folder + template.own
-            if Descriptor.exists(file) { return try CommandContext.read(file, as: name) }
-        }
+        if let text = try templateText(name, path) { return text }
         throw .failed(
             "unit '\(name)' not found in the cluster, and there is no file '\(path)'. "
                 + "Try 'martlet unit list-files'")
     }
 
-    func unitSpec(_ name: UnitName) throws(CommandError) -> UnitWish? {
-        let key = SystemKeys.units + Array(name.description.utf8)
-        let answer: RangeResponse = try call("read unit '\(name)'") {
-            $0.range(RangeRequest(key: key), retryPolicy, then: $1)
+    /// The file of an instance's template, checked with `%i` expanded.
+    private func templateText(_ name: UnitName, _ path: String) throws(CommandError) -> String? {
+        guard let template = name.template else { return nil }
+        if let text = try storedUnit(template)?.spec.text {
+            _ = try LocalUnitFile(name: name, path: name.description, text: text).check()
+            return text
         }
-        return answer.kvs.first.flatMap { try? UnitWish(decoding: $0.value.span) }
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
+        guard Descriptor.exists(folder + template.own) else { return nil }
+        let file = try LocalUnitFile(folder + template.own, as: name)
+        try admit(file)
+        return file.text
     }
 
     /// The spec of the instance's template, if its file has `Count=`. Throws if the template does
-    /// not run this instance.
-    private func countedTemplate(of name: UnitName) throws(CommandError) -> UnitWish? {
-        guard let template = name.template, let spec = try unitSpec(template),
-            UnitFile(spec.text).value("X-Martlet", "Count") != nil
+    /// not have this instance in the state `target`.
+    private func countedTemplate(
+        of name: UnitName, _ target: UnitTarget
+    ) throws(CommandError) -> StoredUnitSpec? {
+        guard let template = name.template, let stored = try storedUnit(template),
+            UnitSpec(stored.spec.text, of: template).count != nil
         else { return nil }
-        let count = spec.target == .inactive ? 0 : spec.instanceCount(of: template)
-        guard (0..<count).contains(where: { template.instance($0 + 1) == name }) else {
+        guard stored.spec.covers(name), stored.spec.target != .inactive else {
             throw .failed(
                 "'\(template)' has Count=, and '\(name)' is not one of its running instances. "
                     + "Use 'martlet unit scale \(template) COUNT'")
         }
-        return spec
+        guard target == .inactive || target == stored.spec.target else { throw try notStored(name) }
+        return stored
     }
 
-    fileprivate func put(_ name: UnitName, _ wish: UnitWish) throws(CommandError) {
-        let key = SystemKeys.units + Array(name.description.utf8)
-        let _: PutResponse = try call("set the desired state of '\(name)'") {
-            $0.put(PutRequest(key: key, value: wish.encoded), retryPolicy, then: $1)
+    private func plan(
+        _ target: UnitTarget, for name: UnitName, _ path: String, replace: Bool
+    ) throws(CommandError) -> UnitChange {
+        let known = try storedUnit(name)
+        var wish = known?.spec ?? UnitWish()
+        wish.text = try text(name, path, known?.spec, replace: replace)
+        if name.isTemplate, target != .inactive,
+            wish.instanceCount(UnitSpec(wish.text, of: name)) == nil
+        {
+            throw .usage(
+                "'\(name)' is a template: specify an instance, such as '\(name.instance(1))', "
+                    + "or set the number of instances with Count= or 'martlet unit scale'")
+        }
+        // Submitting again does not stop what runs.
+        if target != .inactive || known == nil { wish.target = target }
+        return UnitChange(name: name, old: known, new: wish)
+    }
+
+    /// Makes `unit start` start a unit again that was started before and has exited since.
+    private func restartExited(_ changes: inout [UnitChange]) throws(CommandError) {
+        let unchanged = changes.indices.filter {
+            changes[$0].isNoOp && !changes[$0].name.isTemplate
+        }
+        guard !unchanged.isEmpty else { return }
+        let book = try clusterSnapshot()
+        for index in unchanged {
+            let places = book.currentLocations(changes[index].name.description)
+            guard !places.isEmpty, places.allSatisfy({ $0.report?.ended == true }),
+                changes[index].new?.isJob(changes[index].name) == false
+            else { continue }
+            changes[index].new?.restarts += 1
         }
     }
 
-    /// Sets the desired state of each unit and waits until it is reached. Nothing changes if one of
-    /// the units is invalid.
+    /// Sets the desired state of the units in one transaction, and waits until it is reached.
     fileprivate func setDesiredState(
-        _ target: UnitTarget, _ units: UnitArguments, _ block: UnitSubmitOptions
+        _ target: UnitTarget, _ units: UnitArguments, _ options: UnitSubmitOptions
     ) throws(CommandError) {
-        var wishes: [(name: UnitName, known: UnitWish?, wish: UnitWish)] = []
-        for (name, path) in try units.named(self) {
-            let known = try unitSpec(name)
-            if known == nil, !Descriptor.exists(path), let spec = try countedTemplate(of: name) {
-                // The instance follows its template. A copy of the file would be invalid for it.
-                wishes.append((name, spec, spec))
-                continue
-            }
-            var wish = known ?? UnitWish()
-            wish.text = try text(name, path, known, replace: block.replace)
-            if name.isTemplate, target != .inactive, wish.count == 0 {
-                var faults: [UnitFault] = []
-                let unitSpec = UnitSpec(UnitFile(wish.text), of: name, &faults)
-                guard unitSpec.count != nil else {
-                    throw .usage(
-                        "'\(name)' is a template: specify an instance, such as '\(name.instance(1))', "
-                            + "or set the number of instances with Count= or 'martlet unit scale'")
+        let named = try units.named(self)
+        var changes: [UnitChange] = []
+        try commit("change \(Formatting.names(named.map(\.name)))") { () throws(CommandError) in
+            var (own, inherited) = ([UnitChange](), [UnitChange]())
+            for (name, path) in named {
+                if !Descriptor.exists(path), name.template != nil, try storedUnit(name) == nil,
+                    let template = try countedTemplate(of: name, target)
+                {
+                    // The instance follows its template. A copy of the file would be invalid for it.
+                    inherited.append(UnitChange(name: name, old: template, new: template.spec))
+                } else {
+                    own.append(try plan(target, for: name, path, replace: options.replace))
                 }
             }
-            // Submitting again does not stop what runs.
-            if target != .inactive || known == nil { wish.target = target }
-            wishes.append((name, known, wish))
+            if target == .launched { try restartExited(&own) }
+            changes = own + inherited
+            return own.map(\.write)
         }
-        for (name, known, wish) in wishes where wish != known { try put(name, wish) }
-        let names = wishes.map(\.name.description)
-        guard target != .inactive, !block.noBlock else {
-            return print(
-                .array(names.map { .string($0) }),
-                or: wishes.map { name, known, wish in
-                    "\(name) " + (wish == known ? "unchanged" : target.acknowledgement)
-                }.joined(separator: "\n"))
+        guard target == .inactive || options.noBlock else {
+            return try waitForArrival(
+                changes.map { UnitGoal($0, target == .loaded ? .loaded : .started) })
         }
-        try waitFor(names, target)
-    }
-
-    func waitFor(_ names: [String], _ target: UnitTarget) throws(CommandError) {
-        let span = globalOptions.timeout?.span ?? Limits.units
-        var shown = ""
-        let (book, isOver) = try watchUnits(for: span) { book in
-            let open = names.filter { book.outcome($0, target) == nil }
-            let bar =
-                "\(names.count - open.count) of \(names.count) \(target.label); waiting for \(open.first ?? "")"
-            if bar != shown, !open.isEmpty { terminal.show(bar: bar) }
-            shown = bar
-            return open.isEmpty
-        }
-        var failures: [String] = []
-        for name in names {
-            switch book.outcome(name, target) {
-            case .success(let words)?:
-                terminal.print(isJSON ? Rendering.json(name, book).line : words)
-            case .failure(let failure)?: failures.append(failure.message)
-            case nil: failures.append("'\(name)' is not \(target.label) yet")
-            }
-        }
-        guard failures.isEmpty else {
-            let advice =
-                isOver ? "" : ". Timed out, but the cluster keeps trying: see 'martlet unit status'"
-            throw .failed(failures.joined(separator: "; ") + advice)
-        }
+        print(
+            .array(changes.map { .string($0.name.description) }),
+            or: changes.map { "\($0.name) " + ($0.isNoOp ? "unchanged" : target.acknowledgement) }
+                .joined(separator: "\n"))
     }
 }
 
-private struct UnitFailure: Error { var message: String }
+extension UnitWish {
+    fileprivate func isJob(_ name: UnitName) -> Bool { UnitSpec(text, of: name).isJob }
+}
 
 extension UnitTarget {
     /// The desired state in text output.
@@ -254,40 +243,6 @@ extension UnitTarget {
     }
 }
 
-extension SchedulerState {
-    /// Whether the unit has reached the desired state or failed to; nil while that is undecided.
-    fileprivate func outcome(_ name: String, _ target: UnitTarget) -> Result<String, UnitFailure>? {
-        if name.contains("@.") {
-            let instances = locations.keys.filter {
-                (try? UnitName($0))?.template?.description == name
-            }
-            guard !instances.isEmpty else { return nil }
-            return .success("\(name) has \(Formatting.count(instances.count, "instance"))")
-        }
-        if let reason = pendingReasons[name] {
-            return .failure(UnitFailure(message: "'\(name)' is pending: \(reason)"))
-        }
-        let hash = desiredState(of: name).map { Hash64.of(Array($0.text.utf8)) }
-        for place in currentLocations(name) {
-            guard let report = place.report, report.hash == hash else { continue }
-            if report.hopeless || !report.trouble.isEmpty {
-                let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
-                return .failure(UnitFailure(message: "'\(name)' on '\(place.machine)': \(why)"))
-            }
-            if target == .loaded { return .success("\(name) loaded on \(place.machine)") }
-            if report.active == "active" {
-                return .success("\(name) started on \(place.machine)")
-            }
-            if report.active == "failed" {
-                return .failure(
-                    UnitFailure(
-                        message: "'\(name)' failed on '\(place.machine)' and will be retried"))
-            }
-        }
-        return nil
-    }
-}
-
 package struct UnitStartVerb: Verb {
     package static let examples = [
         Example(
@@ -295,7 +250,12 @@ package struct UnitStartVerb: Verb {
         Example("Start two instances of a template", "martlet unit start worker@1 worker@2"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("start", "Start units in the cluster and wait until they are active.")
+        entry(
+            "start", "Start units in the cluster and wait until they are active.",
+            more: """
+                All units are changed in one transaction. For a template, the command waits for \
+                every instance. Without --timeout, it gives up after 30 seconds without progress.
+                """)
     }
     @OptionGroup package var units: UnitArguments
     @OptionGroup package var options: UnitSubmitOptions
@@ -343,47 +303,19 @@ package struct UnitSubmitVerb: Verb {
     }
 }
 
-extension CommandContext {
-    fileprivate func requireUnitSpec(_ name: UnitName) throws(CommandError) -> UnitWish {
-        if let wish = try unitSpec(name) { return wish }
-        if let template = name.template, let spec = try unitSpec(template),
-            spec.instanceCount(of: template) > 0
-        {
-            throw .failed(
-                "'\(name)' is managed by its template. Use 'martlet unit scale \(template) COUNT', "
-                    + "or run this command for '\(template)'")
-        }
-        throw .failed("unit '\(name)' not found. Try 'martlet unit list-files'")
-    }
+/// The units of `unit stop`, `unload`, `restart` and `destroy`, and whether to wait for them.
+package struct UnitChangeArguments: ParsableArguments {
+    @OptionGroup package var units: UnitArguments
+    @Flag(help: "Do not wait for the operation to finish.") package var noBlock = false
+    package init() {}
 
-    /// Modifies the specs of existing units. Nothing changes if one of them is not found.
-    fileprivate func change(
-        _ units: UnitArguments, _ done: String, _ body: (inout UnitWish) -> Void
+    /// Modifies the specs of the units, and waits until they have reached `goal`.
+    fileprivate func modify(
+        _ session: CommandContext, until goal: UnitGoal.Kind,
+        _ body: (UnitName, inout UnitWish) -> Void
     ) throws(CommandError) {
-        var wishes: [(name: UnitName, wish: UnitWish)] = []
-        for (name, _) in try units.named(self) { wishes.append((name, try requireUnitSpec(name))) }
-        for (name, wish) in wishes {
-            var wish = wish
-            body(&wish)
-            try put(name, wish)
-        }
-        let names = wishes.map(\.name.description)
-        print(
-            .array(names.map { .string($0) }),
-            or: names.map { "\($0) \(done)" }.joined(separator: "\n"))
-    }
-}
-
-extension UnitWish {
-    /// The number of instances of a template: from `unit scale`, or else from `Count=`.
-    fileprivate func instanceCount(of template: UnitName) -> Int {
-        var faults: [UnitFault] = []
-        return count > 0 ? Int(count) : UnitSpec(UnitFile(text), of: template, &faults).count ?? 0
-    }
-
-    fileprivate var isJob: Bool {
-        let file = UnitFile(text)
-        return ["Job", "Schedule"].contains { file.value("X-Martlet", $0) != nil }
+        let changes = try session.modifyUnits(try units.named(session).map(\.name), body)
+        try session.finish(changes, goal, noBlock: noBlock)
     }
 }
 
@@ -394,16 +326,16 @@ package struct UnitStopVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry("stop", "Stop units and leave them loaded on their machines.")
     }
-    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.change(units, "will be stopped") {
+        try arguments.modify(session, until: .stopped) { name, wish in
             // systemd may have started a loaded unit as a dependency; its machine needs a new assignment.
             // A job would take that for a new run.
-            if $0.target == .loaded, !$0.isJob { $0.restarts += 1 }
-            $0.target = .loaded
+            if wish.target == .loaded, !wish.isJob(name) { wish.restarts += 1 }
+            wish.target = .loaded
         }
     }
 }
@@ -415,12 +347,12 @@ package struct UnitUnloadVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry("unload", "Stop units and remove them from their machines.")
     }
-    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.change(units, "will be unloaded") { $0.target = .inactive }
+        try arguments.modify(session, until: .unloaded) { $1.target = .inactive }
     }
 }
 
@@ -431,14 +363,14 @@ package struct UnitRestartVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry("restart", "Restart units on their current machines.")
     }
-    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.change(units, "will be restarted") {
-            $0.target = .launched
-            $0.restarts += 1
+        try arguments.modify(session, until: .restarted) {
+            $1.target = .launched
+            $1.restarts += 1
         }
     }
 }
@@ -463,23 +395,33 @@ package struct UnitScaleVerb: Verb {
         guard count <= UnitFiles.Limits.count else {
             throw .usage("a template can have at most \(UnitFiles.Limits.count) instances")
         }
-        guard var wish = try session.unitSpec(name) else {
+        guard try session.storedUnit(name) != nil else {
             throw .failed(
                 "unit '\(name)' not found. Submit it first: 'martlet unit submit \(name)'")
         }
-        var faults: [UnitFault] = []
-        guard !UnitSpec(UnitFile(wish.text), of: name, &faults).isGlobal else {
-            throw .failed(
-                "cannot scale '\(name)': it runs on every machine (Global=)")
+        _ = try session.modifyUnits([name]) { _, wish throws(CommandError) in
+            try check(wish, of: name)
+            wish.count = count
+            wish.target = count == 0 ? .inactive : .launched
         }
-        wish.count = count
-        wish.target = count == 0 ? .inactive : .launched
-        try session.put(name, wish)
         session.print(
             Rendering.object([
                 ("unit", .string(name.description)), ("count", .integer(Int64(count))),
             ]),
             or: "\(name) scaled to \(Formatting.count(Int(count), "instance"))")
+    }
+
+    private func check(_ wish: UnitWish, of name: UnitName) throws(CommandError) {
+        let spec = UnitSpec(wish.text, of: name)
+        guard !spec.isGlobal else {
+            throw .failed("cannot scale '\(name)': it runs on every machine (Global=)")
+        }
+        guard count > wish.instanceCount(spec) ?? 0 else { return }
+        do throws(UnitFault) {
+            try UnitCost.check(wish.text, spec, of: name, instances: Int(count) + spec.update.surge)
+        } catch {
+            throw .failed("cannot scale '\(name)': \(error)")
+        }
     }
 }
 
@@ -490,30 +432,42 @@ package struct UnitDestroyVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry("destroy", "Stop units and delete them from the cluster.")
     }
-    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var arguments: UnitChangeArguments
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let names = try units.named(session).map(\.name)
-        let all = names.map { "'\($0)'" }.joined(separator: ", ")
-        try session.confirm(yes, "stop and delete \(all)")
-        let keys = names.map { SystemKeys.units + Array($0.description.utf8) }
-        let request = TxnRequest(
-            compare: keys.map { Compare(result: .greater, target: .version, key: $0) },
-            success: keys.map { Operation(operation: .deleteRange(DeleteRangeRequest(key: $0))) })
-        let answer: TxnResponse = try session.call("destroy \(all)") {
-            $0.transact(request, session.retryPolicy, then: $1)
+        let names = try arguments.units.named(session).map(\.name)
+        try session.confirm(yes, "stop and delete \(Formatting.names(names))")
+        var changes: [UnitChange] = []
+        try session.commit("destroy \(Formatting.names(names))") { () throws(CommandError) in
+            let book = try session.clusterSnapshot()
+            var writes: [GuardedWrite] = []
+            changes = []
+            for name in names {
+                let change = UnitChange(name: name, old: try session.storedUnit(name), new: nil)
+                writes += [change.write] + (try removals(for: change, book, session))
+                changes.append(change)
+            }
+            return writes
         }
-        guard answer.succeeded else {
-            for name in names { _ = try session.requireUnitSpec(name) }
-            throw .failed(
-                "cannot destroy \(all): another client made a conflicting change. Try again")
+        try session.finish(changes, .destroyed, noBlock: arguments.noBlock)
+    }
+
+    /// The writes that stop the copies which the scheduler has not assigned, as after a restore.
+    private func removals(
+        for change: UnitChange, _ book: SchedulerState, _ session: CommandContext
+    ) throws(CommandError) -> [GuardedWrite] {
+        if change.old == nil, let error = try session.managedByTemplate(change.name) { throw error }
+        // The snapshot of one namespace has no assignments, so there every copy looks unassigned.
+        guard change.old == nil || session.namespace == nil else { return [] }
+        guard change.old != nil || !book.placedUnits(of: change.name).isEmpty else {
+            throw try session.notStored(change.name)
         }
-        session.print(
-            .array(names.map { .string($0.description) }),
-            or: names.map { "\($0) destroyed" }.joined(separator: "\n"))
+        return book.removals(ofUnassigned: change.name).map {
+            GuardedWrite(key: $0.key, revision: nil, operation: .put($0.key, $0.value ?? []))
+        }
     }
 }
 
@@ -566,15 +520,19 @@ package struct UnitListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
+        let book = try session.snapshotWithJobs()
         let machine = try machine.map { name throws(CommandError) in
             try session.resolveMachine(name, book)
         }
         // "waits" is a hidden alias of "pending".
         let wantsPending = [nil, "pending", "waits"].contains(state)
-        let names = try filter.names(book.units, session).filter { name in
+        let all = Set(book.units).union(book.jobs.keys.filter { book.jobState(of: $0) != nil })
+        let names = try filter.names(all.sorted(), session).filter { name in
             let places = book.currentLocations(name).filter {
                 (machine ?? $0.machine) == $0.machine
+            }
+            if places.isEmpty, let job = book.jobState(of: name) {
+                return machine == nil && [nil, job.activeState, job.rawValue].contains(state)
             }
             if places.isEmpty { return machine == nil && wantsPending }
             return state == nil || places.contains { $0.report?.active == state }
@@ -596,23 +554,28 @@ package struct UnitListFilesVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot()
         let names = try filter.names(book.desiredStates.keys.sorted(), session)
+        let counts = names.map { text -> Int? in
+            guard let name = try? UnitName(text), name.isTemplate,
+                let wish = book.desiredStates[text]
+            else { return nil }
+            return wish.instanceCount(UnitSpec(wish.text, of: name)) ?? 0
+        }
         var table = Table(["UNIT", "HASH", "DESIRED", "INSTANCES"])
-        for name in names {
+        for (name, count) in zip(names, counts) {
             let wish = book.desiredStates[name]!
-            let template = (try? UnitName(name)).flatMap { $0.isTemplate ? $0 : nil }
             table.add([
                 name, Rendering.hash(wish.text), wish.target.label,
-                template.map { "\(wish.instanceCount(of: $0))" } ?? "-",
+                count.map(String.init) ?? "-",
             ])
         }
         session.print(
             .array(
-                names.map { name in
+                zip(names, counts).map { name, count in
                     let wish = book.desiredStates[name]!
                     return Rendering.object([
                         ("unit", .string(name)), ("hash", .string(Rendering.hash(wish.text))),
                         ("target", .string(wish.target.word)),
-                        ("count", .integer(Int64(wish.count))),
+                        ("count", .integer(Int64(count ?? 0))),
                     ])
                 }), or: names.isEmpty ? "no unit files found" : table.text)
     }
@@ -646,12 +609,13 @@ package struct UnitStatusVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
+        let book = try session.snapshotWithJobs()
         let name = try session.resolveUnit(unit, book)
         let said = lines == 0 ? [] : try session.lastLines(name, lines, book)
         session.print(
             Rendering.json(name.description, book, saying: said),
-            or: ([Rendering.plainText(name.description, book)] + (said.isEmpty ? [] : [""]) + said)
+            or: ([Rendering.plainText(name.description, book)] + (said.isEmpty ? [] : [""])
+                + said.map { TerminalText.escape($0, keepingLayout: true) })
                 .joined(separator: "\n"))
     }
 }
@@ -670,10 +634,10 @@ package struct UnitWhyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
+        let book = try session.snapshotWithJobs()
         let name = try session.resolveUnit(unit, book).description
         let reasons = [Rendering.reason(name, book)] + PlacementExplainer(book).lines(unit: name)
-        let words = reasons.joined(separator: "\n")
+        let words = Rendering.escapedLines(reasons)
         session.print(
             Rendering.object([("unit", .string(name)), ("reason", .string(words))]), or: words)
     }
@@ -694,8 +658,10 @@ package struct UnitCatVerb: Verb {
         let book = try session.clusterSnapshot()
         let name = try session.resolveUnit(unit, book).description
         let text = book.desiredState(of: name)?.text ?? ""
-        session.print(
-            Rendering.object([("unit", .string(name)), ("text", .string(text))]),
-            or: text.hasSuffix("\n") ? String(text.dropLast()) : text)
+        guard !session.isJSON else {
+            return session.print(
+                Rendering.object([("unit", .string(name)), ("text", .string(text))]))
+        }
+        session.terminal.print(Array(text.utf8) + (text.utf8.last == 0x0A ? [] : [0x0A]))
     }
 }

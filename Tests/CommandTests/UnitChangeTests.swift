@@ -1,0 +1,245 @@
+import Base
+import EventLoop
+import Fleet
+import Glibc
+import Testing
+import UnitFiles
+import Wire
+
+@testable import Command
+
+private let service = "[Service]\nExecStart=/bin/true\n"
+private let counted = service + "[X-Martlet]\nCount=2\n"
+
+private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(name.utf8) }
+
+/// What a command waits for.
+@Suite struct UnitGoalTests {
+    private var book = SchedulerState()
+
+    init() { book.apply(key(SystemKeys.machines, "m1"), MachineRecord(id: "1").encoded) }
+
+    private mutating func goal(
+        _ kind: UnitGoal.Kind, _ name: String, _ wish: UnitWish?, from old: UnitWish? = nil
+    ) throws -> UnitGoal {
+        book.apply(key(SystemKeys.units, name), wish?.encoded)
+        let stored = old.map { StoredUnitSpec(spec: $0, revision: 1) }
+        return UnitGoal(UnitChange(name: try UnitName(name), old: stored, new: wish), kind)
+    }
+
+    private mutating func report(
+        _ number: Int, _ active: String?, restarts: UInt64 = 0, health: UnitHealth = .unchecked
+    ) {
+        let report = active.map {
+            UnitReport(
+                active: $0, hash: Hash64.of(Array(counted.utf8)), restarts: restarts, health: health
+            )
+        }
+        book.apply(SystemKeys.report(of: "w@\(number).service", by: "m1"), report?.encoded)
+    }
+
+    @Test mutating func startAndRestartWaitForEveryInstance() throws {
+        let start = try goal(.started, "w@.service", UnitWish(text: counted, target: .launched))
+        report(1, "active")
+        #expect(start.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
+        report(2, "active")
+        #expect(start.progress(in: book) == .reached("w@.service has 2 instances started"))
+        let restart = try goal(
+            .restarted, "w@.service", UnitWish(text: counted, target: .launched, restarts: 1))
+        report(1, "active", restarts: 1)
+        #expect(restart.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
+        report(2, "failed", restarts: 1)
+        #expect(
+            restart.progress(in: book)
+                == .failed("'w@2.service' failed on 'm1' and will be retried"))
+    }
+
+    @Test mutating func stopAndDestroyWaitForEveryInstance() throws {
+        let stop = try goal(.stopped, "w@.service", UnitWish(text: counted, target: .loaded))
+        report(1, "inactive")
+        report(2, "deactivating")
+        #expect(stop.progress(in: book) == .waiting(done: -1, next: "w@2.service"))
+        report(2, "inactive")
+        #expect(stop.progress(in: book) == .reached("w@.service stopped"))
+        let destroy = try goal(.destroyed, "w@.service", nil)
+        report(2, nil)
+        #expect(destroy.progress(in: book) == .waiting(done: -1, next: "w@1.service"))
+        report(1, nil)
+        #expect(destroy.progress(in: book) == .reached("w@.service destroyed"))
+    }
+
+    @Test mutating func aChangedFileMustPassItsChecks() throws {
+        let old = UnitWish(text: service, target: .launched)
+        let update = try goal(
+            .started, "w@.service", UnitWish(text: counted, target: .launched), from: old)
+        report(1, "active", health: .well)
+        report(2, "active", health: .unproven)
+        #expect(update.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
+        book.apply(key(SystemKeys.units, "w@.service"), old.encoded)
+        book.rollouts["w@.service"] = RolloutRecord(phase: .reverted, reason: "unhealthy")
+        #expect(
+            update.progress(in: book)
+                == .failed("the update of 'w@.service' was rolled back: unhealthy"))
+    }
+}
+
+/// Commands that change units and machines, against a fake store.
+@Suite struct UnitChangeTests {
+    private let stage = CommandHarness()
+
+    private func store(_ name: String, _ text: String) {
+        stage.store.set(
+            key(SystemKeys.units, name), UnitWish(text: text, target: .launched).encoded)
+    }
+
+    private func place(_ unit: String, on machine: String, _ report: UnitReport) {
+        let record = MachineRecord(id: machine, cpu: 2_000, memory: 1 << 30)
+        stage.store.set(key(SystemKeys.machines, machine), record.encoded)
+        stage.store.set(
+            key(SystemKeys.assignments, "\(machine)/\(unit)"), Assignment(target: .running).encoded)
+        stage.store.set(SystemKeys.report(of: unit, by: machine), report.encoded)
+    }
+
+    /// Runs a command with the path of a temporary file in place of "FILE".
+    private func run(_ line: String, _ name: String, _ bytes: some Sequence<UInt8>) -> Int32 {
+        close(stage.file(name, Array(bytes)))
+        defer { unlink("\(stage.folder)/\(name)") }
+        return stage.run(line.replacing("FILE", with: "\(stage.folder)/\(name)"))
+    }
+
+    private static func sample(_ name: String) -> String {
+        "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/") + "/Cases/input/"
+            + name
+    }
+
+    @Test(arguments: [
+        ("shelf@.service", 0, ""), ("marked.service", 0, ""), ("backslash.service", 0, ""),
+        ("small-f.service", 0, "did you mean [X-Fleet]?"),
+        ("everywhere.service", 0, "neither yes nor no"),
+        ("colour.service", 1, #"Near\x1b[31m"#),
+    ])
+    func sampleFilesAreSubmitted(name: String, status: Int32, message: String) {
+        #expect(stage.run(["unit", "submit", Self.sample(name)]) == status)
+        #expect(message.isEmpty ? stage.err.isEmpty : stage.err.contains(message), "\(stage.err)")
+    }
+
+    @Test func encodingsOfOneFileAreTheSameFile() throws {
+        let manifest = try TextFile.string(try Descriptor.readAll(path: Self.sample("marked.yaml")))
+        store("web.service", service)
+        for encode in [
+            { (text: String) in Array(("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf8) },
+            { (text: String) in [0xFF, 0xFE] + text.utf8.flatMap { [$0, 0] } },
+        ] {
+            #expect(run("unit apply -f FILE", "web.service", encode(service)) == 0)
+            #expect(stage.out.contains("nothing to change"))
+            #expect(
+                run("unit import --dry-run -f FILE", "pod.yaml", encode(manifest)) == 0,
+                "\(stage.err)")
+            #expect(stage.out.hasPrefix("# till.service"))
+        }
+    }
+
+    @Test func controlCharactersAreEscaped() {
+        store("web.service", service)
+        place("web.service", on: "m1", UnitReport(active: "failed", trouble: "\u{1B}[2J"))
+        #expect(run("unit diff FILE", "web.service", (service + "# \u{1B}[2J\n").utf8) == 0)
+        #expect(stage.out.contains(#"+# \x1b[2J"#))
+        #expect(
+            run(
+                "unit import --dry-run -f FILE", "pod.yaml",
+                #"{apiVersion: v1, kind: "\e[2J"}"#.utf8) == 1)
+        #expect(stage.err.contains(#"\x1b[2J"#), "\(stage.err)")
+        #expect(stage.run(["machine", "label", "m1", "rack=\u{1B}[2J"]) == 0)
+        for line in ["machine list", "unit why web", "unit status web --lines 0"] {
+            #expect(stage.run(line) == 0 && stage.out.contains(#"\x1b[2J"#), "\(line)")
+        }
+    }
+
+    @Test(arguments: ["stop", "restart", "unload", "load", "destroy --yes", "update", "revert"])
+    func aCountedInstanceNamesItsTemplate(verb: String) {
+        store("w@.service", counted)
+        #expect(stage.run("unit \(verb) w@1") == 1)
+        #expect(stage.err.contains("managed by its template"), "\(stage.err)")
+        #expect(stage.run("unit list-files --json") == 0 && stage.out.contains(#""count":2"#))
+    }
+
+    @Test(arguments: ["load", "stop", "restart", "unload", "destroy --yes"])
+    func severalUnitsChangeInOneGuardedTransaction(verb: String) {
+        for name in ["a.service", "b.service"] { store(name, service) }
+        #expect(
+            stage.run("unit \(verb) a b missing --no-block") == 1
+                && stage.store.transactions.isEmpty)
+        #expect(stage.run("unit \(verb) a b a --no-block") == 0, "\(stage.err)")
+        #expect(stage.store.transactions.map { [$0.compare.count, $0.success.count] } == [[2, 2]])
+        #expect(stage.store.puts.isEmpty)
+    }
+
+    @Test func aConcurrentChangeIsNotOverwritten() {
+        store("a.service", service)
+        stage.store.refusal = { [unowned stage] method, _ in
+            if method == .txn, stage.store.transactions.isEmpty {
+                stage.store.set(
+                    key(SystemKeys.units, "a.service"), UnitWish(text: service + "Nice=1\n").encoded
+                )
+            }
+            return nil
+        }
+        #expect(stage.run("unit load a --no-block") == 0 && stage.store.transactions.count == 2)
+        #expect(stage.run("unit cat a") == 0 && stage.out == service + "Nice=1\n")
+    }
+
+    @Test func anExitedUnitIsStartedAgain() throws {
+        store("a.service", service)
+        place("a.service", on: "m1", UnitReport(active: "inactive", ended: true))
+        #expect(
+            stage.run("unit start a --no-block") == 0 && stage.out == "a.service will be started\n")
+    }
+
+    @Test(arguments: [([Int64](), 0, "succeeded"), ([1], 1, "failed")])
+    func aFinishedJobIsReported(failed: [Int64], status: Int32, word: String) {
+        let text = service + "[X-Martlet]\nJob=yes\n"
+        store("job.service", text)
+        let version = Hash64.of(Array("\(Hash64.of(Array(text.utf8))) 0".utf8))
+        let record = JobRecord(version: version, through: 1, failed: failed, ended: 1)
+        stage.store.set(SystemKeys.key("jobs/job.service"), record.encoded)
+        #expect(stage.run("unit start job") == status && (stage.out + stage.err).contains(word))
+        #expect(stage.run("unit list") == 0 && stage.out.hasSuffix(" \(word)\n"))
+    }
+
+    @Test func aUnitWithoutAFileIsListedAndDestroyed() {
+        stage.store.set(
+            SystemKeys.report(of: "old@1.service", by: "m1"), UnitReport(active: "active").encoded)
+        #expect(stage.run("unit list") == 0 && stage.out.contains("no unit file in the cluster"))
+        #expect(stage.run("unit stop old@1") == 1 && stage.err.contains("runs on 'm1'"))
+        #expect(stage.run("unit destroy old@ --yes --no-block") == 0, "\(stage.err)")
+        #expect(stage.store.contents.contains { $0.contains("work/m1/old@1.service") })
+    }
+
+    @Test func aDrainNamesAPinnedUnitAtOnce() {
+        store("pinned.service", service + "[X-Fleet]\nMachineID=m1\n")
+        place("pinned.service", on: "m1", UnitReport(active: "active"))
+        #expect(stage.run("machine drain m1") == 1)
+        #expect(stage.err.contains("'pinned.service' cannot move: MachineID= pins it to 'm1'"))
+    }
+
+    @Test func penaltiesAreExplained() {
+        for name in ["a.service", "b.service"] {
+            store(name, service)
+            place(name, on: "m1", UnitReport(active: "failed", hopeless: true))
+        }
+        for line in ["machine why m1", "unit why a"] {
+            #expect(
+                stage.run(line) == 0
+                    && stage.out.contains("penalty of 10% load for 2 failing units"))
+        }
+    }
+
+    @Test func onlyAnOfflineMachineIsRemoved() {
+        place("a.service", on: "m1", UnitReport(active: "active"))
+        #expect(stage.run("machine label m1 disk=ssd") == 0)
+        #expect(stage.run("machine remove m1 --yes") == 1 && stage.err.contains("it is online"))
+        stage.store.set(key(SystemKeys.machines, "m1"), nil)
+        stage.store.set(SystemKeys.report(of: "a.service", by: "m1"), nil)
+        #expect(stage.run("machine remove m1 --yes") == 0 && stage.store.contents.isEmpty)
+    }
+}

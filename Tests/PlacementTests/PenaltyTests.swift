@@ -1,0 +1,44 @@
+import Placement
+import Testing
+import UnitFiles
+
+@Suite struct PenaltyTests {
+    private func harness() -> PlacementHarness {
+        var harness = PlacementHarness()
+        for number in 1...3 { harness.machine("m\(number)") }
+        return harness
+    }
+
+    /// Starts 12 units, and counts them by machine.
+    private func spread(_ harness: inout PlacementHarness) throws -> [Int] {
+        for number in 1...12 { try harness.want("u\(number)") }
+        try harness.carryOutOnce()
+        return ["m1", "m2", "m3"].map { machine in (1...12).count { harness["u\($0)"] == [machine] }
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func oneFaultyUnitDoesNotSkewPlacement(isDestroyed: Bool) throws {
+        var harness = harness()
+        try harness.want("bad")
+        try harness.settle()
+        harness.placement.heard(try UnitName("bad"), on: harness["bad"][0], .hopeless)
+        for _ in 0..<3 { try harness.carryOutOnce() }
+        if isDestroyed { try harness.drop("bad") }
+        for _ in 0..<3 { try harness.carryOutOnce() }
+        #expect(try spread(&harness) == [4, 4, 4])
+    }
+
+    @Test func severalFailingUnitsPenalizeTheirMachineUntilTheyAreGone() throws {
+        var harness = harness()
+        for name in ["a", "b"] { try harness.want(name, "MachineID=m1") }
+        try harness.settle()
+        for name in ["a", "b"] { harness.placement.heard(try UnitName(name), on: "m1", .hopeless) }
+        #expect(harness.placement.penalties(of: "m1").failingUnits == 2)
+        var penalized = harness
+        #expect(try spread(&penalized) == [0, 6, 6])
+        for name in ["a", "b"] { try harness.drop(name) }
+        for _ in 0..<3 { try harness.carryOutOnce() }
+        #expect(try spread(&harness) == [4, 4, 4])
+    }
+}
