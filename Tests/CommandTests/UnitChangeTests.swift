@@ -126,10 +126,11 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
     @Test func encodingsOfOneFileAreTheSameFile() throws {
         let manifest = try TextFile.string(try Descriptor.readAll(path: Self.sample("marked.yaml")))
         store("web.service", service)
-        for encode in [
-            { (text: String) in Array(("\u{FEFF}" + text.replacing("\n", with: "\r\n")).utf8) },
-            { (text: String) in [0xFF, 0xFE] + text.utf8.flatMap { [$0, 0] } },
-        ] {
+        let encodings: [(String) -> [UInt8]] = [
+            { Array(("\u{FEFF}" + $0.replacing("\n", with: "\r\n")).utf8) },
+            { [0xFF, 0xFE] + $0.utf8.flatMap { byte -> [UInt8] in [byte, 0] } },
+        ]
+        for encode in encodings {
             #expect(run("unit apply -f FILE", "web.service", encode(service)) == 0)
             #expect(stage.out.contains("nothing to change"))
             #expect(

@@ -26,7 +26,8 @@ import UnitFiles
         for _ in 0..<3 { try harness.carryOutOnce() }
         if isDestroyed { try harness.drop("bad") }
         for _ in 0..<3 { try harness.carryOutOnce() }
-        #expect(try spread(&harness) == [4, 4, 4])
+        // While it exists, it takes the place of one unit.
+        #expect(try spread(&harness).sorted() == (isDestroyed ? [4, 4, 4] : [3, 4, 5]))
     }
 
     @Test func severalFailingUnitsPenalizeTheirMachineUntilTheyAreGone() throws {

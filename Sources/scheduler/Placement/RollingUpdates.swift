@@ -132,7 +132,8 @@ extension Controller {
         if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
         if unitSpec.isGlobal {
             // Where it runs as before, it takes the room that it took.
-            let old = UnitSpec(active.before, of: active.name)
+            var faults: [UnitFault] = []
+            let old = UnitSpec(UnitFile(active.before), of: active.name, &faults)
             unitSpec.cpu = max(unitSpec.cpu, old.cpu)
             unitSpec.memory = max(unitSpec.memory, old.memory)
         }
