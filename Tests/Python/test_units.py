@@ -261,7 +261,7 @@ def owners_are_kept_apart(house):
     house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
     with open(house.log) as log:
         words = log.read()
-    assert re.search(r"audit: 'shop-dev' from .*put .*shop:web\.service.*: done", words), words
+    assert re.search(r"audit: 'shop-dev' from .*txn .*write .*shop:web\.service.*: done", words), words
     assert re.search(r"audit: 'shop-dev' from .*mail:web\.service.*: refused", words), words
 
 
