@@ -251,6 +251,7 @@ def owners_are_kept_apart(house):
     no = "may not (read|write)"
     for words in (["list"], ["cat", "mail:web"], ["stop", "mail:web"], ["destroy", "mail:web", "--yes"]):
         house.refused(no, "unit", *words, **{**tenant("shop"), "MARTLET_NAMESPACE": "mail"})
+    house.refused(no, "unit", "apply", "-f", house.write("mail:web.service", WEB), **tenant("shop"))
     house.refused(no, "unit", "list", **{**tenant("shop"), "MARTLET_NAMESPACE": ""})
     # Both want no other 'web' beside them: each means their own.
     house.join("m1", "1" * 32)
@@ -258,10 +259,10 @@ def owners_are_kept_apart(house):
         until("it is placed", lambda: b"" != work(house, f"{name}:web.service"))
         house.report(f"{name}:web.service", "m1", "active")
         assert "m1" in house.martlet("unit", "list", **tenant(name))
-    house.martlet("unit", "stop", "web", **tenant("shop"))
+    house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
     with open(house.log) as log:
         words = log.read()
-    assert re.search(r"audit: 'shop-dev' from .*put .*shop:web\.service.*: done", words), words
+    assert re.search(r"audit: 'shop-dev' from .*txn .*write .*shop:web\.service.*: done", words), words
     assert re.search(r"audit: 'shop-dev' from .*mail:web\.service.*: refused", words), words
 
 
