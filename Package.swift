@@ -166,7 +166,7 @@ let package = Package(
         library("scheduler/Placement", ["UnitFiles", "Base"]),
         library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Tickets", ["UnitFiles", "Wire", "Base"]),
-        library("scheduler/Fleet", ["Prometheus", "UnitFiles", "Wire", "Base"]),
+        library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["YAML", "UnitFiles", "Base"]),
         program(
             "scheduler/martlet-scheduler",

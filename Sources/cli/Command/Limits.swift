@@ -9,10 +9,6 @@ package enum Limits {
     package static let drain = Instant.Span.seconds(600)
     /// Letters of a machine's id that may stand for it, at least.
     static let shortID = 4
-    /// Labels that people may give to one machine.
-    static let labels = 256
-    /// Units of one transaction; each takes a compare and a write.
-    static let unitsTogether = 60
     /// Complaints of systemd about one unit that are told.
     static let verifyMessages = 20
     /// How long systemd may take to look at a unit.

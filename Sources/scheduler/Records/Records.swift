@@ -75,7 +75,7 @@ extension UnitWish {
 
     package func placementState(_ unitSpec: UnitSpec) -> Placement.DesiredState {
         var unitSpec = unitSpec
-        if count > 0 { unitSpec.count = Int(count) }
+        unitSpec.count = instanceCount(unitSpec)
         guard let target = assignmentTarget else {
             return Placement.DesiredState(unitSpec: unitSpec, target: nil, revision: 0)
         }

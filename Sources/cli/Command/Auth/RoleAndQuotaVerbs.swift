@@ -57,7 +57,8 @@ package struct RoleAddVerb: Verb {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
-        return SchedulerState.prefixes(of: namespace).map {
+        let progress = SchedulerState.progressPrefixes(of: namespace)
+        return (SchedulerState.prefixes(of: namespace) + progress).map {
             Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
         } + tickets
     }

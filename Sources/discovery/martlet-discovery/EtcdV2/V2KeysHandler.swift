@@ -59,11 +59,19 @@ final class V2KeysHandler {
                 self?.cache.apply(response)
             },
             onAnswer: { [weak self] in self?.cache.apply($0) },
-            then: { [weak self] _ in
+            then: { [weak self] outcome in
+                if outcome.failure?.isClusterChange == true { self?.forgetIndexes() }
                 // Events may have been missed, so no cached response can be trusted.
                 self?.cache.removeAll()
                 self?.invalidationWatch = nil
             })
+    }
+
+    /// The indexes of a restored store may be lower than those seen before.
+    private func forgetIndexes() {
+        cache = V2ResponseCache()
+        encodedResponses = [:]
+        acknowledged = 0
     }
 
     static func accessLevel(_ method: String) -> Authenticator.AccessLevel {
