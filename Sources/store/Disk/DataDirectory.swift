@@ -5,10 +5,12 @@ package import WAL
 /// The directory of one member, locked against every other process while this value lives.
 ///
 /// `lock`, `identity` (whose it is and in which format), `hardstate` (`DualSlots`), `log/`
-/// (`WALSegmentFiles`), `state` (`Engine`), `state.new` while a snapshot comes in; `founded-as` when the
+/// (`WALSegmentFiles`), `wal-mark` (`HighWaterMarkFile`),
+/// `state` (`Engine`), `state.new` while a snapshot comes in; `founded-as` when the
 /// directory was restored or forced, and so has another cluster than its member's flags would found.
 package final class DataDirectory: Sendable {
     package let path: String
+    package let budget: SpaceBudget
     private let folder: Folder
     private let lock: DirectoryLock
 
@@ -16,13 +18,16 @@ package final class DataDirectory: Sendable {
     package var slotsPath: String { folder.path(of: "hardstate") }
 
     /// Opens the directory, making it if its parent is there, and checks that it can be worked in.
-    package init(
-        _ path: String, reserve: UInt64 = Disk.Limits.freeReserve
-    ) throws(DataDirectoryError) {
+    ///
+    /// - Parameter reserve: the free space that a new directory needs, if not `budget`'s.
+    package init(_ path: String, reserve: UInt64? = nil) throws(DataDirectoryError) {
+        try reading { () throws(DiskFailure) in try LMDBVersion.loaded.check() }
         self.path = path
         folder = try DataDirectory.enter(path)
         lock = try DataDirectory.lock(folder)
-        if !folder.holds("identity") { try DataDirectory.checkSpace(path, reserve: reserve) }
+        budget = SpaceBudget(volumeOf: path)
+        guard !folder.holds("identity") else { return }
+        try DataDirectory.checkSpace(path, reserve: reserve ?? budget.initialBytes)
     }
 
     /// Whose the directory is; nil when it is new.

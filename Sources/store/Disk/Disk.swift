@@ -2,6 +2,8 @@
 ///
 /// - `DataDirectory` locks the data directory and checks its identity.
 /// - `WALSegmentFiles` writes and fsyncs the WAL segments.
+/// - `HighWaterMarkFile` records how far the WAL has reached.
+/// - `SpaceBudget` sizes the WAL and the reserves for the volume.
 /// - `DualSlots` stores the Raft term and vote in two alternating slots, so that one is always
 ///   readable.
 /// - `Engine` is the LMDB database. Checkpoints update it while reads continue.

@@ -9,6 +9,8 @@ package enum DiskFailure: Error, Equatable, Sendable {
     case noSpace(Fault)
     /// Anything else; final for the file.
     case io(Fault)
+    /// The loaded LMDB library has another file format. Nothing was opened.
+    case unsupportedLMDB(LMDBVersion)
 
     /// What was tried, on what, and what the system said.
     package struct Fault: Equatable, Sendable {
@@ -20,6 +22,7 @@ package enum DiskFailure: Error, Equatable, Sendable {
     package var fault: Fault {
         switch self {
         case .syncFailed(let fault), .noSpace(let fault), .io(let fault): fault
+        case .unsupportedLMDB: Fault(action: "use", path: "liblmdb", code: ENOTSUP)
         }
     }
 }
@@ -32,6 +35,9 @@ extension DiskFailure: CustomStringConvertible {
         case .syncFailed: what + "; written data may be lost, so this member must stop"
         case .noSpace: what + "; free up disk space"
         case .io: what
+        case .unsupportedLMDB(let found):
+            "cannot use the LMDB library: version \(found) is loaded, but a 0.9 release is required "
+                + "(such as 0.9.24, Debian's liblmdb0). Install it, or point LD_LIBRARY_PATH at it"
         }
     }
 }
@@ -47,6 +53,8 @@ extension DiskFailure {
 
 /// The system's words for an error number; LMDB's own are negative.
 func words(for code: Int32) -> String {
-    code < 0
+    // The system's words for it are about multibyte characters.
+    guard code != EILSEQ else { return "the file has an unexpected format" }
+    return code < 0
         ? unsafe String(cString: mdb_strerror(code)) : unsafe String(cString: strerror(code))
 }

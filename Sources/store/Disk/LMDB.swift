@@ -17,6 +17,7 @@ internal import Synchronization
 
     /// - Parameter readOnly: nothing is written, not even a lock; nobody else may write meanwhile.
     init(_ path: String, mapBytes: Int, readOnly: Bool = false) throws(DiskFailure) {
+        try LMDBVersion.loaded.check()
         self.path = path
         if !readOnly { try Environment.furnishLock(path + "-lock") }
         try Environment.takeBack(path)

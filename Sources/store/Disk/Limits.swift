@@ -1,12 +1,10 @@
 extension Disk {
     /// Every bound of this room.
     package enum Limits {
-        /// A new member does not start with less free space than this: room for two segments and a
-        /// checkpoint. One that has been started before may, so that it can clean up.
-        package static let freeReserve: UInt64 = 256 << 20
-        /// Bytes that are set aside for the checkpoint that frees space on a full disk. They are taken
-        /// only when four times as much is free.
-        package static let reserveBytes: UInt64 = 64 << 20
+        /// The largest values of the `SpaceBudget` properties with these names.
+        static let initialBytes: UInt64 = 256 << 20
+        static let reserveBytes = 64 << 20
+        static let alarmBytes = 192 << 20
         /// A disk with less free space than this has none.
         static let nothingFree: UInt64 = 1 << 20
         /// Segments that are made ahead for the WAL. Only one: those that it needs no more are as good,

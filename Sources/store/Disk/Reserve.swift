@@ -10,14 +10,14 @@ package final class Reserve: @unchecked Sendable {
     private let bytes: UInt64
     private var path: String { "\(directory)/reserve" }
 
-    package init(_ directory: String, bytes: UInt64 = Disk.Limits.reserveBytes) {
+    package init(_ directory: String, bytes: UInt64) {
         self.directory = directory
         self.bytes = bytes
     }
 
     package var isHeld: Bool { unsafe access(path, F_OK) == 0 }
 
-    /// Takes the bytes if there are plenty; says whether it has them.
+    /// Takes the bytes if four times as many are free; says whether it has them.
     @discardableResult
     package func hold() -> Bool {
         if isHeld { return true }

@@ -29,13 +29,14 @@ package final class WALSegmentFiles: @unchecked Sendable {
 
     package init(
         _ path: String, segmentBytes: Int = WAL.Limits.segmentBytes,
-        calls: FileCalls = .system
+        spareSegments: Int = Disk.Limits.spareSegments, calls: FileCalls = .system
     ) throws(DiskFailure) {
         folder = try Folder(path, calls: calls)
         self.calls = calls
         let names = try folder.names()
         numbers = names.compactMap(WALSegmentFiles.number).sorted()
-        spares = try Spares(path, names, segmentBytes: segmentBytes, calls: calls)
+        spares = try Spares(
+            path, names, segmentBytes: segmentBytes, limit: spareSegments, calls: calls)
     }
 
     /// Maps a segment for `WAL.recover`. The newest one is synced and evicted from the page cache

@@ -8,6 +8,8 @@ internal import Synchronization
 /// May be used from any thread: a helper calls `prefill` and `shed` while another writes the log.
 package final class Spares: Sendable {
     package let segmentBytes: Int
+    /// The most files that are kept.
+    private let limit: Int
     private let folder: Folder
     private let calls: FileCalls
     private let pool: Mutex<Pool>
@@ -25,17 +27,18 @@ package final class Spares: Sendable {
     /// Takes over the spares among `names`; removes those that were never finished or have another
     /// size.
     init(
-        _ path: String, _ names: [String], segmentBytes: Int, calls: FileCalls
+        _ path: String, _ names: [String], segmentBytes: Int, limit: Int, calls: FileCalls
     ) throws(DiskFailure) {
         folder = try Folder(path, calls: calls)
         self.segmentBytes = segmentBytes
+        self.limit = limit
         self.calls = calls
         var shelf = Pool()
         for name in names where name.hasPrefix("spare-") {
             shelf.made = max(shelf.made, UInt64(name.dropFirst(6), radix: 16) ?? 0)
             let size = Int(try Descriptor(opening: folder.path(of: name), O_RDONLY).status.st_size)
             if name.hasSuffix(".new") || size != segmentBytes
-                || shelf.ready.count == Disk.Limits.spareSegments
+                || shelf.ready.count == limit
             {
                 try folder.remove(name)
             } else {
@@ -50,7 +53,7 @@ package final class Spares: Sendable {
 
     /// Neither too few nor too many are ready.
     package var isInOrder: Bool {
-        (Disk.Limits.readySegments...Disk.Limits.spareSegments).contains(count)
+        (Disk.Limits.readySegments...limit).contains(count)
     }
 
     /// Makes one more when fewer are ready than there should be; says whether it did. Call it from
@@ -67,7 +70,7 @@ package final class Spares: Sendable {
     @discardableResult
     package func shed() throws(DiskFailure) -> Bool {
         let name = pool.withLock {
-            $0.ready.count > Disk.Limits.spareSegments ? $0.ready.removeFirst() : nil
+            $0.ready.count > limit ? $0.ready.removeFirst() : nil
         }
         if let name { try folder.remove(name) }
         return name != nil

@@ -73,6 +73,8 @@ package enum CoverageMark: String, CoveragePoint {
     case snapshotWithinLog = "the log goes on beyond a snapshot"
     case snapshotVoidsLog = "a snapshot voids entries that disagree with it"
     case snapshotFailed = "a snapshot for a member fails"
+    case tailLost = "a member starts without its last write, which it may have acknowledged"
+    case voteWithLostTail = "a member votes for a candidate that may lack its lost last write"
     case recoveryBegins = "a member learns how far it must catch up, as its log lost entries"
     case recoveryEnds = "a log has again all that it may have lost"
     case leaderSuspended = "a leader's state is doubted"

@@ -1,11 +1,21 @@
 internal import Base
 
+/// What a vote proves about the candidate's log.
+enum VoterLog {
+    /// The candidate has every entry that the voter acknowledged.
+    case complete
+    /// The same, except perhaps for the voter's last write; see `LostTail.swift`.
+    case lostTail
+    /// Nothing; see `ElectionEligibility`.
+    case recovering
+}
+
 /// Who said what in the election under way.
 struct Ballot: Equatable {
     private struct Vote: Equatable {
         var from: MemberID
         var granted: Bool
-        var recovering: Bool
+        var log: VoterLog
     }
 
     private var votes: [Vote] = []
@@ -13,21 +23,18 @@ struct Ballot: Equatable {
     var isTransfer = false
 
     /// The first word counts.
-    mutating func note(
-        _ granted: Bool, recovering: Bool = false, from member: MemberID
-    ) {
+    mutating func note(_ granted: Bool, log: VoterLog, from member: MemberID) {
         precondition(member != .none, "somebody votes")
         guard self[member] == nil else { return }
         precondition(votes.count < 2 * Limits.members, "no more votes than members")
-        votes.append(Vote(from: member, granted: granted, recovering: recovering))
+        votes.append(Vote(from: member, granted: granted, log: log))
         precondition(self[member] == granted, "a vote is counted as it was given")
     }
 
     subscript(member: MemberID) -> Bool? { votes.first { $0.from == member }?.granted }
 
-    /// Whether a member voted that has all it ever acknowledged.
-    func knows(_ member: MemberID) -> Bool {
-        votes.contains { $0.from == member && !$0.recovering }
+    func log(of member: MemberID) -> VoterLog {
+        votes.first { $0.from == member }?.log ?? .recovering
     }
 }
 
@@ -62,7 +69,7 @@ extension Raft {
         precondition(role != .leader || leader == settings.id, "a leader knows that it leads")
         guard mayLead, role != .leader else { return CoverageMark.askedToStandInVain.mark() }
         become(.preCandidate, into: &effects)
-        ballot.note(true, from: settings.id)
+        ballot.note(true, log: ownLog, from: settings.id)
         precondition(leader == nil, "who stands follows nobody")
         let request = VoteRequest(
             term: term.next, lastIndex: log.lastIndex, lastTerm: log.lastTerm, preVote: true)
@@ -100,8 +107,10 @@ extension Raft {
     }
 
     private var outcome: Membership.Outcome {
-        membership.outcome({ ballot[$0] }, knows: ballot.knows)
+        membership.outcome({ ballot[$0] }, log: ballot.log(of:))
     }
+
+    private var ownLog: VoterLog { mayLackLostTail(logEnd) ? .lostTail : .complete }
 
     mutating func countPreVotes(into effects: inout [Effect]) {
         precondition(leader == nil, "who stands follows nobody")
@@ -140,7 +149,7 @@ extension Raft {
         durability.release(into: &effects)
         acknowledge(into: &effects)
         guard role == .candidate else { return }
-        ballot.note(true, from: settings.id)
+        ballot.note(true, log: ownLog, from: settings.id)
         countVotes(into: &effects)
     }
 

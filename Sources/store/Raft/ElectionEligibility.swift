@@ -43,7 +43,7 @@ struct ElectionEligibility: Equatable {
 
 extension Raft {
     /// Whether the log may lack entries that this member acknowledged.
-    package var isRecovering: Bool { eligibility.log != .complete }
+    package var isRecovering: Bool { eligibility.log != .complete || lostTail != nil }
 
     /// Requests the leader's commit index, unless it is already known or requested.
     mutating func requestRecoveryIndex(into effects: inout [Effect]) {

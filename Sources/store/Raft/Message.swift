@@ -45,14 +45,19 @@ package struct VoteResponse: Equatable, Sendable {
     /// The voter may lack what it acknowledged: the vote is one of the majority, and no witness of
     /// what was committed; see `ElectionEligibility`.
     package var recovering: Bool
+    /// The candidate may lack the voter's last write, which the voter has lost; see `LostTail.swift`.
+    /// Never set together with `recovering`.
+    package var lostTail: Bool
 
     package init(
-        term: Term, granted: Bool, preVote: Bool = false, recovering: Bool = false
+        term: Term, granted: Bool, preVote: Bool = false, recovering: Bool = false,
+        lostTail: Bool = false
     ) {
         self.term = term
         self.granted = granted
         self.preVote = preVote
         self.recovering = recovering
+        self.lostTail = lostTail
     }
 }
 

@@ -53,6 +53,8 @@ package struct Raft: Equatable {
 
     /// Whether this member may campaign, and how its vote counts.
     var eligibility: ElectionEligibility
+    /// How far the log may have reached before its last write was lost; see `LostTail.swift`.
+    var lostTail: LogEnd?
     /// Which life of the log this is: grows whenever entries that were written may be lost.
     let life: UInt64
 
@@ -69,11 +71,12 @@ package struct Raft: Equatable {
     ///   - applied: how far the state on disk has come; not below the snapshot.
     ///   - life: of the log; higher than ever before when entries of it may be lost, never lower.
     ///   - isLogWhole: false when it may lack entries that were acknowledged; see `ElectionEligibility`.
+    ///   - lostTail: how far the log may have reached, if its last write is unreadable.
     ///   - chance: seeded differently at every start of every member.
     package init(
         settings: Settings, hardState: HardState, snapshot: SnapshotMark, log: [Entry],
-        applied: LogIndex, life: UInt64 = 0, isLogWhole: Bool = true, generator: SeededGenerator,
-        now: Instant
+        applied: LogIndex, life: UInt64 = 0, isLogWhole: Bool = true, lostTail: LogEnd? = nil,
+        generator: SeededGenerator, now: Instant
     ) {
         self.settings = settings
         self.life = life
@@ -103,6 +106,8 @@ package struct Raft: Equatable {
         reported = ReportedState(
             hardState: hardState, role: .follower, term: term, leader: nil, commit: applied,
             memberships: memberships.changes, isRecovering: !isLogWhole)
+        if let lostTail { assumeLostTail(upTo: lostTail) }
+        reported.isRecovering = isRecovering
         drawElectionSpan()
     }
 
@@ -124,6 +129,7 @@ package struct Raft: Equatable {
         self.now = max(self.now, now)
         take(event, into: &effects)
         endRecoveryIfReached()
+        forgetLostTailIfReplaced()
         checkInvariants()
         reportChanges(into: &effects)
         precondition(reported.commit == commitIndex, "all that is committed is told")

@@ -20,9 +20,11 @@ extension Raft {
         if !isUpToDate(request) { CoverageMark.candidateLacksEntries.mark() }
         if isFresh && !request.preVote && !mayVote(candidate) { CoverageMark.voteGivenAway.mark() }
         if granted && !eligibility.isEligible { CoverageMark.recoveringVoter.mark() }
+        let isShort = eligibility.isEligible && mayLackLostTail(request.logEnd)
+        if granted && isShort { CoverageMark.voteWithLostTail.mark() }
         let answer = VoteResponse(
             term: granted ? request.term : term, granted: granted, preVote: request.preVote,
-            recovering: !eligibility.isEligible)
+            recovering: !eligibility.isEligible, lostTail: isShort)
         guard granted && !request.preVote else {
             return effects.append(.send(.voteResponse(answer), to: candidate))
         }
@@ -37,7 +39,8 @@ extension Raft {
     /// A vote that is no witness (`ElectionEligibility`) leaves it to others to ask what the candidate holds. It
     /// has to: of two voters the doubted one may hold an entry more, and then neither could lead.
     private func lacksNothing(_ request: VoteRequest) -> Bool {
-        eligibility.isEligible ? isUpToDate(request) : request.countsRecovering
+        guard request.countsRecovering || !mayLackLostTail(request.logEnd) else { return false }
+        return eligibility.isEligible ? isUpToDate(request) : request.countsRecovering
     }
 
     private func mayVote(_ candidate: MemberID) -> Bool {
@@ -71,14 +74,24 @@ extension Raft {
             guard response.granted ? response.term == term.next : true else {
                 return CoverageMark.preVoteOfEarlierTerm.mark()
             }
-            ballot.note(response.granted, recovering: response.recovering, from: voter)
+            ballot.note(response.granted, log: response.voterLog, from: voter)
             countPreVotes(into: &effects)
         case .candidate where !response.preVote:
             precondition(response.term == term, "other terms were sorted out before")
-            ballot.note(response.granted, recovering: response.recovering, from: voter)
+            ballot.note(response.granted, log: response.voterLog, from: voter)
             countVotes(into: &effects)
         case .leader: CoverageMark.voteAfterVictory.mark()
         case .follower, .preCandidate, .candidate: break
         }
+    }
+}
+
+extension VoteRequest {
+    fileprivate var logEnd: LogEnd { LogEnd(term: lastTerm, index: lastIndex) }
+}
+
+extension VoteResponse {
+    fileprivate var voterLog: VoterLog {
+        recovering ? .recovering : lostTail ? .lostTail : .complete
     }
 }

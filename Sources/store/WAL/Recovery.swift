@@ -10,8 +10,8 @@ extension [UInt8]: SegmentContent {}
 extension WAL {
     /// What the segments of a log say.
     package enum Recovery: Equatable, Sendable {
-        /// All is well. The records are those still in force, in order of index, without gaps. A
-        /// torn tail was not acknowledged to anybody; the next append goes over it.
+        /// All is well. The records are those still in force, in order of index, without gaps.
+        /// The next append goes over a torn tail.
         case ready(WAL, [Record], cut: TornTail?)
         /// Records that were durable cannot be read. Do not write; repair from peers.
         case damaged(Damage)
@@ -19,17 +19,6 @@ extension WAL {
         case foreign(Identity)
         /// Written by a newer program.
         case newerFormat(UInt32)
-    }
-
-    /// The group, or the header of a new segment, that a crash kept from becoming durable.
-    package struct TornTail: Equatable, Sendable {
-        package var segment: UInt64
-        package var offset: Int
-
-        package init(segment: UInt64, offset: Int) {
-            self.segment = segment
-            self.offset = offset
-        }
     }
 
     /// Reads a log back. `segments` are the numbers of the files there are, in any order; `load`
@@ -222,13 +211,8 @@ struct Reading {
         if let stranded {
             return damaged(.badGroup, segment: number, at: wal.offset, before: stranded)
         }
-        if wal.offset + WAL.Limits.groupHeaderBytes <= bytes.count,
-            bytes.little(UInt32.self, at: wal.offset) == Group.magic,
-            bytes.little(UInt64.self, at: wal.offset + 16) == wal.lastGroup + 1
-        {
-            cut = WAL.TornTail(segment: number, offset: wal.offset)
-            CoverageMark.groupTorn.mark()
-        }
+        cut = wal.tornGroup(in: bytes)
+        if cut != nil { CoverageMark.groupTorn.mark() }
         return nil
     }
 

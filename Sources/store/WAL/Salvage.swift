@@ -10,7 +10,7 @@ extension WAL {
     /// it tells whoever opens the drawer that something is missing.
     package enum Salvage: Equatable, Sendable {
         /// The damage lies in what the checkpoint holds. `drops` takes those segments away.
-        case whole(WAL, [Record], drops: [Write])
+        case whole(WAL, [Record], drops: [Write], cut: TornTail?)
         /// Entries may be missing. `writes` begin a new log with what is left, beside the damaged
         /// one; when all that may be missing is there again, `abandon` takes the damaged one away.
         case part(WAL, [Record], writes: [Write])
@@ -39,7 +39,7 @@ extension WAL {
             let rest = try recover(
                 identity: identity, segmentBytes: segmentBytes, segments: Array(numbers[place...]),
                 knownDurable: knownDurable, load: load)
-            guard case .ready(let wal, let records, _) = rest,
+            guard case .ready(let wal, let records, let cut) = rest,
                 reading.isContinued(by: wal, covered: covered)
             else { continue }
             precondition(place >= damaged, "what is whole is behind the damage")
@@ -48,7 +48,7 @@ extension WAL {
             )
             let drops = numbers[..<place].map { Write.drop(segment: $0) }
             CoverageMark.damageCovered.mark()
-            return .whole(wal, records, drops: drops)
+            return .whole(wal, records, drops: drops, cut: cut)
         }
         return reading.rebuilt(
             beside: numbers, knownDurable: knownDurable, covered: covered)

@@ -14,7 +14,8 @@
 ///   replaces everything from its index on.
 /// - An invalid group is a torn tail, and is truncated, only if no valid group or segment follows
 ///   it and it is newer than the last group known to be durable. Otherwise it is corruption, which
-///   is reported and never truncated.
+///   is reported and never truncated. A torn tail may still be corruption, so the caller must
+///   assume that its records were acknowledged (`TornTail`).
 /// - A damaged log is never written to. A new log is started next to it (`Salvage`), and the
 ///   damaged one is deleted once the new one has caught up.
 /// - Groups are numbered without gaps (`lastGroup`). Unlike the last index, which decreases when a

@@ -3,21 +3,27 @@ import Raft
 import Store
 import WAL
 
-/// What the log's thread owns: the segment files and the slots. Nothing else writes to them.
+/// What the log's thread owns: the segment files, their high-water mark and the slots. Nothing else
+/// writes to them.
 final class LogThread {
     private let files: WALSegmentFiles
     private let slots: DualSlots
+    private let highWaterMark: HighWaterMarkFile
 
-    init(_ files: WALSegmentFiles, _ slots: DualSlots) {
-        self.files = files
-        self.slots = slots
+    init(_ storage: MemberStorage) {
+        files = storage.files
+        slots = storage.slots
+        highWaterMark = storage.highWaterMark
     }
 
     /// Nil when it was done and is durable.
     func perform(_ job: LogJob, wallClock: UInt64) -> DiskFailure? {
         do throws(DiskFailure) {
             switch job {
-            case .write(let writes), .tidy(let writes): try files.perform(writes)
+            case .write(let writes):
+                try files.perform(writes)
+                highWaterMark.raise(after: writes)
+            case .tidy(let writes): try files.perform(writes)
             case .save(let content):
                 try slots.save(
                     DualSlots.Content(

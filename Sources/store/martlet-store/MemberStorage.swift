@@ -14,10 +14,9 @@ struct MemberStorage {
     var engine: Engine
     var files: WALSegmentFiles
     var slots: DualSlots
-    /// The torn write that was discarded, for logging.
-    var tornTail: WAL.TornTail?
-    /// WAL corruption that has been or is being repaired.
-    var damage: WAL.Damage?
+    var highWaterMark: HighWaterMarkFile
+    /// What the operator should know about the WAL.
+    var recoveryWarnings: [String]
     /// Why the database is unusable and must be fetched from another member.
     var corruption: String?
     var runFile: ExitStatusFile
@@ -26,15 +25,17 @@ struct MemberStorage {
 /// Whether a damaged log may be mended.
 enum RepairPolicy: String {
     case auto, never
+    /// Like `auto`, but the only member of a cluster discards what it cannot read.
+    case truncate
 }
 
 /// The reason that a member cannot start.
 enum StartupError: Error, CustomStringConvertible {
     case directory(DataDirectoryError)
     case bootstrap(ClusterBootstrap.Fault)
-    case damaged(String, WAL.Damage)
+    case damaged(path: String, damage: String)
     /// There is no other voter to recover the missing entries from.
-    case damagedAlone(String, WAL.Damage)
+    case damagedAlone(path: String, damage: String)
     /// The database is corrupt and cannot be, or may not be, recovered from another member.
     case damagedState(String, String, Remedy)
     case foreignLog(String)
@@ -78,7 +79,8 @@ enum StartupError: Error, CustomStringConvertible {
         case .damagedAlone(let path, let damage):
             "the WAL in '\(path)' is corrupt: \(damage). Nothing was changed. There is no other "
                 + "voting member to recover from: restore a backup into an empty directory with "
-                + "'martlet store restore'."
+                + "'martlet store restore'. If this is the only member, you can instead start it "
+                + "once with --repair=truncate, and lose the writes in those entries."
         case .damagedState(let path, let words, let remedy):
             "the database in '\(path)' is corrupt: \(words). It was not modified; run 'martlet "
                 + "store verify' for details. " + remedy.rawValue
@@ -186,7 +188,7 @@ extension MemberStorage {
         guard (opened.recovered.records.first?.index ?? 0) <= mark + 1 else {
             throw .damagedState(path, doubt, .replace)
         }
-        guard repair == .auto else { throw .damagedState(path, doubt, .repair) }
+        guard repair != .never else { throw .damagedState(path, doubt, .repair) }
         try disk { () throws(DiskFailure) in try opened.directory.note(doubt: doubt) }
     }
 
@@ -225,79 +227,24 @@ extension MemberStorage {
         _ repair: RepairPolicy, _ life: ExitStatusFile
     ) throws(StartupError) -> MemberStorage {
         let tables = try disk { () throws(DiskFailure) in try engine.tables() }
-        let files = try disk { () throws(DiskFailure) in try WALSegmentFiles(directory.logPath) }
-        let own = WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
-        let recovery = try disk { () throws(DiskFailure) in
-            try WAL.recover(
-                identity: own, segments: files.numbers, knownDurable: slots.content.knownDurable,
-                covered: MVCC(tables: tables).mark.index
-            ) { (number) throws(DiskFailure) in try files.load(number) }
-        }
-        let recovered: Recovered
-        var torn: WAL.TornTail?
-        var mended: WAL.Damage?
-        switch recovery {
-        case .ready(let wal, let records, let cut):
-            torn = cut
-            recovered = Recovered(wal, records, slots, tables)
-        case .damaged(let damage):
-            guard repair == .auto else { throw .damaged(directory.logPath, damage) }
-            mended = damage
-            recovered = try salvageWAL(damage, directory, slots, files, tables, identity)
-        case .foreign: throw .foreignLog(directory.logPath)
-        case .newerFormat(let format): throw .newerLog(directory.logPath, format)
-        }
+        var log = try WALStartup(directory, slots, tables, identity, repair)
+        let recovered = try log.recover()
         return MemberStorage(
             directory: directory, identity: identity, recovered: recovered, tables: tables,
-            engine: engine, files: files, slots: slots, tornTail: torn, damage: mended,
-            runFile: life)
-    }
-
-    /// Salvages a corrupt WAL. Lost entries are fetched from peers later, and the corrupt segments
-    /// are kept until then.
-    private static func salvageWAL(
-        _ damage: WAL.Damage, _ directory: DataDirectory, _ slots: DualSlots,
-        _ files: WALSegmentFiles, _ tables: LMDBTables, _ identity: Identity
-    ) throws(StartupError) -> Recovered {
-        let own = WAL.Identity(cluster: identity.cluster, member: identity.member.rawValue)
-        let covered = MVCC(tables: tables).mark.index
-        let salvage = try disk { () throws(DiskFailure) in
-            try WAL.salvage(
-                identity: own, segments: files.numbers, knownDurable: slots.content.knownDurable,
-                covered: covered
-            ) { (number) throws(DiskFailure) in try files.load(number) }
-        }
-        switch salvage {
-        case .whole(let wal, let records, let drops):
-            try disk { () throws(DiskFailure) in try files.perform(drops) }
-            return Recovered(wal, records, slots, tables)
-        case .part(let wal, let records, let writes):
-            let recovered = Recovered(wal, records, slots, tables)
-            guard recovered.hasOtherVoters(than: identity.member) else {
-                throw .damagedAlone(directory.logPath, damage)
-            }
-            try disk { () throws(DiskFailure) in
-                try files.perform(writes)
-                var content = slots.content
-                content.knownDurable = wal.lastGroup
-                try slots.save(content)
-            }
-            return recovered
-        }
+            engine: engine, files: log.files, slots: slots, highWaterMark: log.highWaterMark,
+            recoveryWarnings: log.warnings, runFile: life)
     }
 }
 
-extension Recovered {
-    fileprivate init(
-        _ wal: WAL, _ records: [WAL.Record], _ slots: DualSlots, _ tables: LMDBTables
-    ) {
-        let vote = slots.content.vote
-        self.init(
-            wal: wal, records: records,
-            hardState: HardState(
-                term: Term(rawValue: slots.content.term),
-                vote: vote == 0 ? nil : MemberID(rawValue: vote)),
-            tables: tables)
+extension Store::Settings {
+    /// These settings, reduced to what the volume has room for.
+    func limited(by budget: SpaceBudget) -> Self {
+        var settings = self
+        settings.spaceFloor = budget.alarmBytes
+        settings.checkpointBytes = min(checkpointBytes, budget.checkpointBytes)
+        settings.trailingLogBytes = min(trailingLogBytes, budget.trailingLogBytes)
+        settings.catchUpBytes = min(catchUpBytes, budget.catchUpBytes)
+        return settings
     }
 }
 
@@ -307,7 +254,7 @@ private func refusing<Result: ~Copyable>(
     do throws(DataDirectoryError) { return try body() } catch { throw .directory(error) }
 }
 
-private func disk<Result: ~Copyable>(
+func disk<Result: ~Copyable>(
     _ body: () throws(DiskFailure) -> Result
 ) throws(StartupError) -> Result {
     do throws(DiskFailure) { return try body() } catch { throw .other(error.description) }

@@ -19,7 +19,7 @@ final class StateThread {
     init(_ engine: Engine, directory: String) {
         self.engine = engine
         self.directory = directory
-        reserve = Reserve(directory)
+        reserve = Reserve(directory, bytes: SpaceBudget(volumeOf: directory).reserveBytes)
     }
 
     /// What came of a job; the shell makes an event of it.

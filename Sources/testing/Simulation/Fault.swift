@@ -82,6 +82,9 @@ enum Fault: Int, CaseIterable {
     case rebirth
     /// A member's program becomes newer, or is tried with an older one.
     case upgrade
+
+    /// A member stops, and the last group that it synced is damaged before it starts again.
+    case tailRot
 }
 
 extension Fault {
@@ -151,6 +154,7 @@ extension Fault {
         case .relocation: .periodic(every: 2...8, oneIn: 5)
         case .rebirth: .periodic(every: 1...4, oneIn: 3)
         case .upgrade: .periodic(every: 1...4, oneIn: 4)
+        case .tailRot: .periodic(every: 2...8, oneIn: 4)
         }
     }
 

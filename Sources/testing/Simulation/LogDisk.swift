@@ -9,8 +9,8 @@ import WAL
 /// and keeps what it was given in a cache that forgets. And what is durable may rot.
 ///
 /// One rule: what is done to durable bytes hits groups that the slots beside the log know to be durable,
-/// or that a later one follows. Of damage to the last one nobody could tell that it is not a write which
-/// a crash cut short.
+/// or that a later one follows. Only `spoilLastGroup` damages the last one, which then looks like a write
+/// that a crash cut short.
 struct LogDisk {
     static let sector = 512
 
@@ -104,6 +104,8 @@ struct LogDisk {
     var isLying = false
     /// There is no room for another file.
     var isFull = false
+    /// If false, a crash leaves nothing of a write that was not synced.
+    var tearsWrites = true
 
     var segments: [UInt64] { files.map(\.number) }
     var bytes: Int { files.reduce(0) { $0 + $1.bytes.count } }
@@ -135,7 +137,9 @@ struct LogDisk {
         case .write(let segment, let offset, let bytes):
             let place = place(of: segment)
             files[place].dirty.append(Patch(offset: offset, bytes: bytes))
-            guard let number = write.group else { return }
+            guard let number = write.group else {
+                return files[place].groups.removeAll { $0.end > offset }
+            }
             while let last = files[place].groups.last, last.number >= number {
                 files[place].groups.removeLast()
             }
@@ -243,7 +247,7 @@ struct LogDisk {
                 }
             }
         }
-        for patch in file.dirty {
+        for patch in file.dirty where tearsWrites {
             patch.sectors { range, bytes in
                 if generator.coin() { file.bytes.replaceSubrange(range, with: bytes) }
             }
@@ -311,6 +315,21 @@ struct LogDisk {
         guard files[file].isDamaged(by: bytes, at: offset, known) else { return false }
         files[file].bytes.replaceSubrange(offset..<offset + bytes.count, with: bytes)
         files[file].isWounded = true
+        return true
+    }
+
+    /// Flips a bit of the newest synced group, or zeroes all of it; says whether there was one.
+    mutating func spoilLastGroup(erasing: Bool, _ generator: inout SeededGenerator) -> Bool {
+        guard let place = files.indices.last, let last = files[place].groups.last,
+            last.number == files[place].synced
+        else { return false }
+        let start = files[place].groups.dropLast().last?.end ?? WAL.Limits.segmentHeaderBytes
+        if erasing {
+            for offset in start..<last.end { files[place].bytes[offset] = 0 }
+        } else {
+            files[place].bytes[generator.draw(start...last.end - 1)] ^= 1 << generator.below(8)
+        }
+        files[place].isWounded = true
         return true
     }
 

@@ -4,7 +4,8 @@ import Raft
 import Store
 import WAL
 
-// How a member begins, from what its disk holds: as `MemberStorage` of martlet-store does it.
+// How a member begins, from what its disk holds: as `MemberStorage` and `WALStartup` of
+// martlet-store do it.
 extension Node {
     /// Why a member fails to start.
     enum Refusal: Error {
@@ -69,9 +70,8 @@ extension Node {
         }
         let recovered: Recovered
         switch recovery {
-        case .ready(let wal, let records, _):
-            recovered = Recovered(
-                wal: wal, records: records, hardState: slots.hardState, tables: tables)
+        case .ready(let wal, let records, let cut):
+            recovered = try checkTail(of: Recovered(wal, records, slots, tables), cut)
         case .damaged(let damage):
             guard isHurt else { throw .mistaken("\(damage)") }
             recovered = try mend(damage, slots, tables, startupFaults, &generator)
@@ -81,6 +81,22 @@ extension Node {
         guard recovered.hasOtherVoters(than: identity.member),
             recovered.records.first?.index ?? 0 <= MVCC(tables: tables).mark.index + 1
         else { throw .damaged("no peer can replace its database") }
+        return recovered
+    }
+
+    /// Records how far the log may have reached, and then erases a torn write.
+    private func checkTail(of recovered: Recovered, _ cut: WAL.TornTail?) throws(Refusal)
+        -> Recovered
+    {
+        var recovered = recovered
+        recovered.findLostTail(cut: cut, mark: highWaterMark.mark)
+        if let tail = recovered.lostTail {
+            guard !tail.isCorruption || recovered.hasOtherVoters(than: identity.member) else {
+                throw .damaged("it has lost \(tail.entries), and there is no peer to repair from")
+            }
+            highWaterMark.save(tail.mark)
+        }
+        log.perform(cut?.erasure ?? [])
         return recovered
     }
 
@@ -96,8 +112,8 @@ extension Node {
         ) { log.contents(of: $0) }
         let (recovered, writes, isWhole): (Recovered, [WAL.Write], Bool) =
             switch salvage {
-            case .whole(let wal, let records, let drops):
-                (Recovered(wal, records, slots, tables), drops, true)
+            case .whole(let wal, let records, let drops, let cut):
+                (try checkTail(of: Recovered(wal, records, slots, tables), cut), drops, true)
             case .part(let wal, let records, let writes):
                 (Recovered(wal, records, slots, tables), writes, false)
             }

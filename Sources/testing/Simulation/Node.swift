@@ -3,6 +3,7 @@ import MVCC
 import Raft
 import Store
 import WAL
+import Wire
 
 /// One machine with a member on it: the real `Store`, a simulated log disk, slots and state engine,
 /// and the two threads that serve them, one job after the other.
@@ -25,6 +26,9 @@ final class Node {
     var isLost = false
 
     var log = LogDisk()
+    var highWaterMark = SimulatedHighWaterMark()
+    /// When it went down, a write was under way or it had not yet recovered an earlier one.
+    private(set) var mayLackTail = false
     var slots = SlotsFile()
     var engine: StateEngine
     private(set) var logJobs: [LogJob] = []
@@ -71,6 +75,7 @@ final class Node {
     func forgetAll(_ members: [Member], disk: Plan.DiskRates) {
         identity.birth += 1
         log = LogDisk()
+        highWaterMark = SimulatedHighWaterMark()
         slots = SlotsFile()
         slots.save(Slots(hardState: HardState(term: .zero, vote: nil), durableGroup: 0))
         engine = StateEngine(
@@ -95,6 +100,7 @@ final class Node {
             case .save?, nil: []
             }
         crashSlots(&generator)
+        highWaterMark.crash(isKept: life.isMultiple(of: 2))
         let known = forgets ? slots.value?.durableGroup ?? 0 : 0
         log.crash(during: writes, forgets: known, &generator)
         end(&generator)
@@ -112,6 +118,7 @@ final class Node {
     }
 
     private func end(_ generator: inout SeededGenerator) {
+        mayLackTail = !logJobs.isEmpty || store?.health != .sound
         engine.crash(during: stateJobs.first, &generator)
         logJobs.removeAll()
         stateJobs.removeAll()
@@ -172,8 +179,9 @@ final class Node {
             case .broken(let segment)?: return .broken(segment: segment)
             case nil: break
             }
-            if case .write = job { return .done([.logWritten]) }
-            return .done([])
+            guard case .write = job else { return .done([]) }
+            highWaterMark.raise(after: writes)
+            return .done([.logWritten])
         case .save(let value):
             if fails { return .broken(segment: nil) }
             slots.save(value)

@@ -90,6 +90,7 @@ extension World {
         }
         dropSessions(of: node)
         statistics.logSyncs += node.log.syncs
+        node.log.tearsWrites = !hasLostMember
         node.stop(broken: segment, &diskChance)
         schedule.add(
             .restart(node: node.index), at: now + failingSync.around(.milliseconds(500)))
@@ -208,7 +209,7 @@ extension World {
             .endDiskFault(node: node.index, .diskFull), at: now + faultChance.around(.seconds(2)))
     }
 
-    private func setFull(_ node: Node, _ isFull: Bool) {
+    func setFull(_ node: Node, _ isFull: Bool) {
         node.log.isFull = isFull
         node.engine.isFull = isFull
     }

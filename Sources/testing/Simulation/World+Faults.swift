@@ -50,16 +50,17 @@ extension World {
         case .bitRot: spoilLog(.rot)
         case .staleSector: spoilLog(.stale)
         case .misdirectedWrite: spoilLog(.misdirected)
+        case .tailRot: prepareTailRot()
         case .slotRot: spoilSlots()
         case .stateRot: spoilState()
         case .scrub: askForScrub()
         // Who is removed could be missed by one that is damaged.
         case .membership: if !nodes.contains(where: isHurt) { changeMembers() }
         case .transfer: moveLeader()
-        case .replacement: if !nodes.contains(where: isHurt) { replaceMember() }
+        case .replacement: if mayLoseMember { replaceMember() }
         case .address: moveMember()
         case .relocation: relocate()
-        case .rebirth: if !nodes.contains(where: isHurt) { forgetLearner() }
+        case .rebirth: if mayLoseMember { forgetLearner() }
         case .upgrade: upgrade()
         case .badMoment, .clockDrift, .loss, .duplication, .lateness, .ghost, .bitFlip, .stall,
             .failingSync,

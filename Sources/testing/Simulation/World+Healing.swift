@@ -8,6 +8,10 @@ struct Probe {
     var healed = Moment.zero
     /// When something was last done for a snapshot: who lacks it cannot help to commit.
     var transferred = Moment.zero
+    /// When a member last had a disk alarm, which may refuse the write.
+    var alarmed = Moment.zero
+    /// Elections that members with a lost tail may cause by starting in a new term.
+    var extraElections: UInt64 = 0
     /// The newest attempt.
     var operation: Int?
     /// The first; 0 before it.
@@ -38,6 +42,7 @@ extension World {
         }
         upgradeAll()
         for index in nodes.indices { try restart(index) }
+        probe.extraElections = UInt64(nodes.count { $0.store?.health == .recovering })
         for index in 0..<plan.clients { think(index) }
         probe.healed = now
         schedule.add(.inspect, at: now + .milliseconds(50))
@@ -105,8 +110,9 @@ extension World {
     /// Writes through any member until one write is committed; who does not answer in time is left
     /// for another.
     private func insist() throws(Violation) {
-        let allowed = election * Limits.electionsToCommit + slack
-        let start = max(probe.healed, probe.transferred)
+        if leader != nil, memberWithDiskAlarm != nil { probe.alarmed = now }
+        let allowed = election * (Limits.electionsToCommit + probe.extraElections) + slack
+        let start = max(probe.healed, probe.transferred, probe.alarmed)
         guard now.since(start).nanoseconds < allowed || plan.isBeyondRepair else {
             throw Violation(
                 "no write was committed within \(Limits.electionsToCommit) elections after "
@@ -136,6 +142,15 @@ extension World {
             + 200_000_000
     }
 
+    /// A member that still knows of a disk alarm.
+    private var memberWithDiskAlarm: Node? {
+        let ids = leaderMembers ?? []
+        return nodes.first { node in
+            ids.contains(node.identity.member)
+                && node.store?.alarms.contains { $0.kind == .disk } == true
+        }
+    }
+
     private var leaderMembers: [MemberID]? {
         let leaders = nodes.filter { $0.isUp && $0.store!.role == .leader }
         return leaders.max { $0.store!.term < $1.store!.term }?.store!.members.map(\.id)
@@ -161,6 +176,7 @@ extension World {
                 return "\(node.identity.name) has more to apply"
             }
         }
+        if let node = memberWithDiskAlarm { return "\(node.identity.name) has a disk alarm" }
         if lingers, ledger.leases.liveCount(ttl: 6) > 0 { return "short leases have not expired" }
         for caller in callers {
             for stream in caller.open {

@@ -79,6 +79,7 @@ extension World {
         node.turnPlanned = false
         node.heard = 0
         node.store!.process.wallClock = node.clock.wall(at: now)
+        node.store!.process.freeBytes = node.log.isFull ? 0 : 1 << 40
         node.store!.endTurn(at: node.clock.instant(at: now))
         var effects = Effects()
         swap(&effects, &node.store!.effects)
@@ -174,6 +175,7 @@ extension World {
         dropSessions(of: node)
         statistics.logSyncs += node.log.syncs
         let losses = node.log.losses
+        node.log.tearsWrites = !hasLostMember
         node.crash(forgets: node.log.mayForget && mayHurt(node), &diskChance)
         if node.log.losses > losses { hurt(node) }
         for other in nodes where other.isUp { planLoss(of: node, at: other) }

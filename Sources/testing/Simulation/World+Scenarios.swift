@@ -220,7 +220,7 @@ extension Operation {
         case .answered: true
         case .refused(let code):
             switch code {
-            case .overloaded, .noLeader, .notLeader, .shuttingDown, .versionTooLow: false
+            case .overloaded, .noLeader, .notLeader, .shuttingDown, .versionTooLow, .noSpace: false
             default: true
             }
         case .pending, .unknown: false

@@ -13,6 +13,10 @@ enum SimulationEvent {
     /// Retries the jobs that failed on a full disk.
     case retry(node: Int, life: UInt64)
     case endDiskFault(node: Int, Fault)
+    /// Fills a member's disk until everything is healed.
+    case fillDisk(node: Int)
+    /// Stops the leader and this member, and damages this member's last write.
+    case spoilTail(node: Int)
     case message(from: Int, to: Int, connection: UInt32, bytes: [UInt8])
     case disconnect(from: Int, to: Int)
     case upward(session: Int, Link.Upward)
@@ -162,6 +166,8 @@ final class World {
         case .scrubDone(let node, let life): scrubDone(node, life)
         case .retry(let node, let life): retry(node, life)
         case .endDiskFault(let node, let fault): end(fault, at: nodes[node])
+        case .fillDisk(let node): setFull(nodes[node], true)
+        case .spoilTail(let node): spoilTail(of: nodes[node])
         case .message(let from, let to, let connection, let bytes):
             deliver(bytes, connection, from: from, to: to)
         case .disconnect(let from, let to): disconnect(from: from, to: to)

@@ -7,13 +7,15 @@ internal import Wire
 /// Room for more, before there is none.
 ///
 /// Each member watches its own quota and disk, and raises or takes back its own alarms through the log.
-/// While a voter has one, what adds to the state is not taken; what frees space, or moves none, is. The
+/// Writes that add data are refused while a voter is over its quota, or while the voters without a disk
+/// alarm are no quorum (`FullDisks.swift`); what frees space, or moves none, is always taken. The
 /// alarm comes while there is still room for all that: log segments are filled ahead, the shell keeps a
 /// reserve for checkpoints, and the threshold lies above both.
 struct Space {
     var due = Instant.zero
     /// What this member has asked the log for, and when; nil: to be looked at anew.
     var asked: (kind: AlarmKind, isOn: Bool, at: Instant)?
+    var stall = DiskStall()
 }
 
 extension Store {
@@ -34,13 +36,16 @@ extension Store {
         precondition(!performing, "time passes between steps")
         guard now >= space.due else { return }
         space.due = now + Limits.spaceInterval
+        watchDiskStall()
         guard versions.cluster >= .second, raft.leader != nil,
             raft.membership[identity.member] != nil
         else { return }
         precondition(space.due > now, "the next look is to come")
         watchQuota()
         watchDisk()
-        if raft.role == .leader { takeBackAlarmsOfTheGone() }
+        guard raft.role == .leader else { return }
+        tendAlarmsOfUnreachableMembers()
+        handOverIfDiskIsFull()
     }
 
     private mutating func watchQuota() {
@@ -90,7 +95,8 @@ extension Store {
         precondition(raft.membership[identity.member] != nil, "only members raise alarms")
         precondition(kind.isAboutSpace && !hasAlarm(kind), "an alarm is raised once")
         guard mayAsk(kind, true) else { return }
-        raise(kind, identity.member.rawValue, words, used: used, limit: limit)
+        let message = noSpace(on: identity.member) + words
+        raise(kind, identity.member.rawValue, message, used: used, limit: limit)
     }
 
     private mutating func askOff(_ kind: AlarmKind) {
@@ -101,7 +107,7 @@ extension Store {
     }
 
     /// What was asked for may be lost on its way; but asking each second would fill the queue.
-    private mutating func mayAsk(_ kind: AlarmKind, _ isOn: Bool) -> Bool {
+    mutating func mayAsk(_ kind: AlarmKind, _ isOn: Bool) -> Bool {
         precondition(kind.isAboutSpace, "this is about space")
         if let asked = space.asked, asked.kind == kind, asked.isOn == isOn,
             now.since(asked.at) < Limits.alarmPatience
@@ -113,38 +119,40 @@ extension Store {
         return true
     }
 
-    /// Who is not there cannot take back its own; who comes back raises it again.
-    private mutating func takeBackAlarmsOfTheGone() {
-        precondition(!performing, "time passes between steps")
-        precondition(raft.role == .leader, "only leaders speak for others")
-        for alarm in shortages where alarm.member != identity.member.rawValue {
-            let id = MemberID(rawValue: alarm.member)
-            guard raft.progress.first(where: { $0.id == id })?.reachable != true else { continue }
-            guard mayAsk(alarm.kind, false) else { return }
-            precondition(id != identity.member, "it is about another")
-            CoverageMark.alarmOfTheGone.mark()
-            clear(alarm.kind, alarm.member)
-        }
-    }
-
     /// Why nothing that adds to the state is taken now.
-    private var shortage: Alarm? {
-        shortages.first { raft.membership.isVoter(MemberID(rawValue: $0.member)) }
+    var shortage: Alarm? {
+        guard !shortages.isEmpty else { return nil }
+        let ofVoters = shortages.filter { raft.membership.isVoter(MemberID(rawValue: $0.member)) }
+        if let quota = ofVoters.first(where: { $0.kind == .quota }) { return quota }
+        guard !raft.membership.hasMajority({ !hasDiskAlarm($0) }) else { return nil }
+        precondition(!ofVoters.isEmpty, "all voters together are a quorum")
+        precondition(ofVoters.allSatisfy { $0.kind == .disk }, "the other alarms are about disks")
+        // The alarm about an unreachable member has no figures, and tells less.
+        return ofVoters.first { $0.usedBytes > 0 } ?? ofVoters.first
     }
 
     /// Before an entry is spent: what adds to the state is refused while there is no space.
     @inline(__always)
     func checkSpace(_ method: UInt32, _ body: Bytes) throws(RequestError) {
+        if space.stall.isStalled { try checkDiskStall(write: method, body) }
         guard let alarm = shortage, try Growth.comes(of: method, body) else { return }
         precondition(alarm.kind.isAboutSpace, "this is about space")
         CoverageMark.writeWithoutSpace.mark()
         throw RequestError(.noSpace, words(of: alarm))
     }
 
+    /// How the message of a space alarm begins.
+    private func noSpace(on member: MemberID) -> String {
+        "no space on member '\(plainName(of: member))': "
+    }
+
     private func words(of alarm: Alarm) -> String {
-        "no space on member '\(plainName(of: MemberID(rawValue: alarm.member)))': \(alarm.words). "
-            + "Delete keys and compact, or free disk space; writes resume automatically when "
-            + "usage drops below 90%"
+        // The alarms of older releases do not name their member.
+        let start = noSpace(on: MemberID(rawValue: alarm.member))
+        let cause = alarm.words.hasPrefix(start) ? alarm.words : start + alarm.words
+        let quorum = alarm.kind == .disk && hasPeers ? "; no quorum has space" : ""
+        return "\(cause)\(quorum). Delete keys and compact, or free disk space; writes resume "
+            + "automatically when usage drops below 90%"
     }
 }
 

@@ -108,7 +108,8 @@ extension ErrorCode {
     /// The write was not made and never will be.
     var isGivenBeforeTheLog: Bool {
         switch self {
-        case .overloaded, .noLeader, .notLeader, .shuttingDown, .invalidArgument, .duplicateKey,
+        case .noSpace, .overloaded, .noLeader, .notLeader, .shuttingDown, .invalidArgument,
+            .duplicateKey,
             .keyEmpty, .keyTooLong, .valueTooLarge, .tooManyOperations, .versionTooLow,
             .notPermitted, .unauthenticated:
             true
