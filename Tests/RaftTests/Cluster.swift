@@ -30,6 +30,7 @@ struct Node {
     /// Of its log, and whether that is whole.
     var logLife: UInt64 = 0
     var isLogWhole = true
+    var lostTail: LogEnd?
 
     /// Finishes the oldest write. What must be told of it, if anything.
     mutating func sync() -> Event? {
@@ -131,7 +132,8 @@ final class Cluster {
             settings: settings(id), hardState: nodes[place].hardState,
             snapshot: checkpoint.mark, log: nodes[place].wal,
             applied: checkpoint.mark.index, life: nodes[place].logLife,
-            isLogWhole: nodes[place].isLogWhole, generator: SeededGenerator(seed: seed, name: name),
+            isLogWhole: nodes[place].isLogWhole, lostTail: nodes[place].lostTail,
+            generator: SeededGenerator(seed: seed, name: name),
             now: now)
         commits[id] = checkpoint.mark.index
     }
@@ -152,6 +154,12 @@ final class Cluster {
         if let last = nodes[place].wal.last, last.index < nodes[place].checkpoint.mark.index {
             nodes[place].wal = []
         }
+    }
+
+    /// The last write of a member that is down, the entries after `index`, is torn or damaged.
+    func loseTail(_ id: MemberID, after index: LogIndex) {
+        self[id].lostTail = self[id].wal.last.map { LogEnd(term: $0.term, index: $0.index) }
+        forget(id, after: index)
     }
 
     // MARK: Steps

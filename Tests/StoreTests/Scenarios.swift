@@ -129,8 +129,11 @@ import Wire
         let full = cluster.others(than: leader)[0]
         for number in 0..<3 { _ = put(cluster, leader, "k\(number)", "1") }
         for node in cluster.nodes { measure(node) }
-        measure(full, free: Int64(full.store.settings.spaceFloor) - 1)
-        #expect(cluster.wait { cluster.nodes.allSatisfy { !$0.store.alarms.isEmpty } })
+        for node in [leader, full] {
+            measure(node, free: Int64(node.store.settings.spaceFloor) - 1)
+        }
+        #expect(cluster.wait { cluster.nodes.allSatisfy { $0.store.alarms.count == 2 } })
+        for _ in 0..<40 { cluster.advance(50) }
         for (number, node) in cluster.nodes.enumerated() {
             #expect(try node.code(put(cluster, node, "new", "1")) == .noSpace)
             let key = Array("k\(number)".utf8)
@@ -147,9 +150,10 @@ import Wire
         #expect(full.types(call(cluster, full, .compact, compact)) == [.response])
         // Whoever asks whether it lives is told yes, and whoever asks how it is hears of the disk.
         #expect(full.store.localReadCheck.fault == nil && full.store.leaderCheck.fault == nil)
-        #expect(full.store.alarmChecks(except: []).map(\.fault) == ["ALARM NOSPACE"])
+        #expect(
+            full.store.alarmChecks(except: []).map(\.fault) == ["ALARM NOSPACE", "ALARM NOSPACE"])
         #expect(full.store.alarmChecks(except: ["NOSPACE"]).isEmpty)
-        measure(full)
+        for node in [leader, full] { measure(node) }
         #expect(cluster.wait { cluster.nodes.allSatisfy(\.store.alarms.isEmpty) })
         for node in cluster.nodes {
             #expect(node.types(put(cluster, node, "new", "1")) == [.response])

@@ -210,6 +210,56 @@ import Wire
         #expect(leader.types(put) == [.response])
     }
 
+    @Test(arguments: [false, true]) func aQuorumWithSpaceGoesOn(isLeader: Bool) {
+        let cluster = TestCluster(3)
+        let first = cluster.settled()
+        let full = isLeader ? first : cluster.others(than: first)[0]
+        full.store.process.freeBytes = 0
+        for _ in 0..<80 { cluster.advance(50) }
+        let leader = cluster.settled()
+        #expect(leader !== full && leader.store.alarms.map(\.member) == [full.id])
+        let name = leader.store.plainName(of: MemberID(full.id))
+        #expect(leader.store.alarms.first?.words.hasPrefix("no space on member '\(name)'") == true)
+        for node in cluster.nodes {
+            let put = node.put("a", "1")
+            #expect(cluster.wait { node.types(put) == [.response] })
+            #expect(node.store.alarmChecks(except: []).isEmpty == (node !== full))
+        }
+    }
+
+    @Test func anUnreachableMemberIsNoPartOfAQuorumWithSpace() throws {
+        let cluster = TestCluster(3)
+        let leader = cluster.settled()
+        let (full, away) = (cluster.others(than: leader)[0], cluster.others(than: leader)[1])
+        full.store.process.freeBytes = 0
+        away.store.process.freeBytes = 1 << 40
+        cluster.partitioned = [away.id]
+        for _ in 0..<200 { cluster.advance(50) }
+        for node in [leader, full] {
+            #expect(try node.errorMessage(node.put("a", "1")).contains("no quorum has space"))
+        }
+        cluster.partitioned = []
+        for _ in 0..<200 { cluster.advance(50) }
+        #expect(leader.store.alarms.map(\.member) == [full.id])
+        let put = leader.put("a", "1")
+        #expect(cluster.wait { leader.types(put) == [.response] })
+    }
+
+    @Test func aFullDiskIsStalledUntilEntriesAreAppliedAgain() {
+        var stall = DiskStall()
+        let steps: [(applied: UInt64, isFull: Bool, hasWork: Bool, isStalled: Bool)] = [
+            (1, false, true, false), (1, false, true, false), (1, true, false, false),
+            (1, true, true, false), (1, true, true, true), (1, true, false, true),
+            (2, true, true, false), (2, true, true, true), (2, false, true, false),
+        ]
+        for (second, step) in steps.enumerated() {
+            stall.observe(
+                applied: LogIndex(step.applied), isFull: step.isFull, hasWork: step.hasWork,
+                at: .zero + .seconds(UInt64(second)))
+            #expect(stall.isStalled == step.isStalled, "after \(second) s")
+        }
+    }
+
     /// Heartbeats alone wake nobody who has something to do.
     @Test func aFollowerWithoutWorkTakesItsAlarmBack() {
         let cluster = TestCluster(3)

@@ -165,7 +165,7 @@ import WAL
         fixture.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
         let found = try #require(fixture.disk.recover(knownDurable: 12).ready)
         #expect(found.records == fixture.records.dropLast())
-        #expect(found.cut == WAL.TornTail(segment: 4, offset: 4096))
+        #expect(found.cut == WAL.TornTail(segment: 4, offset: 4096, lastIndex: 13))
         check(fixture, .groupsMissing, segment: 4, groups: 13...13, knownDurable: 13)
     }
 

@@ -24,7 +24,7 @@ import Testing
     @Test func damageBelowTheCheckpointIsDropped() throws {
         var fixture = notebook()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
-        guard case .whole(let wal, let records, let drops) = salvage(fixture, covered: 8)
+        guard case .whole(let wal, let records, let drops, _) = salvage(fixture, covered: 8)
         else { return #expect(Bool(false), "it is whole above the checkpoint") }
         #expect(records.map(\.index) == Array(9...13))
         #expect(drops == [.drop(segment: 1), .drop(segment: 2)])
@@ -163,7 +163,7 @@ import Testing
             broken.disk.change(segment) { $0[place] ^= 1 << UInt8(generator.below(8)) }
             guard broken.disk.recover(knownDurable: 13).damage != nil else { continue }
             switch salvage(broken, knownDurable: 13, covered: covered) {
-            case .whole(let wal, let records, _):
+            case .whole(let wal, let records, _, _):
                 #expect(wal.lastIndex == 13)
                 #expect(records == Array(fixture.records[Int(records[0].index - 1)...]))
                 #expect(records[0].index <= covered + 1)
@@ -194,7 +194,39 @@ import Testing
         fixture.disk.change(1) { $0[start + 64 + 24] ^= 1 }
         let found = try #require(fixture.disk.recover(knownDurable: 2).ready)
         #expect(found.records.map(\.index) == [1, 2])
-        #expect(found.cut == WAL.TornTail(segment: 1, offset: start))
+        #expect(
+            found.cut == WAL.TornTail(segment: 1, offset: start, lastIndex: UInt64(2 + records)))
+    }
+
+    @Test func noFlippedBitHidesTheLastGroup() throws {
+        let (fixture, start) = torn(records: 1)
+        for offset in start..<fixture.wal.offset {
+            var disk = fixture.disk
+            disk.change(1) { $0[offset] ^= 1 << (offset % 8) }
+            let cut = try #require(disk.recover(knownDurable: 2).ready?.cut)
+            #expect(cut.lastIndex == (offset < start + 64 ? .max : 3))
+            disk.perform(cut.erasure)
+            let again = try #require(disk.recover(knownDurable: 2).ready)
+            #expect(again.cut == nil && again.records.count == 2)
+        }
+    }
+
+    @Test func twoDamagedGroupsHaveNoKnownEnd() {
+        var (fixture, start) = torn()
+        let next = fixture.wal.offset
+        fixture.append(8...8)
+        fixture.disk.change(1) { for group in [start, next] { $0[group + 64 + 24] ^= 1 } }
+        #expect(fixture.disk.recover(knownDurable: 2).ready?.cut?.lastIndex == .max)
+    }
+
+    @Test func theHighWaterMarkFollowsTheLastRecordAndNeverFalls() {
+        var wal = WAL(identity: .mine, segmentBytes: WAL.small)
+        var writes: [WAL.Write] = []
+        wal.append([.sample(1, bytes: 9_000), .sample(2, term: 3, bytes: 9_000)], into: &writes)
+        #expect(WAL.HighWaterMark().raised(by: writes) == WAL.HighWaterMark(term: 3, index: 2))
+        #expect(WAL.HighWaterMark(term: 4, index: 1).raised(by: writes) == nil)
+        wal.restart(after: 9, into: &writes)
+        #expect(WAL.HighWaterMark().raised(by: writes) == nil)
     }
 
     @Test func aValidGroupLaterMakesItDamage() {

@@ -1,0 +1,32 @@
+import Base
+import Testing
+import Wire
+
+@testable import Simulation
+
+/// Full disks in a cluster of three, with no other fault.
+@Suite struct FullDiskTests {
+    /// The outcomes of the puts that were sent once the alarms stood. The run fails unless every
+    /// member catches up, and the alarms clear, when there is space again.
+    private func puts(withFull nodes: [Int]) throws -> [Operation.Outcome] {
+        var options = Simulation.Options(seed: 1, members: 3, clients: 3, duration: .seconds(5))
+        options.isScript = true
+        let world = World(options)
+        for node in nodes { world.schedule.add(.fillDisk(node: node), at: .zero + .seconds(1)) }
+        try world.run()
+        let period = Moment.zero + .seconds(3)..<Moment.zero + .seconds(5)
+        return world.history.operations
+            .filter { $0.request.method == .put && period.contains($0.invoked) }.map(\.outcome)
+    }
+
+    /// One of the three is the leader.
+    @Test(arguments: 0..<3) func aQuorumWithSpaceGoesOn(full: Int) throws {
+        let outcomes = try puts(withFull: [full])
+        #expect(!outcomes.contains(.refused(.noSpace)))
+        #expect(outcomes.contains { if case .answered = $0 { true } else { false } })
+    }
+
+    @Test func writesAreRefusedWithoutOne() throws {
+        #expect(try puts(withFull: [0, 1]).contains(.refused(.noSpace)))
+    }
+}
