@@ -173,7 +173,7 @@ def a_single_member_says_what_became_of_its_last_write(folder):
 
 def try_put(port, key, value):
     """The new revision, or None."""
-    command = [CLI, "--host", f"127.0.0.1:{port}", "store", "put", key, "--json"]
+    command = [CLI, "--host", f"127.0.0.1:{port}", "store", "put", key, "-", "--json"]
     done = subprocess.run(command, input=value, capture_output=True, text=True, timeout=3 * LIMIT)
     return json.loads(done.stdout)["revision"] if done.returncode == 0 else None
 

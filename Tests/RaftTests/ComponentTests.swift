@@ -168,7 +168,7 @@ import Testing
         coming: [UInt64], outgoing: [UInt64], knowing: [UInt64], wins: Bool
     ) {
         let outcome = joint(coming, outgoing).outcome(
-            { _ in true }, knows: { knowing.contains($0.rawValue) })
+            { _ in true }, log: { knowing.contains($0.rawValue) ? .complete : .recovering })
         #expect(outcome == (wins ? .won : .open))
     }
 }

@@ -5,7 +5,9 @@ import Testing
 /// Elections after members have lost their last write.
 @Suite struct LostTailTests {
     private let cluster = Cluster()
-    private let (one, two, three) = (MemberID(1), MemberID(2), MemberID(3))
+    private let one = MemberID(1)
+    private let two = MemberID(2)
+    private let three = MemberID(3)
 
     init() {
         let ids = [one, two, three]
