@@ -171,10 +171,14 @@ def a_single_member_says_what_became_of_its_last_write(folder):
 
 # Space
 
+def attempt(*words, **more):
+    return subprocess.run([CLI, *words], capture_output=True, text=True, timeout=3 * LIMIT,
+                          check=False, **more)
+
+
 def try_put(port, key, value):
     """The new revision, or None."""
-    command = [CLI, "--host", f"127.0.0.1:{port}", "store", "put", key, "-", "--json"]
-    done = subprocess.run(command, input=value, capture_output=True, text=True, timeout=3 * LIMIT)
+    done = attempt("--host", f"127.0.0.1:{port}", "store", "put", key, "-", "--json", input=value)
     return json.loads(done.stdout)["revision"] if done.returncode == 0 else None
 
 
@@ -194,8 +198,7 @@ def write_and_compact(port, mebibytes):
 
 
 def status(port):
-    command = [CLI, "--host", f"127.0.0.1:{port}", "status", "--json"]
-    return json.loads(subprocess.run(command, capture_output=True, timeout=3 * LIMIT).stdout)
+    return json.loads(attempt("--host", f"127.0.0.1:{port}", "status", "--json").stdout)
 
 
 def with_volumes(folder, names, test):
@@ -274,8 +277,7 @@ def another_lmdb_version_is_named(folder):
     refused(Member(folder, env=environment), "LMDB", "1.0.0 is loaded", "0.9 release is required")
     assert not os.path.exists(os.path.join(folder, "data"))
     data = test_start.founded(folder)
-    done = subprocess.run([CLI, "store", "verify", "--data-dir", data], env=environment,
-                          capture_output=True, text=True, timeout=LIMIT)
+    done = attempt("store", "verify", "--data-dir", data, env=environment)
     assert done.returncode == 1 and "0.9 release is required" in done.stdout + done.stderr, done
 
 
