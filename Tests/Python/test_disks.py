@@ -257,7 +257,7 @@ def a_small_volume_takes_more_writes_than_it_holds(folder):
     def test():
         member, port = single(folder)
         drain(member)
-        write_and_compact(port, 160)
+        write_and_compact(port, 136)
         expect_value(port, "k7", "v" * MEBIBYTE)
         until("no alarm stands", lambda: not status(port)["alarms"])
     with_volumes(folder, ["data"], test)

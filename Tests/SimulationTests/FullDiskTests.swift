@@ -8,7 +8,7 @@ import Wire
 @Suite struct FullDiskTests {
     /// The outcomes of the puts that were sent once the alarms stood. The run fails unless every
     /// member catches up, and the alarms clear, when there is space again.
-    private func puts(withFull nodes: [Int]) throws -> [Operation.Outcome] {
+    private func puts(withFull nodes: [Int]) throws -> [Simulation::Operation.Outcome] {
         var options = Simulation.Options(seed: 1, members: 3, clients: 3, duration: .seconds(5))
         options.isScript = true
         let world = World(options)
