@@ -291,6 +291,18 @@ package struct Controller: Equatable, Sendable {
         }
     }
 
+    /// The options of `text`, and of every other unit file that the unit still has on some machine.
+    /// After an update that was replaced before it finished, there are several.
+    func outdatedSpecs(of unit: UnitName, including text: String) -> [UnitSpec] {
+        var seen: Set<UInt64> = []
+        let editions = placement.statuses(of: unit).compactMap { strays["\($0.machine)/\(unit)"] }
+        let texts = [text] + editions.filter { seen.insert($0.hash).inserted }.map(\.text)
+        return texts.map { text in
+            var faults: [UnitFault] = []
+            return UnitSpec(UnitFile(text), of: unit, &faults)
+        }
+    }
+
     mutating func wake(at time: Instant) { due = min(due, time) }
 
     private func edition(of unit: String, _ desired: DesiredState) -> Edition {

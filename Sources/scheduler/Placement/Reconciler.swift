@@ -15,6 +15,8 @@ internal import UnitFiles
 ///   reported.
 /// - No unit is started before systemd has listed its units.
 /// - A unit with `Exclusive=` starts only while this machine holds its claim.
+/// - A unit counts as started, and can have ended, only after systemd has run its start job.
+/// - A unit that systemd stopped together with a dependency starts again when that is active.
 package struct Reconciler: Equatable, Sendable {
     package typealias Target = Placement.Target
 
@@ -58,6 +60,8 @@ package struct Reconciler: Equatable, Sendable {
 
         package static let none = SystemdState(active: "inactive", sub: "dead")
         var isRunning: Bool { active != "inactive" && active != "failed" }
+        /// Whether a start job has run, if there was one. A restart passes through the other states.
+        var hasBegun: Bool { active != "inactive" && active != "deactivating" }
         package var isUp: Bool { active == "active" || active == "reloading" }
     }
 
@@ -88,9 +92,10 @@ package struct Reconciler: Equatable, Sendable {
     package enum Action: Equatable, Sendable {
         case install(String, text: String)
         case remove(String)
-        /// Run daemon-reload; completed by `reloaded`.
+        /// Run daemon-reload; completed by `reloaded` or `reloadFailed`.
         case reload
-        /// These three are completed by `answered`.
+        /// These three are completed by `answered`, `startUnconfirmed` or `stopFailed`. The result
+        /// of an accepted start or restart is passed to `jobFinished`.
         case start(String)
         case stop(String)
         case restart(String)
@@ -99,8 +104,8 @@ package struct Reconciler: Equatable, Sendable {
         case unclaim(String)
         /// Save the assignment on disk (nil deletes it), and clear the unit's `taken` marker.
         case save(String, DesiredUnit?)
-        /// Record that systemd has accepted the start job. The marker is passed to `remember` until
-        /// the next reboot.
+        /// Record that systemd has run the start job. The marker is passed to `remember` until the
+        /// next reboot.
         case taken(String)
         case report(String, Report?)
         /// Confirm to the store that the unit has been removed.
@@ -131,8 +136,10 @@ package struct Reconciler: Equatable, Sendable {
     private struct Entry: Equatable {
         var desired: DesiredUnit?
         var runtimeOptions = RuntimeOptions()
-        /// The hash of the unit file on this machine.
+        /// The hash of the unit file on this machine; 0 if it must be written again.
         var installed: UInt64?
+        /// systemd has not been reloaded since the file was written.
+        var isUnread = false
         var state = SystemdState.none
         var health = Health.unchecked
         /// When one that was not found well yet counts as unwell.
@@ -164,8 +171,38 @@ package struct Reconciler: Equatable, Sendable {
         var mayHaveStartJob = false
         /// The order to stop it is not in the state directory yet.
         var isStopUnsaved = false
-        /// That its fence has ended it is to be noted: the next scheduler may not hear of it any more.
-        var isFenced = false
+        /// Whether it has been started is not in the state directory yet.
+        var isStartUnsaved = false
+        /// A start or restart was requested, and systemd has neither begun nor finished it.
+        var awaitsJob = false
+        /// A unit with which systemd stops this one is active again.
+        var isDependencyBack = false
+
+        /// systemd has begun or finished the start job.
+        mutating func began() {
+            awaitsJob = false
+            mayHaveStartJob = false
+            trouble = ""
+            if case .asked(let isNoted) = startRequest { startRequest = .answered(isNoted: isNoted) }
+        }
+
+        /// The start is retried after a pause, unless the unit turns out to run by then.
+        mutating func startFailed(_ reason: String, at now: Instant) {
+            trouble = reason
+            awaitsJob = false
+            isTurning = false
+            isReturning = false
+            isStartUnsaved = true
+            desired?.isStarted = false
+            startRequest = state.isRunning ? .known : .doubtful
+            failed(at: now)
+        }
+
+        /// Whether the assignment is to run the unit, and the last attempt failed.
+        var hasStartFailure: Bool { desired?.target == .running && !trouble.isEmpty }
+
+        /// Whether it is only to be loaded, and the last attempt failed.
+        var hasLoadFailure: Bool { desired?.target == .held && installed == 0 }
 
         /// It is tried again after a pause, each time a longer one.
         mutating func failed(at now: Instant) {
@@ -192,7 +229,7 @@ package struct Reconciler: Equatable, Sendable {
                 desired?.isStarted = false
                 startRequest = .known
             case .asked, .forgotten:
-                desired?.isStarted = state.active != "inactive"
+                desired?.isStarted = state.hasBegun
                 startRequest = desired?.isStarted == true ? .answered(isNoted: true) : .doubtful
             }
         }
@@ -204,7 +241,7 @@ package struct Reconciler: Equatable, Sendable {
         }
 
         var isHopeless: Bool {
-            attempts > runtimeOptions.retry.attempts && (!state.isUp || health.isUnwell)
+            attempts > runtimeOptions.retry.attempts && (!state.isUp || health.isUnwell || hasStartFailure)
         }
 
         var isToBeStarted: Bool {
@@ -220,6 +257,7 @@ package struct Reconciler: Equatable, Sendable {
     private var names: [String] = []
     private var entries: [String: Entry] = [:]
     private var dirty: Set<String> = []
+    private var dependents = Dependents()
     private var isListed = false
     private var mustReload = false
     private var isReloading = false
@@ -246,8 +284,10 @@ package struct Reconciler: Equatable, Sendable {
                 $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
             }
             $0.wasTransient = wasTransient
-            $0.mayHaveStartJob = desired.isStarted
+            $0.mayHaveStartJob = desired.isStarted && !wasTaken
+            $0.isUnread = installed != nil && !desired.isStarted
         }
+        dependents.set(name, text: desired.text)
         // Whether systemd has read it, nobody knows any more.
         if installed != nil, !desired.isStarted || desired.target == .held { mustReload = true }
     }
@@ -264,6 +304,7 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     package mutating func setDesired(_ name: String, _ desired: DesiredUnit) {
+        if entries[name]?.desired?.text != desired.text { dependents.set(name, text: desired.text) }
         change(name) { entry in
             entry.isStray = false
             if let old = entry.desired, old.isSame(as: desired) { return }
@@ -302,13 +343,27 @@ package struct Reconciler: Equatable, Sendable {
         if entries[name] != nil { change(name) { $0.isStray = true } }
     }
 
+    /// Whether the unit is known here, and the store has no assignment for it.
+    package func isStray(_ name: String) -> Bool { entries[name]?.isStray == true }
+
+    /// The state of any of systemd's units, since an assigned unit may depend on it.
     package mutating func heard(_ name: String, _ state: SystemdState, at now: Instant) {
+        updateDependents(of: name, state)
         guard let old = entries[name], old.state != state else { return }
         update(name, to: state, at: now)
         guard state.isRunning, !old.state.isRunning, let desired = old.desired else { return }
         entries[name]!.isStartedBySystemd =
             desired.target == .held && !desired.isStarted && old.installed == desired.hash
             && !mustReload && !isReloading
+    }
+
+    private mutating func updateDependents(of name: String, _ state: SystemdState) {
+        for unit in dependents.update(name, isUp: state.isUp) {
+            guard let entry = entries[unit], entry.desired?.isStarted == true, !entry.awaitsJob,
+                !entry.state.hasBegun
+            else { continue }
+            change(unit) { $0.isDependencyBack = true }
+        }
     }
 
     private mutating func update(_ name: String, to state: SystemdState, at now: Instant) {
@@ -318,12 +373,18 @@ package struct Reconciler: Equatable, Sendable {
             if !state.isRunning || state.active == "deactivating" {
                 entry.isStartedBySystemd = false
             }
-            if state.isRunning { entry.mayHaveStartJob = false }
+            if state.hasBegun {
+                entry.isDependencyBack = false
+                if entry.awaitsJob { entry.began() }
+                if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
+            }
+            if state.isRunning, !entry.awaitsJob { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
             entry.state = state
-            if entry.startRequest == .doubtful, state.isRunning {
+            if entry.startRequest == .doubtful, state.isRunning, state.hasBegun {
                 entry.desired?.isStarted = true
-                entry.startRequest = .answered(isNoted: true)
+                entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
+                entry.trouble = ""
             }
             let beginsAgain = entry.isReturning && state.active == "inactive"
             if !beginsAgain, state.active != "deactivating" { entry.isReturning = false }
@@ -373,7 +434,7 @@ package struct Reconciler: Equatable, Sendable {
         change(name) {
             $0.claim = .stale
             $0.desired?.isStarted = false
-            $0.isFenced = $0.desired != nil
+            $0.isStartUnsaved = $0.desired != nil
             $0.attempts = 0
             $0.due = .zero
         }
@@ -386,45 +447,118 @@ package struct Reconciler: Equatable, Sendable {
         mustReload = mustReload || isReloading
         isReloading = false
         for name in names {
+            // A stop that was to cancel a start job may have been lost.
+            if entries[name]!.isBusy { entries[name]!.mayHaveStartJob = true }
             entries[name]!.isBusy = false
             entries[name]!.isTurning = false
         }
         for name in names {
             update(name, to: states[name] ?? .none, at: now)
+            entries[name]!.awaitsJob = false
             entries[name]!.resume()
         }
+        for name in dependents.watched { updateDependents(of: name, states[name] ?? .none) }
         dirty.formUnion(names)
     }
 
     package mutating func reloaded() {
         isReloading = false
+        for name in names { entries[name]!.isUnread = false }
         dirty.formUnion(names)
     }
 
-    /// systemd has taken an order, or has not; or a file could not be written.
+    /// The units whose files systemd has not read fail, and are installed again after a pause. All
+    /// others can still be started and stopped.
+    package mutating func reloadFailed(_ reason: String, at now: Instant) {
+        for name in names where entries[name]!.isUnread { answered(name, reason, at: now) }
+        reloaded()
+    }
+
+    /// systemd has accepted a job or rejected a start, or the unit's files could not be written.
     package mutating func answered(_ name: String, _ trouble: String?, at now: Instant) {
         guard entries[name] != nil else { return }
         change(name) { entry in
             entry.isBusy = false
-            entry.trouble = trouble ?? ""
-            guard trouble != nil else {
-                if case .asked(let isNoted) = entry.startRequest {
-                    entry.startRequest = .answered(isNoted: isNoted)
-                }
-                return
-            }
+            guard let trouble else { return Reconciler.accept(&entry) }
+            Reconciler.reject(&entry, trouble, at: now)
+        }
+    }
+
+    private static func accept(_ entry: inout Entry) {
+        if entry.desired?.target != .running, !entry.hasLoadFailure { entry.trouble = "" }
+        // A start counts only when its job runs, since that may wait for a dependency and fail.
+        if entry.startRequest == .asked(isNoted: false) {
+            entry.startRequest = .asked(isNoted: true)
+            entry.isStartUnsaved = true
+        }
+    }
+
+    private static func reject(_ entry: inout Entry, _ reason: String, at now: Instant) {
+        entry.trouble = reason
+        entry.startRequest = .known
+        entry.isTurning = false
+        entry.awaitsJob = false
+        guard let target = entry.desired?.target else { return }
+        entry.installed = 0
+        if target == .running { entry.desired?.isStarted = false }
+        guard entry.wasTransient else { return entry.failed(at: now) }
+        // systemd may have unloaded it just now: install, reload and try again.
+        entry.wasTransient = false
+        entry.trouble = ""
+    }
+
+    /// The request to start or restart the unit failed, and may have taken effect nevertheless.
+    package mutating func startUnconfirmed(_ name: String, _ reason: String, at now: Instant) {
+        guard entries[name] != nil else { return }
+        change(name) { entry in
+            entry.isBusy = false
+            guard entry.awaitsJob, entry.desired?.target == .running else { return }
+            entry.startFailed(reason, at: now)
+        }
+    }
+
+    /// The start was not requested, because the unit's claim may have expired in the meantime.
+    package mutating func startWithdrawn(_ name: String) {
+        guard entries[name] != nil else { return }
+        change(name) { entry in
+            (entry.isBusy, entry.isTurning, entry.isReturning) = (false, false, false)
+            entry.awaitsJob = false
             entry.startRequest = .known
-            entry.isTurning = false
+            entry.claim = .stale
             guard entry.desired?.target == .running else { return }
-            entry.installed = nil
             entry.desired?.isStarted = false
-            if entry.wasTransient {
-                // systemd may have unloaded it just now: install, reload and try again.
-                entry.wasTransient = false
-                entry.trouble = ""
-                return
+            entry.isStartUnsaved = true
+        }
+    }
+
+    /// The last start or restart job has ended. `failure` is systemd's reason if it did not succeed.
+    package mutating func jobFinished(_ name: String, failure: String?, at now: Instant) {
+        guard entries[name] != nil else { return }
+        change(name) { entry in
+            let didNotRun = entry.awaitsJob || entry.state.active == "inactive"
+            (entry.isTurning, entry.isReturning, entry.mayHaveStartJob) = (false, false, false)
+            if !entry.state.isRunning || entry.state.isUp { entry.moving = .zero }
+            guard let failure, entry.desired?.target == .running, entry.desired?.isStarted == true
+            else { return entry.awaitsJob ? entry.began() : () }
+            if didNotRun {
+                entry.startFailed(failure, at: now)
+            } else if entry.state.active == "failed" {
+                // The change of state has already counted as a failed attempt.
+                entry.trouble = failure
             }
-            entry.failed(at: now)
+        }
+    }
+
+    /// The request to stop the unit failed. It is repeated after a pause while the unit runs, and,
+    /// unless systemd's refusal `isFinal`, while it may have a start job.
+    package mutating func stopFailed(_ name: String, _ reason: String, isFinal: Bool, at now: Instant) {
+        guard entries[name] != nil else { return }
+        change(name) { entry in
+            entry.isBusy = false
+            entry.isTurning = true
+            entry.mayHaveStartJob = !isFinal
+            entry.moving = now + Limits.moving
+            if entry.desired?.target != .running { entry.trouble = reason }
         }
     }
 
@@ -438,6 +572,7 @@ package struct Reconciler: Equatable, Sendable {
 
     private mutating func forget(_ name: String) {
         entries[name] = nil
+        dependents.remove(name)
         names.removeAll { $0 == name }
         dirty.remove(name)
     }
@@ -453,7 +588,7 @@ package struct Reconciler: Equatable, Sendable {
             let entry = entries[name]!
             return min(
                 next, entry.proof, entry.isTurning ? entry.moving : .never,
-                entry.isToBeStarted && entry.due > planned ? entry.due : .never)
+                (entry.isToBeStarted || entry.hasLoadFailure) && entry.due > planned ? entry.due : .never)
         }
     }
 
@@ -473,7 +608,7 @@ package struct Reconciler: Equatable, Sendable {
             if entries[name]!.proof <= now {
                 entries[name]!.found(
                     .unwell("no check passed within \(Limits.proof.words) of the start"), at: now)
-            } else if !batch.contains(name), !entries[name]!.isToBeStarted {
+            } else if !batch.contains(name), !entries[name]!.isToBeStarted, !entries[name]!.hasLoadFailure {
                 continue
             }
             settle(name, at: now, &actions)
@@ -490,22 +625,24 @@ package struct Reconciler: Equatable, Sendable {
     private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
         // What is about to begin cannot be ended yet, and must not be forgotten.
         guard var entry = entries[name], !entry.isBusy else { return }
+        if entry.isStartUnsaved {
+            entry.isStartUnsaved = false
+            actions.append(.save(name, entry.desired))
+            entries[name] = entry
+        }
         if case .answered(let isNoted) = entry.startRequest {
             take(name, &entry, isNoted, &actions)
             entries[name] = entry
         }
-        if entry.isFenced {
-            entry.isFenced = false
-            actions.append(.save(name, entry.desired))
-            entries[name] = entry
-        }
         guard entry.state.isRunning || !entry.isTurning else { return }
-        if entry.isStray, !entry.state.isRunning { entry.desired?.target = nil }
+        if entry.isStray, !entry.state.isRunning, !entry.awaitsJob { entry.desired?.target = nil }
         guard let desired = entry.desired else { return forget(name) }
         switch desired.target {
         case nil:
             if entry.state.isRunning {
                 stop(name, &entry, &actions)
+            } else if entry.mayHaveStartJob {
+                cancelStart(name, &entry, &actions)
             } else {
                 return end(name, entry, &actions)
             }
@@ -520,7 +657,7 @@ package struct Reconciler: Equatable, Sendable {
 
     /// Stops a unit once for each order to do so. Afterwards systemd may start it, unless it is exclusive.
     private mutating func hold(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
-        install(name, &entry, &actions)
+        if entry.due <= planned, install(name, &entry, &actions) { entry.trouble = "" }
         let mustStop = entry.desired?.isStarted == true
         // Saved first: the next scheduler must neither forget the stop nor take it for the unit's own end.
         if entry.isStopUnsaved { actions.append(.save(name, entry.desired)) }
@@ -528,15 +665,20 @@ package struct Reconciler: Equatable, Sendable {
         if entry.state.isRunning {
             if mustStop || entry.runtimeOptions.isExclusive { stop(name, &entry, &actions) }
         } else if mustStop, entry.mayHaveStartJob {
-            // This cancels the job; the unit's state does not change.
-            entry.mayHaveStartJob = false
-            entry.isBusy = true
-            actions.append(.stop(name))
+            cancelStart(name, &entry, &actions)
         } else {
             entry.desired?.isStarted = false
             if mustStop { actions.append(.save(name, entry.desired)) }
             unclaim(name, &entry, &actions)
         }
+    }
+
+    /// A stop job replaces the queued start job. The unit's state does not change.
+    private func cancelStart(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        entry.mayHaveStartJob = false
+        entry.awaitsJob = false
+        entry.isBusy = true
+        actions.append(.stop(name))
     }
 
     private func take(
@@ -551,6 +693,10 @@ package struct Reconciler: Equatable, Sendable {
     private mutating func run(
         _ name: String, _ entry: inout Entry, at now: Instant, _ actions: inout [Action]
     ) {
+        if entry.isDependencyBack, entry.state.active == "inactive" {
+            entry.isDependencyBack = false
+            entry.desired?.isStarted = false
+        }
         guard entry.due <= now, !install(name, &entry, &actions) else { return }
         guard mayRun(name, &entry, &actions), entry.isToBeStarted, hasJobSlot(for: name) else {
             return
@@ -560,7 +706,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.desired?.isStarted = true
             return take(name, &entry, false, &actions)
         }
-        if entry.desired?.isStarted == false {
+        if entry.desired?.isStarted == false || !entry.state.isRunning {
             entry.desired?.isStarted = true
             // One that runs already would else be taken for begun anew, should we end now.
             entry.startRequest = .asked(isNoted: !entry.state.isRunning)
@@ -572,6 +718,8 @@ package struct Reconciler: Equatable, Sendable {
             entry.proof = now + Limits.proof
         }
         entry.mayHaveStartJob = true
+        entry.awaitsJob = true
+        entry.isDependencyBack = false
         entry.isReturning = entry.state.isRunning
         act(entry.isReturning ? .restart(name) : .start(name), &entry, &actions)
     }
@@ -589,7 +737,7 @@ package struct Reconciler: Equatable, Sendable {
             if !entry.state.isRunning || entry.runsAsOrdered { unclaim(name, &entry, &actions) }
             return true
         }
-        if !entry.state.isRunning, !entry.isTurning, !entry.isToBeStarted {
+        if !entry.state.isRunning, !entry.isTurning, !entry.awaitsJob, !entry.isToBeStarted {
             unclaim(name, &entry, &actions)
         } else if entry.claim == .none || entry.claim == .stale {
             entry.claim = .asked
@@ -611,6 +759,7 @@ package struct Reconciler: Equatable, Sendable {
     ) -> Bool {
         guard let desired = entry.desired, entry.installed != desired.hash else { return false }
         entry.installed = desired.hash
+        entry.isUnread = true
         if desired.target != .held { entry.desired?.isStarted = false }
         entry.isStartedBySystemd = false
         entry.startRequest = .known
@@ -624,6 +773,8 @@ package struct Reconciler: Equatable, Sendable {
         guard entry.state.active != "deactivating", !entry.isTurning, hasJobSlot(for: name) else {
             return
         }
+        entry.awaitsJob = false
+        entry.mayHaveStartJob = false
         act(.stop(name), &entry, &actions)
     }
 
@@ -648,20 +799,22 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     private func report(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        let isStarted = entry.desired?.isStarted == true && !entry.isTurning && !entry.awaitsJob
         // There is nothing to tell of what is about to begin for the first time.
         if entry.told == nil, entry.desired?.target == .running, !entry.state.isRunning,
-            entry.trouble.isEmpty, entry.isTurning || entry.desired?.isStarted == false
+            entry.trouble.isEmpty, !isStarted
         {
             return
         }
-        let isNew =
-            entry.desired?.target != .running
-            || (entry.desired?.isStarted == true && !entry.isTurning)
+        let isNew = entry.desired?.target != .running || isStarted || entry.hasStartFailure
         let hasEnded =
-            isNew && entry.desired?.target == .running && entry.state.active == "inactive"
+            isStarted && entry.desired?.target == .running && entry.state.active == "inactive"
+        // The process of the previous unit file must not pass for a healthy new one.
+        let isOutdated = entry.hasStartFailure && entry.state.isUp
+        let hash = entry.trouble.isEmpty ? entry.installed : entry.desired?.hash
         let report = Report(
-            state: entry.state, health: entry.health,
-            hash: isNew ? entry.installed ?? 0 : entry.told?.hash ?? 0,
+            state: entry.state, health: isOutdated ? .unwell(entry.trouble) : entry.health,
+            hash: isNew ? hash ?? 0 : entry.told?.hash ?? 0,
             trouble: entry.trouble, isHopeless: entry.isHopeless, hasEnded: hasEnded,
             restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
         guard entry.told != report else { return }

@@ -6,12 +6,12 @@ import Roff
 /// martlet-scheduler places the cluster's units on machines and runs them through systemd.
 ///
 /// `SchedulerService` starts these parts:
-/// - Agent/: `Agent` runs the units that are assigned to this machine.
-/// - Leader/: `Dispatcher` campaigns for leadership and, while it leads, writes the assignments.
+/// - Agent/: `AgentShell` runs the units that are assigned to this machine.
+/// - Leader/: `DispatcherShell` campaigns and, while it leads, writes the assignments.
 /// - Exec/: `MachineServer` serves logs, exec sessions and the machine's status.
 /// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
-/// The decisions themselves are made in the `Placement` target. The same binary also runs as the
+/// The two shells perform the effects of the cores in `Scheduling`. The same binary also runs as the
 /// supervisor and the helper of an exec session; see `ExecSupervisor`.
 ///
 /// Invariants:

@@ -2,6 +2,7 @@ import Client
 import Daemon
 import DaemonMain
 import EventLoop
+import Scheduling
 import SystemdBus
 import TLS
 import Wire
@@ -9,9 +10,9 @@ import Wire
 /// Starts and stops the parts of martlet-scheduler.
 final class SchedulerService: Service {
     private let server: MachineServer
-    private let agent: Agent?
+    private let agent: AgentShell?
     private let fleet: FleetAPIServer?
-    private let dispatcher: Dispatcher?
+    private let dispatcher: DispatcherShell?
 
     init(_ options: Options, _ context: DaemonContext) throws {
         var options = options
@@ -29,7 +30,12 @@ final class SchedulerService: Service {
             log.warning(
                 "systemd is not running; this machine takes part in scheduling but runs no units")
         }
-        agent = runsUnits ? try Agent(client, options, log) : nil
+        let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
+        agent = runsUnits ? try AgentShell(client, options, log) : nil
+        agent?.onAdmission = { admission in
+            calls.isRefused = admission.isRefused
+            context.report(admission.reason ?? status)
+        }
         do throws(LoopFailure) {
             fleet = try options.fleetSocket.map { path throws(LoopFailure) in
                 try FleetAPIServer(client, path, group: options.fleetGroup)
@@ -41,9 +47,8 @@ final class SchedulerService: Service {
         dispatcher =
             client.workerName != nil
             ? nil
-            : Dispatcher(client, machine: options.machine, isBalancing: options.isBalancing, log)
-        context.ready(
-            agent == nil ? "scheduling only" : "running units as machine '\(options.machine)'")
+            : DispatcherShell(client, options, log)
+        context.ready(status)
     }
 
     private static func listen(
@@ -64,9 +69,7 @@ final class SchedulerService: Service {
         }
     }
 
-    var healthFailure: String? {
-        agent?.isRegistered == false ? "this machine is not registered in the store yet" : nil
-    }
+    var healthFailure: String? { agent?.healthFailure }
 
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {

@@ -18,12 +18,18 @@ enum ClusterFault: CaseIterable {
     case freeze, lag, bus
     /// A unit crashes.
     case crash
-    /// Messages are lost or duplicated; unit starts fail.
+    /// Messages are lost or duplicated; units and their start jobs fail.
     case loss, failure
     /// A machine's wall clock jumps, and is corrected later.
     case clock
     /// A daemon is killed while a request to systemd may still be unread.
     case order
+    /// The store is replaced by an earlier backup, with a new cluster ID and a lower revision.
+    case restore
+    /// Calls to one machine's systemd time out or are refused.
+    case busError
+    /// The member that one machine uses fails. Other machines still reach that machine.
+    case member
 }
 
 final class ClusterFaultInjector {
@@ -31,6 +37,7 @@ final class ClusterFaultInjector {
     private var generator: SeededGenerator
     /// Faults that fire the next time a daemon has a matching operation in flight.
     private var armed: Set<ClusterFault> = []
+    private var isRestoring = false
 
     init(_ world: World, _ generator: SeededGenerator) {
         self.world = world
@@ -55,9 +62,11 @@ final class ClusterFaultInjector {
     /// Ends all faults at once.
     func heal() {
         armed = []
-        world.store.becomeAvailable(at: world.now)
+        openStore()
         for node in world.nodes {
             node.isCutOff = false
+            node.isMemberDown = false
+            node.hasBusErrors = false
             node.lag = .zero
             node.error = 0
             node.powerOn()
@@ -99,7 +108,7 @@ final class ClusterFaultInjector {
             later(.seconds(20)) { node.lag = .zero }
         case .bus:
             world.note("\(node.name): connection to systemd lost")
-            node.daemon?.agent.loseBus()
+            node.daemon?.agent.bus.lose()
         case .crash:
             let running = node.systemd.units.keys.sorted()
             if !running.isEmpty { node.systemd.crash(generator.pick(running)) }
@@ -108,6 +117,16 @@ final class ClusterFaultInjector {
             node.error = generator.coin() ? error : -error
             world.note("\(node.name): clock skewed by \(node.error) s")
             later(.seconds(20)) { node.error = 0 }
+        case .restore: later(.seconds(15)) { [self, backup = world.store] in restore(backup) }
+        case .busError:
+            world.note("\(node.name): calls to systemd fail")
+            node.hasBusErrors = true
+            later(.seconds(15)) { node.hasBusErrors = false }
+        case .member:
+            world.note("\(node.name): its member has failed")
+            node.isMemberDown = true
+            // The client finds another member at once, or it knows no other.
+            later(generator.coin() ? .seconds(1) : .seconds(30)) { node.isMemberDown = false }
         case .loss, .failure: break
         }
     }
@@ -135,10 +154,32 @@ final class ClusterFaultInjector {
     private func closeStore() {
         world.note("store unavailable")
         world.store.becomeUnavailable(at: world.now)
-        later(generator.coin() ? .seconds(2) : .seconds(30)) { [self] in
-            world.note("store available again")
-            world.store.becomeAvailable(at: world.now)
-            world.storeChanged()
+        later(generator.coin() ? .seconds(2) : .seconds(30)) { [self] in openStore() }
+    }
+
+    /// A backup that waits to be restored keeps the store closed. After the faults it is discarded.
+    private func openStore() {
+        guard !isRestoring || world.isHealed else { return }
+        world.note("store available again")
+        world.store.becomeAvailable(at: world.now)
+        world.storeChanged()
+    }
+
+    /// The store stays down until the fence timers have fired, as the manual asks of clusters with
+    /// exclusive units: a scheduler that starts later cannot know that locks were lost.
+    private func restore(_ backup: SimulatedStore) {
+        guard !world.isHealed, !isRestoring else { return }
+        world.note("store stopped for a restore")
+        isRestoring = true
+        world.store.becomeUnavailable(at: world.now)
+        let pause = world.store.hasLocks ? Limits.restoreWithLocks : .zero
+        world.after(pause + generator.around(.seconds(2))) { [self] in
+            isRestoring = false
+            guard !world.isHealed else { return }
+            world.note("store restored to revision \(backup.revision)")
+            world.count(\.restores)
+            world.store.restore(backup)
+            openStore()
         }
     }
 }

@@ -1,14 +1,12 @@
 /// A deterministic simulation of the scheduler, with fault injection.
 ///
-/// The decision code is the code that ships: `Controller` with `Placement`, `Reconciler`, and the
-/// conversions and batches of `Records`. The code around it is not. `SimulatedDispatcher`, `SimulatedAgent` and
-/// `SimulatedFence` are hand-written copies of martlet-scheduler's dispatcher, agent and fence, and the
-/// store, its client and systemd are models. A bug in the shipped dispatcher, agent or fence is
-/// therefore not found here, and a change to one of them must be repeated in its copy. Reachability
-/// probes, the leader's audit, health checks, secrets and load reports are not simulated.
+/// It runs the cores that ship: `Dispatcher` and `Agent`, with `Fence`, `Controller`, `Placement` and
+/// `Reconciler`. `DispatcherHost` and `AgentHost` perform their effects on models of the store, its
+/// client and systemd. Health checks, secrets, load reports and workers are not simulated.
 ///
-/// The store replies late, twice or never, machines lose power, units hang, and users change the
-/// desired state. A run stops at the first violated invariant, and its seed reproduces it.
+/// The store replies late, twice or never, and is restored from backups. Machines lose power or their
+/// member, calls to systemd and its jobs fail, units hang, and users change the desired state. A run
+/// stops at the first violated invariant, and its seed reproduces it.
 ///
 /// - `ClusterSimulation.run` is the entry point. `World` holds the clock and the event queue;
 ///   `Scenario` is the configuration drawn from the seed.
@@ -22,10 +20,11 @@
 /// - Checked in every run: no assignment violates a constraint that its leader could know; no
 ///   `Exclusive=` unit runs twice; a running unit is stopped only for a recorded cause, and within
 ///   its template's budget; every pending unit has a reason; one machine in a zone reboots at a
-///   time; the cluster converges once the faults end.
+///   time; a unit that never ran is not reported as ended; the cluster converges once the faults
+///   end, and leaves no unit files behind.
 ///
-/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and the clock and event queue of
-/// `Simulation`. Never: sockets, files, real clocks, threads.
+/// Imports: `Scheduling`, `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and the clock and
+/// event queue of `Simulation`. Never: sockets, files, real clocks, threads.
 package import Base
 package import Simulation
 

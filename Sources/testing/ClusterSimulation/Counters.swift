@@ -12,6 +12,8 @@ extension ClusterSimulation {
         package var stops = 0
         package var userActions = 0
         package var faults = 0
+        package var restores = 0
+        package var busErrors = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -23,7 +25,7 @@ extension ClusterSimulation {
             for part in [
                 \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
                 \.userActions,
-                \.faults,
+                \.faults, \.restores, \.busErrors,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

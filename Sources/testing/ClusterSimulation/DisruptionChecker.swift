@@ -1,6 +1,7 @@
 import Base
 import Placement
 import Records
+import Scheduling
 import UnitFiles
 import Wire
 

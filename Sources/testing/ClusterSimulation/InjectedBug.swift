@@ -1,6 +1,10 @@
 import Base
 import Placement
+import Records
+import Scheduling
 import Simulation
+import UnitFiles
+import Wire
 
 /// Deliberate bugs, used to test that the checks detect them.
 package enum InjectedBug: String, CaseIterable, Sendable {
@@ -38,5 +42,27 @@ extension InjectedBug {
             default: decision
             }
         }
+    }
+
+    /// Changes what a leader reads, so that it acts as if it had this bug.
+    func corrupt(_ update: WatchUpdate, under prefix: [UInt8]) -> [([UInt8], WatchUpdate)] {
+        switch (self, prefix) {
+        case (.deafness, SystemKeys.reports), (.trust, SystemKeys.reports),
+            (.forgetfulness, SystemKeys.jobs):
+            if case .snapshot = update { [(prefix, .snapshot([]))] } else { [] }
+        case (.trust, SystemKeys.assignments):
+            [(prefix, update), (SystemKeys.reports, .changes(update.writes.map(Self.healthyReport)))]
+        default: [(prefix, update)]
+        }
+    }
+
+    private static func healthyReport(for key: [UInt8], _ value: [UInt8]?) -> Event {
+        let (machine, unit) = SystemKeys.pair(key, under: SystemKeys.assignments)!
+        let key = SystemKeys.report(of: unit.description, by: machine)
+        guard let assignment: Assignment = LeaderView.read(value), assignment.target == .running
+        else { return Event(type: .delete, kv: KeyValue(key: key)) }
+        let report = UnitReport(
+            active: "active", hash: assignment.edition.hash, restarts: assignment.restarts)
+        return Event(type: .put, kv: KeyValue(key: key, value: report.encoded))
     }
 }

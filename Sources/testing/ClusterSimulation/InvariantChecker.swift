@@ -1,6 +1,7 @@
 import Base
 import Placement
 import Records
+import Scheduling
 import UnitFiles
 import Wire
 
@@ -24,6 +25,7 @@ struct InvariantChecker {
     /// started.
     func willStop(_ world: World, _ node: Node, _ name: String) {
         guard let unit = node.systemd.units[name], unit.isRunning, unit.isAcknowledged,
+            unit.fact.active != "deactivating",
             let order = unit.order, !order.text.contains("Exclusive=yes")
         else { return }
         let key = SystemKeys.assignments + Array("\(node.name)/\(name)".utf8)
@@ -36,11 +38,20 @@ struct InvariantChecker {
         }
     }
 
+    /// Called before an agent publishes a record. A unit that never ran has not ended successfully.
+    func willPublish(_ world: World, _ node: Node, _ key: [UInt8], _ value: [UInt8]?) {
+        guard key.starts(with: SystemKeys.reports), let report: UnitReport = LeaderView.read(value),
+            report.ended, let (_, unit) = SystemKeys.pair(key, under: SystemKeys.reports),
+            node.systemd.executed[unit.description]?.contains(report.hash) != true
+        else { return }
+        world.fail("'\(unit)' is reported as ended on \(node.name), where it never ran")
+    }
+
     /// A difference between the actual and the desired state, or nil. Used after the faults have
     /// ended.
     func divergence(_ world: World) -> String? {
         var view = LeaderView()
-        for prefix in SimulatedDispatcher.sources {
+        for prefix in Dispatcher.prefixes {
             for pair in world.store.range(prefix) { view.apply(pair.key, pair.value, prefix) }
         }
         var wanted: Set<String> = []
@@ -58,6 +69,10 @@ struct InvariantChecker {
                 && !isHeldBack(try! UnitName(name), view)
             {
                 return "'\(name)' runs on \(node.name) but is not desired"
+            }
+            for name in node.systemd.files.keys.sorted()
+            where view.assignment(name, on: node.name) == nil && !view.places(name).contains(node.name) {
+                return "the file of '\(name)' is left on \(node.name)"
             }
         }
         return nil

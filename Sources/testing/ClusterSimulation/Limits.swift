@@ -22,6 +22,9 @@ enum Limits {
     static let recordLife: UInt64 = 10
     static let recordRest = Instant.Span.milliseconds(500)
     static let records = 100
-    /// As martlet-scheduler has them.
-    static let reignLife: UInt64 = 5
+    /// How often a waiter checks its place in the queue of a lock or an election.
+    static let queuePoll = Instant.Span.milliseconds(250)
+    /// The downtime that the manual asks for when a cluster with exclusive units is restored.
+    static let restoreWithLocks = Instant.Span.seconds(15)
+    static let failedProbe = Instant.Span.milliseconds(750)
 }

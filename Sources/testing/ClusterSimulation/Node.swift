@@ -18,6 +18,10 @@ final class Node {
     let age: Instant.Span
     /// Nobody outside reaches it.
     var isCutOff = false
+    /// Its daemon cannot use the store, because its member has failed and it has not found another.
+    var isMemberDown = false
+    /// Some calls to its systemd fail.
+    var hasBusErrors = false
     var lag = Instant.Span(nanoseconds: 0)
     /// Seconds that its clock on the wall is ahead of the time.
     var error = 0
@@ -34,7 +38,7 @@ final class Node {
                 MachineLabel(name: "zone", value: "z\(number % 3)"),
                 MachineLabel(name: "disk", value: disk),
             ], cpu: UInt32(generator.pick([2_000, 4_000, 8_000])),
-            memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1")
+            memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1", listen: "10.0.0.\(number):2385")
         systemd = SimulatedSystemd(self)
     }
 
@@ -43,10 +47,19 @@ final class Node {
     /// Seconds since 1970, as it has them.
     var clock: UInt64 { UInt64(Int(world.clock) + error) }
 
+    /// Whether this machine's scheduler gets an answer from the other's.
+    func reaches(_ other: Node) -> Bool {
+        guard let process = other.daemon?.process, process.standsUntil <= world.now else {
+            return false
+        }
+        return other === self || (!isCutOff && !other.isCutOff)
+    }
+
     func powerOn() {
         guard !hasPower else { return }
         world.note("\(name): power on")
         hasPower = true
+        record.boot = "\(world.now.nanoseconds)"
         startDaemon()
     }
 
@@ -71,18 +84,5 @@ final class Node {
         daemon.process.end()
         systemd.onUnit = nil
         self.daemon = nil
-    }
-}
-
-/// The simulated martlet-scheduler of one machine.
-final class SimulatedDaemon {
-    let process: Process
-    let agent: SimulatedAgent
-    let dispatcher: SimulatedDispatcher?
-
-    init(_ node: Node) {
-        process = Process(node)
-        agent = SimulatedAgent(process)
-        dispatcher = node.number <= Limits.candidates ? SimulatedDispatcher(process) : nil
     }
 }

@@ -1,13 +1,7 @@
 import Base
+import Scheduling
 import Simulation
 import Wire
-
-/// What a machine's two clocks show: the one that nobody can set, and the one on the wall.
-struct Time {
-    var now: Instant
-    /// Seconds since 1970.
-    var clock: UInt64
-}
 
 /// A daemon's process: what was meant for it is lost when it is over, and waits while it stands still.
 final class Process {
@@ -32,6 +26,7 @@ final class Process {
         isOver = true
         for ending in endings { ending() }
         endings = []
+        observers = []
         replicas = []
     }
 
@@ -39,7 +34,7 @@ final class Process {
     var now: Instant { Instant(nanoseconds: world.now.nanoseconds + node.age.nanoseconds) }
 
     /// By both of its clocks.
-    var time: Time { Time(now: now, clock: node.clock) }
+    var time: Time { Time(now: now, wall: node.clock * 1_000_000_000) }
 
     func after(_ span: Instant.Span, _ event: @escaping () -> Void) {
         world.after(span) { [self] in wake(event) }
@@ -55,30 +50,46 @@ final class Process {
 
     // MARK: Calls to the store
 
+    /// The cluster that answered last.
+    private(set) var cluster: Int?
+    private var observers: [() -> Void] = []
+
+    func onClusterChange(_ observer: @escaping () -> Void) { observers.append(observer) }
+
+    /// False for the late answer of a cluster that has been replaced.
+    private func accept(from source: Int) -> Bool {
+        guard source >= cluster ?? 0 else { return false }
+        let old = exchange(&cluster, with: source)
+        if let old, old != source { for observer in observers { observer() } }
+        return true
+    }
+
     /// Asks until there is an answer, or patience ends: then nil. The store may have done it all the same,
     /// and more than once.
     func ask<Answer>(
-        for patience: Instant.Span = Limits.patience,
+        for patience: Instant.Span = Limits.patience, while isWanted: @escaping () -> Bool = { true },
         _ call: @escaping (inout SimulatedStore) -> Answer,
         then: @escaping (Answer?) -> Void
     ) {
-        attempt(until: world.now + patience, call, then)
+        attempt(until: world.now + patience, isWanted, call, then)
     }
 
     private func attempt<Answer>(
-        until end: Moment, _ call: @escaping (inout SimulatedStore) -> Answer,
+        until end: Moment, _ isWanted: @escaping () -> Bool,
+        _ call: @escaping (inout SimulatedStore) -> Answer,
         _ then: @escaping (Answer?) -> Void
     ) {
         let again = { [self] in
             let pause = world.network.around(Limits.attempt)
             after(pause) { [self] in
-                if world.now >= end { then(nil) } else { attempt(until: end, call, then) }
+                guard world.now < end, isWanted() else { return then(nil) }
+                attempt(until: end, isWanted, call, then)
             }
         }
         guard !world.isLost(node) else { return again() }
         world.after(world.delay(node)) { [self] in
             guard world.store.unavailableSince == nil else { return again() }
-            let answer = call(&world.store)
+            let (answer, source) = (call(&world.store), world.store.cluster)
             world.storeChanged()
             if world.isRepeated() {
                 world.after(world.delay(node) + world.delay(node)) { [unowned world] in
@@ -88,7 +99,7 @@ final class Process {
                 }
             }
             guard !world.isLost(node) else { return again() }
-            after(world.delay(node)) { then(answer) }
+            after(world.delay(node)) { [self] in accept(from: source) ? then(answer) : again() }
         }
     }
 }
@@ -104,6 +115,7 @@ final class OrderedChannel {
     init(_ process: Process, isOutgoing leadsOut: Bool = false) {
         self.process = process
         self.isOutgoing = leadsOut
+        process.atEnd { [weak self] in self?.cut() }
     }
 
     func cut() {
@@ -112,7 +124,7 @@ final class OrderedChannel {
     }
 
     func send(after span: Instant.Span, _ event: @escaping () -> Void) {
-        guard !isCut else { return }
+        guard !isCut, !process.isOver else { return }
         waiting.append(event)
         let arrive = { [self] in
             if !isCut, !process.isOver { waiting.removeFirst()() }
@@ -132,7 +144,7 @@ final class Alarm {
         number += 1
         guard time != .never else { return }
         let number = number
-        process.after(time.since(process.now)) { [self] in
+        process.after(max(time, process.now).since(process.now)) { [self] in
             if self.number == number { event() }
         }
     }
@@ -146,7 +158,7 @@ extension World {
     /// Whether a message between this machine and the store does not arrive.
     func isLost(_ node: Node) -> Bool {
         let isUnlucky = !isHealed && network.happens(perMillion: scenario.loss)
-        return isUnlucky || node.isCutOff || store.unavailableSince != nil
+        return isUnlucky || node.isCutOff || node.isMemberDown || store.unavailableSince != nil
     }
 
     func isRepeated() -> Bool { !isHealed && network.happens(perMillion: scenario.repetition) }

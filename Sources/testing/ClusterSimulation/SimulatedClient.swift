@@ -1,23 +1,21 @@
 import Base
+import Scheduling
 import Simulation
 import Wire
 
-/// A hand-written copy of `Client.SimulatedReplica`: a watched copy of the keys under one prefix.
+/// A model of the client's `Replica`: a watched copy of the keys under one prefix.
 final class SimulatedReplica {
-    enum Notice {
-        case whole([KeyValue])
-        case changed([SimulatedStore.Change])
-    }
-
     private let process: Process
     private let prefix: [UInt8]
-    private var onNotice: (Notice) -> Void
+    private var onNotice: (WatchUpdate) -> Void
     /// How many of the store's changes have been delivered; nil during a full read.
     private var seen: Int?
+    /// The cluster that the snapshot came from.
+    private var cluster: Int?
     private var isBusy = false
     private var isOver = false
 
-    init(_ process: Process, _ prefix: [UInt8], onNotice: @escaping (Notice) -> Void) {
+    init(_ process: Process, _ prefix: [UInt8], onNotice: @escaping (WatchUpdate) -> Void) {
         self.process = process
         self.prefix = prefix
         self.onNotice = onNotice
@@ -42,8 +40,8 @@ final class SimulatedReplica {
             guard let (pairs, count) = answer else {
                 return process.after(.milliseconds(250)) { [self] in if !isOver { read() } }
             }
-            seen = count
-            onNotice(.whole(pairs))
+            (seen, cluster) = (count, process.cluster)
+            onNotice(.snapshot(pairs))
             deliverChanges()
         }
     }
@@ -51,6 +49,7 @@ final class SimulatedReplica {
     /// Delivers all new changes in one batch.
     func deliverChanges() {
         guard !isOver, !isBusy, let seen else { return }
+        guard cluster == process.world.store.cluster else { return read() }
         let changes = process.world.store.changes
         guard changes[seen...].contains(where: { $0.key.starts(with: prefix) }) else {
             self.seen = changes.count
@@ -64,6 +63,8 @@ final class SimulatedReplica {
         isBusy = false
         guard !isOver, let seen else { return }
         let world = process.world
+        guard cluster == world.store.cluster else { return read() }
+        guard end >= seen else { return deliverChanges() }
         guard !world.isLost(process.node) else {
             // Missed changes are delivered after reconnecting, unless they were compacted.
             isBusy = true
@@ -73,12 +74,13 @@ final class SimulatedReplica {
             }
         }
         self.seen = end
-        onNotice(.changed(world.store.changes[seen..<end].filter { $0.key.starts(with: prefix) }))
+        let changes = world.store.changes[seen..<end].filter { $0.key.starts(with: prefix) }
+        onNotice(.changes(changes.map(\.event)))
         deliverChanges()
     }
 }
 
-/// A hand-written copy of `Client.SimulatedLeaseKeeper`: renews a lease, and reports when it may have
+/// A model of the client's `LeaseKeeper`: renews a lease, and reports when it may have
 /// expired.
 final class SimulatedLeaseKeeper {
     private let process: Process
@@ -99,6 +101,7 @@ final class SimulatedLeaseKeeper {
         safeUntil = granted + ttl
         alarm = Alarm(process)
         process.atEnd { [weak self] in self?.close() }
+        process.onClusterChange { [weak self] in self?.lose() }
         scheduleRenewal()
     }
 
@@ -134,7 +137,7 @@ final class SimulatedLeaseKeeper {
     }
 }
 
-/// A hand-written copy of `Client.SimulatedOwnRecords`: the records that only this machine writes, on one
+/// A model of the client's `LeasedRecords`: the records that only this machine writes, on one
 /// lease.
 final class SimulatedOwnRecords {
     private let process: Process

@@ -18,6 +18,11 @@ struct SimulatedStore {
         var key: [UInt8]
         /// Nil: the key was deleted.
         var value: [UInt8]?
+
+        var event: Event {
+            let pair = KeyValue(key: key, modRevision: revision, value: value ?? [])
+            return Event(type: value == nil ? .delete : .put, kv: pair)
+        }
     }
 
     enum Write {
@@ -32,8 +37,11 @@ struct SimulatedStore {
         var end: Moment
     }
 
+    /// The cluster ID, which counts the restores.
+    private(set) var cluster = 0
     private(set) var revision: Int64 = 0
     private(set) var entries: [[UInt8]: Entry] = [:]
+    /// The changes of all clusters so far. A restore counts as a put of every key.
     private(set) var changes: [Change] = []
     private var leases: [Int64: Lease] = [:]
     private var lastLease: Int64 = 0
@@ -46,6 +54,12 @@ struct SimulatedStore {
         entries.filter { $0.key.starts(with: prefix) }
             .sorted { $0.key.lexicographicallyPrecedes($1.key) }
             .map { KeyValue(key: $0.key, modRevision: $0.value.modified, value: $0.value.value) }
+    }
+
+    /// An election is read as one key, whose creation revision is the token of its leader.
+    func get(_ key: [UInt8]) -> [KeyValue] {
+        if let holder = waitQueues[key]?.first { return [KeyValue(key: key, createRevision: holder.token)] }
+        return entries[key].map { [KeyValue(key: key, modRevision: $0.modified, value: $0.value)] } ?? []
     }
 
     subscript(key: [UInt8]) -> [UInt8]? { entries[key]?.value }
@@ -66,28 +80,22 @@ struct SimulatedStore {
                 switch operation.operation {
                 case .put(let put): .put(put.key, put.value)
                 case .deleteRange(let range): .delete(range.key)
-                case .range, .txn, nil: preconditionFailure("a leader only writes")
+                case .range, .txn, nil: preconditionFailure("the scheduler only writes")
                 }
             })
         return true
     }
 
-    /// Supports only the comparisons that leaders use: the election's holder, a key's modification
-    /// revision, and a key's existence.
+    /// Supports only the comparisons that the scheduler uses: the election's holder, and a key's
+    /// modification revision, value and existence.
     private func holds(_ compare: Compare) -> Bool {
         switch compare.target {
-        case .create: leads(compare.key, compare.number)
+        case .create: waitQueues[compare.key]?.first?.token == compare.number
+        case .value: self[compare.key] == compare.value
         case .mod: (entries[compare.key]?.modified ?? 0) == compare.number
         case .version: entries[compare.key] != nil
-        default: preconditionFailure("leaders do not use this comparison")
+        default: preconditionFailure("the scheduler does not use this comparison")
         }
-    }
-
-    func leads(_ name: [UInt8], _ token: Int64) -> Bool { waitQueues[name]?.first?.token == token }
-
-    /// Deletes the key only if it still has this value.
-    mutating func delete(_ key: [UInt8], _ value: [UInt8]) {
-        if self[key] == value { _ = commit([.delete(key)]) }
     }
 
     private mutating func carryOut(_ write: Write, _ lease: Int64) {
@@ -140,7 +148,19 @@ struct SimulatedStore {
         for lease in leases.keys.sorted() { _ = renew(lease, at: now) }
     }
 
+    /// Replaces the store by a new cluster with the keys, leases, locks and revision of the backup.
+    mutating func restore(_ backup: SimulatedStore) {
+        let old = exchange(&self, with: backup)
+        cluster = old.cluster + 1
+        unavailableSince = old.unavailableSince
+        changes = old.changes + range([]).map { Change(revision: revision, key: $0.key, value: $0.value) }
+    }
+
     // MARK: Locks and elections
+
+    var hasLocks: Bool {
+        waitQueues.contains { $0.key.starts(with: SystemKeys.unitLocks) && !$0.value.isEmpty }
+    }
 
     /// Joins the queue of a lock or election, and returns the token and whether it is the holder;
     /// nil if the lease does not exist.

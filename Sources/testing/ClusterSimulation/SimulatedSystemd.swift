@@ -1,12 +1,13 @@
 import Base
 import Placement
+import Scheduling
 import Simulation
 import Wire
 
-/// A model of a machine's systemd, as seen over D-Bus.
+/// A model of a machine's systemd.
 ///
-/// Starts take time and may fail, running units may exit, and some units hang when they are
-/// stopped.
+/// Start jobs wait for dependencies and may fail, running units may exit, and some units hang when
+/// they are stopped.
 final class SimulatedSystemd {
     struct Unit {
         /// The loaded unit file, and the one that the running process was started from.
@@ -14,60 +15,60 @@ final class SimulatedSystemd {
         var running: String?
         /// The agent's assignment at the time when it requested the start.
         var order: Assignment?
-        var fact = Reconciler.SystemdState(active: "inactive", sub: "dead")
+        var fact = Reconciler.SystemdState.none
         /// The agent has received the reply to its last request. If not, it may repeat the request.
         var isAcknowledged = true
-        /// Changes with every start.
-        var invocation = 0
-        /// It is stopping as part of a restart, unless a stop is requested in the meantime.
-        var isRestarting = false
-        /// The current job. A new request cancels the previous one.
-        var job = 0
+        /// Those who wait for its start job. It has one while this is not empty.
+        var waiters: [(String?) -> Void] = []
+        /// The number of its next change of state. A new one cancels the previous one.
+        var change = 0
 
         var isRunning: Bool { fact.active != "inactive" && fact.active != "failed" }
     }
 
     private unowned let world: World
     private unowned let node: Node
+    let fences: SimulatedFenceTimers
     /// The unit directory, which is empty after every boot.
     var files: [String: String] = [:]
     /// The agent's start markers, which are kept in the same runtime directory.
     var taken: Set<String> = []
     private(set) var units: [String: Unit] = [:]
-    private var boot = 0
-    private var invocations = 0
-    var onUnit: ((String, Reconciler.SystemdState) -> Void)?
-    /// Called when a fence timer has stopped a unit.
-    var onFenceTimer: ((String) -> Void)?
-    private var timerGenerations: [String: Int] = [:]
-    /// Units whose fence timer has fired and has not been restarted since.
-    private(set) var firedTimers: Set<String> = []
-    private(set) var runningTimers: Set<String> = []
-    private static let fenceTimeout = Instant.Span.seconds(9)
+    /// The hashes of the files that each unit was started from since the last boot.
+    private(set) var executed: [String: Set<UInt64>] = [:]
+    private var changes = 0
+    var onUnit: ((UnitState) -> Void)?
 
     init(_ node: Node) {
         world = node.world
         self.node = node
+        fences = SimulatedFenceTimers(node)
     }
 
     func powerOff() {
-        boot += 1
         for name in units.keys.sorted() { set(name, "inactive", "dead") }
-        units = [:]
-        files = [:]
-        taken = []
-        firedTimers = []
-        runningTimers = []
-        (onUnit, onFenceTimer) = (nil, nil)
+        (units, files, taken, executed) = ([:], [:], [], [:])
+        fences.powerOff()
+        onUnit = nil
     }
 
-    var facts: [String: Reconciler.SystemdState] { units.mapValues(\.fact) }
+    /// Releases those who wait for jobs, at the end of a run.
+    func dropJobs() { units = [:] }
+
+    var states: [UnitState] {
+        units.keys.sorted().map { UnitState($0, units[$0]!.fact) } + fences.states
+    }
 
     func reload() {
         for name in Set(units.keys).union(files.keys).sorted() {
             units[name, default: Unit()].text = files[name]
-            if units[name]!.text == nil, !units[name]!.isRunning { units[name] = nil }
+            unloadIfUnused(name)
         }
+    }
+
+    private func unloadIfUnused(_ name: String) {
+        let unit = units[name]!
+        if unit.text == nil, !unit.isRunning, unit.waiters.isEmpty { units[name] = nil }
     }
 
     /// Records whether the agent has received the reply to its last request for the unit.
@@ -75,38 +76,74 @@ final class SimulatedSystemd {
 
     // MARK: Requests
 
-    /// Returns an error if the start is rejected.
-    func start(_ name: String) -> String? {
-        guard let unit = units[name], unit.text != nil else { return "Unit \(name) not found." }
-        guard unit.fact.active != "active", unit.fact.active != "activating" else { return nil }
-        units[name]!.order = node.notes[name]
-        if unit.fact.active == "deactivating" {
-            // The start job runs after the stop job has finished.
-            later(name, .milliseconds(200)) { [self] in
-                if !units[name]!.isRunning { begin(name) } else { _ = start(name) }
-            }
-        } else {
-            // systemd replies first and starts the unit afterwards.
-            later(name, world.systemd.around(.milliseconds(2))) { [self] in begin(name) }
+    func resetFailed(_ name: String) {
+        if units[name]?.fact.active == "failed" { set(name, "inactive", "dead") }
+    }
+
+    /// Returns an error if the job is rejected. Otherwise `then` is called later, with the reason if
+    /// the job has failed. A stop job is reported as finished without waiting for the unit.
+    func enqueue(_ job: SystemdJob, then: @escaping (String?) -> Void) -> BusFailure? {
+        let name = job.unit
+        let succeed = { [world] in world.after(.zero) { then(nil) } }
+        if SimulatedFenceTimers.owns(name) {
+            if let failure = fences.perform(job) { return failure }
+            succeed()
+            return nil
+        }
+        guard let unit = units[name], unit.text != nil || job.kind == .stop else {
+            return BusFailure(.noSuchUnit, "Unit \(name) not found.")
+        }
+        if job.kind != .stop, UnitBehavior(unit.text!).isInvalid {
+            return BusFailure(.rejected, "Unit \(name) has a bad unit file setting.")
+        }
+        switch job.kind {
+        case .stop:
+            stop(name)
+            succeed()
+        case .start where unit.fact.active == "active": succeed()
+        case .restart where unit.isRunning:
+            stop(name)
+            start(name, then)
+        case .start, .restart: start(name, then)
         }
         return nil
     }
 
+    /// A second request joins the job. While the unit stops, the job waits for that.
+    private func start(_ name: String, _ then: @escaping (String?) -> Void) {
+        units[name]!.waiters.append(then)
+        if units[name]!.fact.active != "activating" { units[name]!.order = node.notes[name] }
+        guard units[name]!.waiters.count == 1, !units[name]!.isRunning else { return }
+        let wait = UnitBehavior(units[name]!.text!).wait
+        later(name, world.systemd.around(wait)) { [self] in begin(name) }
+    }
+
     private func begin(_ name: String) {
-        guard let text = units[name]!.text else { return set(name, "inactive", "dead") }
+        let isUnlucky = { [world] in
+            !world.isHealed && world.systemd.happens(perMillion: world.scenario.failure)
+        }
+        guard let text = units[name]!.text, !UnitBehavior(text).lacksDependency, !isUnlucky() else {
+            set(name, "inactive", "dead")
+            return finishJob(name, "a dependency failed")
+        }
         let behavior = UnitBehavior(text)
-        invocations += 1
-        units[name]!.invocation = invocations
         units[name]!.running = text
+        executed[name, default: []].insert(Hash64.of(Array(text.utf8)))
         set(name, "activating", "start")
         later(name, world.systemd.around(behavior.start)) { [self] in
-            let fails =
-                behavior.isBroken || behavior.alwaysFails(node.name)
-                || (!world.isHealed && world.systemd.happens(perMillion: world.scenario.failure))
-            if fails { fail(name) } else { set(name, "active", "running") }
-            if !fails, behavior.flaps { flap(name) }
-            if !fails, behavior.ends { end(name) }
+            guard !behavior.isBroken, !behavior.alwaysFails(node.name), !isUnlucky() else {
+                fail(name)
+                return finishJob(name, "the process exited with status 1")
+            }
+            set(name, "active", "running")
+            finishJob(name, nil)
+            if behavior.flaps { flap(name) }
+            if behavior.ends { end(name) }
         }
+    }
+
+    private func finishJob(_ name: String, _ failure: String?) {
+        for waiter in exchange(&units[name]!.waiters, with: []) { waiter(failure) }
     }
 
     private func fail(_ name: String) { set(name, "failed", "failed") }
@@ -122,87 +159,51 @@ final class SimulatedSystemd {
         later(name, world.systemd.around(.seconds(3))) { [self] in set(name, "inactive", "dead") }
     }
 
-    func stop(_ name: String) -> String? {
-        guard let unit = units[name] else { return "Unit \(name) not loaded." }
-        guard unit.isRunning, unit.fact.active != "deactivating" || unit.isRestarting else {
-            return nil
-        }
-        units[name]!.isRestarting = false
-        guard unit.fact.active != "deactivating" else { return nil }
-        let behavior = UnitBehavior(unit.running ?? "")
+    /// Cancels the unit's start job, and stops it.
+    func stop(_ name: String) {
+        guard let unit = units[name] else { return }
+        finishJob(name, "the job was canceled")
+        guard unit.fact.active != "deactivating" else { return }
+        units[name]!.change = 0
+        guard unit.isRunning else { return }
+        let hangs = UnitBehavior(unit.running ?? "").hangs && !world.isHealed
         set(name, "deactivating", "stop-sigterm")
-        let hangs = behavior.hangs && !world.isHealed
         later(name, hangs ? .seconds(20) : world.systemd.around(.milliseconds(100))) { [self] in
-            // A unit that had to be killed counts as failed.
-            if hangs { fail(name) } else { set(name, "inactive", "dead") }
-            if units[name]!.text == nil { units[name] = nil }
-        }
-        return nil
-    }
-
-    func restart(_ name: String) -> String? {
-        guard let unit = units[name], unit.text != nil else { return "Unit \(name) not found." }
-        guard unit.isRunning else { return start(name) }
-        units[name]!.order = node.notes[name]
-        units[name]!.isRestarting = true
-        set(name, "deactivating", "stop-sigterm")
-        later(name, world.systemd.around(.milliseconds(100))) { [self] in
-            let isReturning = units[name]!.isRestarting
-            if world.systemd.coin() || !isReturning { set(name, "inactive", "dead") }
-            units[name]!.isRestarting = false
-            if isReturning { begin(name) }
-        }
-        return nil
-    }
-
-    // MARK: Fence timers
-
-    /// Restarts or stops the timer that stops the unit when it fires.
-    func setFenceTimer(_ name: String, _ isBurning: Bool) {
-        timerGenerations[name, default: 0] += 1
-        runningTimers.remove(name)
-        guard isBurning else { return }
-        runningTimers.insert(name)
-        firedTimers.remove(name)
-        let (boot, number) = (boot, timerGenerations[name]!)
-        world.after(SimulatedSystemd.fenceTimeout) { [self] in
-            if self.boot == boot, timerGenerations[name] == number { fireTimer(name) }
+            finishStop(name, wasKilled: hangs)
         }
     }
 
-    private func fireTimer(_ name: String) {
-        world.note("\(node.name): the fence timer of '\(name)' fired")
-        firedTimers.insert(name)
-        runningTimers.remove(name)
-        onFenceTimer?(name)
-        _ = stop(name)
-        let boot = boot
-        // A unit that does not stop is killed.
-        world.after(.seconds(2)) { [self] in
-            guard self.boot == boot, firedTimers.contains(name) else { return }
-            if let unit = units[name], unit.isRunning {
-                units[name]!.job += 1
-                fail(name)
-            }
-            onFenceTimer?(name)
+    /// A unit that had to be killed counts as failed. The states between the two halves of a restart
+    /// are not always reported.
+    private func finishStop(_ name: String, wasKilled: Bool) {
+        let restarts = !units[name]!.waiters.isEmpty
+        if !restarts || world.systemd.coin() {
+            wasKilled ? fail(name) : set(name, "inactive", "dead")
         }
+        restarts ? begin(name) : unloadIfUnused(name)
+    }
+
+    /// Kills a unit that is being stopped.
+    func kill(_ name: String) {
+        stop(name)
+        guard units[name]?.isRunning == true else { return }
+        units[name]!.change = 0
+        finishStop(name, wasKilled: true)
     }
 
     /// An injected fault: the unit crashes.
     func crash(_ name: String) {
         guard units[name]?.fact.active == "active" else { return }
-        units[name]!.job += 1
+        units[name]!.change = 0
         fail(name)
     }
 
     // MARK: State changes
 
     private func later(_ name: String, _ span: Instant.Span, _ event: @escaping () -> Void) {
-        units[name]!.job += 1
-        let (boot, job) = (boot, units[name]!.job)
-        world.after(span) { [self] in
-            if self.boot == boot, units[name]?.job == job { event() }
-        }
+        changes += 1
+        units[name]!.change = changes
+        world.after(span) { [self, changes] in if units[name]?.change == changes { event() } }
     }
 
     private func set(_ name: String, _ active: String, _ sub: String) {
@@ -212,26 +213,36 @@ final class SimulatedSystemd {
         if !units[name]!.isRunning { units[name]!.running = nil }
         world.note("\(node.name): '\(name)' is \(active) (\(sub))")
         world.checker.changed(world, node, name, old)
-        onUnit?(name, fact)
+        onUnit?(UnitState(name, fact))
     }
 }
 
 /// How a simulated unit behaves, derived from its `ExecStart=`.
 struct UnitBehavior {
+    /// It never starts: its process fails, or one of the next two holds.
     var isBroken: Bool
+    var isInvalid: Bool
+    var lacksDependency: Bool
     var flaps: Bool
     var hangs: Bool
     var ends: Bool
     private var failsOnSomeMachines: Bool
+    /// How long its start job waits for other units, and how long the start then takes.
+    var wait: Instant.Span
     var start: Instant.Span
 
     init(_ text: String) {
-        isBroken = text.contains("/broken")
-        flaps = text.contains("/flapping")
-        hangs = text.contains("/hanging")
-        ends = text.contains("/ending")
-        failsOnSomeMachines = text.contains("/choosy")
-        start = text.contains("/slow") ? .seconds(4) : .milliseconds(150)
+        let command = text.split(separator: "\n").dropFirst().first ?? ""
+        let program = command.drop { $0 != "/" }.dropFirst("/bin/".count).prefix { $0 != " " }
+        isBroken = program.hasPrefix("broken")
+        isInvalid = program == "broken-file"
+        lacksDependency = program == "broken-dependency"
+        flaps = program == "flapping"
+        hangs = program == "hanging"
+        ends = program.hasPrefix("ending")
+        failsOnSomeMachines = program == "choosy"
+        wait = program.hasSuffix("-late") ? .seconds(6) : .milliseconds(2)
+        start = program == "slow" ? .seconds(4) : .milliseconds(150)
     }
 
     /// Whether the unit always fails on this machine, as it does on one in three.

@@ -74,6 +74,26 @@ final class SimulatedUsers {
             write(.delete(SystemKeys.reboots + Array(node.name.utf8)))
             if generator.coin() { mark(node, nil) }
         }
+        if world.store.cluster > 0 { destroyStrays() }
+    }
+
+    /// Destroys the units that were started after the backup, as `martlet unit destroy` does. It
+    /// finds them by their reports.
+    private func destroyStrays() {
+        world.after(.seconds(5)) { [unowned self] in
+            var view = LeaderView()
+            for pair in world.store.range(SystemKeys.units) {
+                view.apply(pair.key, pair.value, SystemKeys.units)
+            }
+            for pair in world.store.range(SystemKeys.reports) {
+                let (machine, unit) = SystemKeys.pair(pair.key, under: SystemKeys.reports)!
+                let key = SystemKeys.assignments + Array("\(machine)/\(unit)".utf8)
+                guard world.store[key] == nil, view.desiredState(of: unit) == nil else { continue }
+                world.note("user: destroy '\(unit)' on \(machine)")
+                write(.put(key, Assignment(target: .gone).encoded))
+            }
+            destroyStrays()
+        }
     }
 
     private func act() {
@@ -176,10 +196,10 @@ final class SimulatedUsers {
         let isJob = generator.once(in: 8)
         let behavior =
             isJob
-            ? "ending"
+            ? generator.pick(["ending", "ending", "ending-late"])
             : generator.pick([
                 "steady", "steady", "steady", "steady", "slow", "broken", "flapping", "hanging",
-                "choosy",
+                "choosy", "steady", "steady-late", "broken-file", "broken-dependency",
             ])
         var lines = ["[Service]", "ExecStart=/bin/\(behavior) \(version)", "[X-Martlet]"]
         if generator.once(in: 2) {

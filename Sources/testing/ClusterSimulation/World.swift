@@ -54,12 +54,15 @@ final class World {
             }
         }
         for node in nodes { node.killDaemon() }
+        for node in nodes { node.systemd.dropJobs() }
         // What is planned holds on to those who planned it.
         schedule = Schedule(generator: SeededGenerator(seed: 0, name: ""))
     }
 
     /// Seconds since 1970.
     var clock: UInt64 { Limits.epoch + now.nanoseconds / 1_000_000_000 }
+
+    func node(_ name: String) -> Node { nodes.first { $0.name == name }! }
 
     func at(_ time: Moment, _ event: @escaping () -> Void) { schedule.add(event, at: time) }
 

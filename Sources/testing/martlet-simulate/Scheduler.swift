@@ -93,7 +93,8 @@ extension Simulate {
 
 extension ClusterSimulation.Counters {
     fileprivate var words: String {
-        "\(events) events, \(faults) faults, \(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "
+        "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
+            + "\(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "
             + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops"
     }
 }

@@ -1,0 +1,216 @@
+package import Base
+internal import Placement
+internal import Records
+package import Wire
+
+/// Runs the units that are assigned to this machine.
+///
+/// It registers the machine, passes its assignments and systemd's state to `Reconciler`, and turns
+/// the resulting actions into effects.
+package struct Agent: Core {
+    enum Connection: Equatable {
+        /// → `listing` at the given time.
+        case closed(retry: Instant)
+        /// → `ready` when systemd has listed its units, → `closed` on an error.
+        case listing
+        /// → `closed` when the connection is lost or a list fails.
+        case ready
+    }
+
+    let machine: String
+    /// The prefix of the keys by which a worker asks a member to act for it; nil on a member.
+    let workerRequests: [UInt8]?
+    var reconciler = Reconciler()
+    var fence: Fence
+    var assignments = Assignments()
+    var jobs = UnitJobs()
+    var connection = Connection.closed(retry: .never)
+    /// The units that are being monitored.
+    var up: Set<String> = []
+    /// The assignments have been read from the store, or the wait for them has timed out.
+    var hasAssignments = false
+    var nextPlan = Instant.never
+    var effects: [Effect] = []
+    private var record: MachineRecord
+    private var registration: Registration
+    private var storeDeadline = Instant.never
+
+    package init(machine: String, record: MachineRecord, workerRequests: [UInt8]? = nil) {
+        self.machine = machine
+        self.record = record
+        self.workerRequests = workerRequests
+        fence = Fence(machine: machine, id: record.id)
+        registration = Registration(machine, record, isWorker: workerRequests != nil)
+    }
+
+    /// Whether no other machine was found to have this one's name or ID.
+    package var isAdmitted: Bool { registration.isAdmitted }
+
+    package var due: Instant {
+        min(
+            canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
+            assignments.nextRetry)
+    }
+
+    private var canPlan: Bool {
+        hasAssignments && connection == .ready && assignments.unchecked.isEmpty
+            && !registration.hasConflict
+    }
+
+    private var reconnection: Instant {
+        if case .closed(let retry) = connection { retry } else { .never }
+    }
+
+    package mutating func step(_ event: Event, at time: Time) -> [Effect] {
+        let now = time.now
+        switch event {
+        case .start(let saved): start(saved, at: now)
+        case .store(let event): handle(event, at: now)
+        case .bus(let event): handle(event, at: now)
+        case .file(let operation, let result): handle(result, of: operation, at: now)
+        case .health(let unit, let health):
+            if case .unwell(let reason) = health {
+                effects.log(.warning, "'\(unit)' is unhealthy: \(reason)")
+            }
+            reconciler.looked(unit, health, at: now)
+            planSoon()
+        case .load(let load):
+            record.load = MachineLoad(load)
+            effects.append(.publish(registration.key, record.encoded))
+        }
+        for (unit, isHeld) in fence.takeChanges() {
+            isHeld ? reconciler.claimed(unit) : reconciler.unclaimed(unit)
+            planSoon()
+        }
+        return exchange(&effects, with: [])
+    }
+
+    package mutating func tick(at time: Time) -> [Effect] {
+        let now = time.now
+        if reconnection <= now { connect() }
+        if registration.due <= now { registration.attempt(at: now, &effects) }
+        if storeDeadline <= now { runWithoutStore() }
+        if assignments.nextRetry <= now { retryRemovals(at: now) }
+        if canPlan, nextPlan <= now { plan(at: time) }
+        if fence.due <= now { fence.tick(at: now, &effects) }
+        return exchange(&effects, with: [])
+    }
+
+    /// Plans once for all the events that have arrived together.
+    mutating func planSoon() { nextPlan = .zero }
+
+    // MARK: Start-up
+
+    private mutating func start(_ saved: [SavedUnit], at now: Instant) {
+        for unit in saved {
+            if unit.isUpgraded { reconciler.requireReload() }
+            reconciler.remember(
+                unit.name, unit.desired, installed: unit.installed, wasTransient: unit.wasTransient,
+                wasTaken: unit.wasStarted)
+        }
+        storeDeadline = now + Reconciler.storeTimeout
+        connect()
+        registration.attempt(at: now, &effects)
+    }
+
+    private mutating func runWithoutStore() {
+        storeDeadline = .never
+        guard !hasAssignments, !registration.hasConflict else { return }
+        effects.log(.warning, "cannot reach the store; running the units from the saved assignments")
+        hasAssignments = true
+        planSoon()
+    }
+
+    private mutating func register(_ step: (inout Registration, inout [Effect]) -> Void) {
+        let wasAdmitted = registration.isAdmitted
+        step(&registration, &effects)
+        guard registration.isAdmitted, !wasAdmitted else { return }
+        effects += [
+            .publish(registration.key, record.encoded), .startPublishing,
+            .store(.watch(SystemKeys.assignments(of: machine))),
+        ]
+    }
+
+    // MARK: Events
+
+    private mutating func handle(_ event: StoreEvent<Call>, at now: Instant) {
+        switch event {
+        case .reply(let call, let reply): handle(reply, to: call, at: now)
+        case .update(_, let update): apply(update)
+        case .leaseLost: registration.leaseLost(at: now, &effects)
+        case .clusterChanged:
+            registration.leaseLost(at: now, &effects)
+            fence.clusterChanged(at: now, &effects)
+            if registration.isAdmitted { readAssignmentsAgain() }
+        }
+    }
+
+    private mutating func handle(_ reply: StoreReply, to call: Call, at now: Instant) {
+        switch call {
+        case .readMachines: register { $0.handleRecords(reply, at: now, &$1) }
+        case .claimMachineID: register { $0.handleLease(reply, at: now, &$1) }
+        case .renewFenceLease, .grantFenceLease: fence.handleLease(reply, at: now, &effects)
+        case .lock(let unit): fence.handleLock(unit, reply, at: now, &effects)
+        case .unlock(let unit): fence.handleUnlock(unit, &effects)
+        case .readSecret(let unit): handleSecret(reply, of: unit, at: now)
+        case .deleteReport(let unit) where reply.failure == nil: deleteAssignment(unit)
+        case .deleteReport(let unit), .deleteAssignment(let unit):
+            if let failure = reply.failure { postponeRemoval(unit, failure, at: now) }
+        }
+    }
+
+    private mutating func handle(_ result: FileResult, of operation: FileOperation, at now: Instant) {
+        switch (operation, result) {
+        case (.installFenceUnits, _): fence.handleInstall(result, at: now, &effects)
+        case (.findHostUnit(let unit), .done(let paths)): accept(unit, hostUnit: paths.first)
+        case (.findHostUnit(let unit), .failed): accept(unit, hostUnit: nil)
+        case (.writeSecret(_, let unit, _), _), (.findSecret(_, let unit), _):
+            handleSecret(result, of: unit, at: now)
+        case (.install(let unit, _), .done(let links)):
+            for link in links {
+                effects.log(
+                    .warning,
+                    "cannot create the [Install] link '\(link)' of '\(unit)': the name is in use")
+            }
+        case (.install(let unit, _), .failed(let reason)), (.save(let unit, _), .failed(let reason)):
+            effects.log(.error, "cannot write the files of '\(unit)': \(reason)")
+            reconciler.answered(unit, "cannot write the unit's files: \(reason)", at: now)
+            planSoon()
+        case (.remove(let unit), .failed(let reason)), (.markStarted(let unit), .failed(let reason)):
+            effects.log(.error, "cannot write the files of '\(unit)': \(reason)")
+        case (.remove, .done), (.save, .done), (.markStarted, .done): break
+        }
+    }
+
+    // MARK: Actions
+
+    private mutating func plan(at time: Time) {
+        let actions = reconciler.plan(at: time.now)
+        nextPlan = reconciler.due
+        for action in actions { perform(action, at: time) }
+    }
+
+    private mutating func perform(_ action: Reconciler.Action, at time: Time) {
+        switch action {
+        case .install(let unit, let text): effects.append(.file(.install(unit, text: text)))
+        case .remove(let unit):
+            jobs.forget(unit)
+            effects += [.file(.remove(unit)), .bus(.resetFailed(unit))]
+        case .save(let unit, let desired): effects.append(.file(.save(unit, desired)))
+        case .taken(let unit): effects.append(.file(.markStarted(unit)))
+        case .reload: effects.append(.bus(.reload(.units)))
+        case .start(let unit): prepareStart(.start, unit, at: time.now)
+        case .restart(let unit): prepareStart(.restart, unit, at: time.now)
+        case .stop(let unit): enqueue(.stop, unit)
+        case .claim(let unit): fence.claim(unit, at: time.now, &effects)
+        case .unclaim(let unit): fence.release(unit, &effects)
+        case .report(let unit, let report):
+            publish(report.map { UnitReport($0, since: time.wall) }, of: unit)
+        case .confirmRemoval(let unit): confirmRemoval(unit)
+        }
+    }
+
+    mutating func publish(_ report: UnitReport?, of unit: String) {
+        effects.append(.publish(SystemKeys.report(of: unit, by: machine), report?.encoded))
+    }
+}

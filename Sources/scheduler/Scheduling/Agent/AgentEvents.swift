@@ -1,0 +1,101 @@
+package import Placement
+package import UnitFiles
+
+extension Agent {
+    package enum Event: Equatable, Sendable {
+        case start(saved: [SavedUnit])
+        case store(StoreEvent<Call>)
+        case bus(BusEvent)
+        case file(FileOperation, FileResult)
+        case health(String, Reconciler.Health)
+        case load(Machine.Load)
+    }
+
+    package enum Effect: Equatable, Sendable {
+        case store(StoreEffect<Call>)
+        /// Keeps a key in the store on this machine's lease; nil deletes it.
+        case publish([UInt8], [UInt8]?)
+        /// Nothing is published before this.
+        case startPublishing
+        case bus(BusEffect)
+        /// Performed before the next effect, and completed by `file`.
+        case file(FileOperation)
+        /// Starts or stops the health checks and the load samples of a unit.
+        case monitor(String, isUp: Bool, HealthPolicy?)
+        case admission(Admission)
+        case log(LogLine)
+    }
+
+    package enum Call: Hashable, Sendable {
+        case readMachines, claimMachineID
+        case renewFenceLease, grantFenceLease
+        /// With the unit's name.
+        case lock(String), unlock(String), readSecret(String)
+        case deleteReport(String), deleteAssignment(String)
+    }
+}
+
+/// Whether this machine may register. The reasons are for `systemctl status`.
+package enum Admission: Equatable, Sendable {
+    case admitted
+    /// Its machine ID is in use, possibly by its own previous boot.
+    case waiting(String)
+    case refused(String)
+
+    package var isRefused: Bool { if case .refused = self { true } else { false } }
+
+    package var reason: String? {
+        switch self {
+        case .admitted: nil
+        case .waiting(let reason), .refused(let reason): reason
+        }
+    }
+}
+
+/// What an earlier agent process left of a unit.
+package struct SavedUnit: Equatable, Sendable {
+    package var name: String
+    package var desired: Reconciler.DesiredUnit
+    /// The unit file that was installed since the last boot.
+    package var installed: String?
+    /// Its start marker exists.
+    package var wasStarted: Bool
+    /// An earlier release ran it as a transient unit.
+    package var wasTransient = false
+    /// Its files were converted from those of an earlier release, and systemd has not read them.
+    package var isUpgraded = false
+
+    package init(
+        _ name: String, _ desired: Reconciler.DesiredUnit, installed: String?, wasStarted: Bool
+    ) {
+        self.name = name
+        self.desired = desired
+        self.installed = installed
+        self.wasStarted = wasStarted
+    }
+}
+
+package enum FileOperation: Equatable, Sendable {
+    /// Its result lists the `[Install]` links whose names are in use.
+    case install(String, text: String)
+    case remove(String)
+    /// Saves the assignment (nil deletes it), and deletes the unit's start marker.
+    case save(String, Reconciler.DesiredUnit?)
+    case markStarted(String)
+    /// Its result lists the host's own unit with this name, if there is one.
+    case findHostUnit(String)
+    case writeSecret(String, of: String, [UInt8])
+    /// Its result lists the secret if the unit has a copy of it.
+    case findSecret(String, of: String)
+    /// Writes `FenceUnits.templates`. Its result lists those that have changed.
+    case installFenceUnits
+}
+
+package enum FileResult: Equatable, Sendable {
+    case done([String])
+    case failed(String)
+}
+
+extension [Agent.Effect] {
+    mutating func log(_ level: LogLine.Level, _ text: String) { append(.log(LogLine(level, text))) }
+}

@@ -1,0 +1,149 @@
+internal import Base
+internal import Placement
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// The assignments that the reconciler does not have, or no longer has.
+struct Assignments {
+    /// New units whose names have yet to be compared with those of the host's own units.
+    var unchecked: [String: (assignment: Assignment, isFromSnapshot: Bool)] = [:]
+    /// Units whose names conflict with the host's.
+    var rejected: Set<String> = []
+    /// Removals that could not be confirmed to the store, oldest first.
+    var retries: [(unit: String, due: Instant)] = []
+
+    var nextRetry: Instant { retries.first?.due ?? .never }
+}
+
+extension Agent {
+    private var prefix: [UInt8] { SystemKeys.assignments(of: machine) }
+
+    mutating func apply(_ update: WatchUpdate) {
+        switch update {
+        case .snapshot(let pairs): load(pairs)
+        case .changes(let events):
+            for event in events {
+                guard let pair = event.kv, let name = unitName(pair) else { continue }
+                event.type == .put ? set(name, pair.value, isFromSnapshot: false) : remove(name)
+            }
+        case .interrupted(let reason):
+            effects.log(.warning, "lost the connection to the store: \(reason); units keep running")
+        }
+        planSoon()
+    }
+
+    /// The revision that the watch has reached means nothing in another cluster.
+    mutating func readAssignmentsAgain() {
+        effects += [.store(.unwatchAll), .store(.watch(prefix))]
+    }
+
+    private mutating func load(_ pairs: [KeyValue]) {
+        let assigned = pairs.compactMap { pair in unitName(pair).map { ($0, pair.value) } }
+        let names = Set(assigned.map(\.0))
+        for name in reconciler.running where !names.contains(name) && !reconciler.isStray(name) {
+            effects.log(
+                .warning,
+                "'\(name)' runs here, but the store has no assignment for it; leaving it running")
+        }
+        reconciler.keep(only: names)
+        for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
+        for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
+        hasAssignments = true
+    }
+
+    private mutating func unitName(_ pair: KeyValue) -> String? {
+        let name = pair.name(after: prefix)
+        if (try? UnitName(name))?.description == name { return name }
+        effects.log(.warning, "ignoring an assignment with an invalid unit name")
+        return nil
+    }
+
+    private mutating func remove(_ name: String) {
+        assignments.unchecked[name] = nil
+        if assignments.rejected.remove(name) != nil { publish(nil, of: name) }
+        reconciler.missing(name)
+    }
+
+    private mutating func set(_ name: String, _ value: [UInt8], isFromSnapshot: Bool) {
+        guard let assignment = Assignment(stored: value) else {
+            return effects.log(.warning, "ignoring the assignment of '\(name)': cannot decode it")
+        }
+        guard assignment.text.utf8.count <= UnitFiles.Limits.file else {
+            return effects.log(
+                .warning, "ignoring the assignment of '\(name)': the unit file is too large")
+        }
+        guard reconciler.runtimeOptions(of: name) == nil else {
+            return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
+        }
+        assignments.unchecked[name] = (assignment, isFromSnapshot)
+        effects.append(.file(.findHostUnit(name)))
+    }
+
+    /// Accepts a new unit, unless it would override one of the host's own.
+    mutating func accept(_ name: String, hostUnit: String?) {
+        guard let (assignment, isFromSnapshot) = assignments.unchecked.removeValue(forKey: name)
+        else { return }
+        assignments.rejected.remove(name)
+        guard let hostUnit else { return setDesired(name, assignment, isFromSnapshot: isFromSnapshot) }
+        guard assignment.target != .gone else {
+            publish(nil, of: name)
+            return confirmRemoval(name)
+        }
+        let reason = "the name conflicts with the machine's own unit '\(hostUnit)'; rename your unit"
+        effects.log(.warning, "rejected '\(name)': \(reason)")
+        assignments.rejected.insert(name)
+        let report = UnitReport(
+            active: "failed", sub: "refused", hash: assignment.desiredUnit.hash, trouble: reason,
+            hopeless: true, restarts: assignment.restarts)
+        publish(report, of: name)
+    }
+
+    private mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool) {
+        reconciler.setDesired(name, assignment.desiredUnit)
+        // A restored store may have a lock that this machine released after the backup.
+        if isFromSnapshot, assignment.target == .gone || isExclusive(name) {
+            reconciler.foundFenced(name)
+        }
+        planSoon()
+    }
+
+    func isExclusive(_ unit: String) -> Bool {
+        reconciler.runtimeOptions(of: unit)?.isExclusive == true
+    }
+
+    // MARK: Removals
+
+    /// The report is deleted first: a report without an assignment would look like a stray unit.
+    mutating func confirmRemoval(_ unit: String) {
+        let report = SystemKeys.report(of: unit, by: machine)
+        effects.append(.store(.call(.deleteReport(unit), .delete(report))))
+    }
+
+    /// Deletes the assignment, unless the unit has been assigned here again.
+    mutating func deleteAssignment(_ unit: String) {
+        let key = prefix + Array(unit.utf8)
+        let isGone = Compare(target: .value, key: key, value: Assignment(target: .gone).encoded)
+        // A worker cannot write its assignments; a member deletes the key for it.
+        let operation = workerRequests.map { Operation.put($0 + key, []) } ?? .delete(key)
+        let request = TxnRequest(compare: [isGone], success: [operation])
+        effects.append(.store(.call(.deleteAssignment(unit), .transact(request))))
+    }
+
+    /// Until the assignment is deleted, the unit's capacity stays reserved.
+    mutating func postponeRemoval(_ unit: String, _ failure: String, at now: Instant) {
+        effects.log(
+            .warning,
+            "removed '\(unit)', but cannot confirm that to the store: \(failure); retrying")
+        assignments.retries.append((unit, now + Limits.removalPause))
+    }
+
+    mutating func retryRemovals(at now: Instant) {
+        let ready = assignments.retries.prefix { $0.due <= now }.map(\.unit)
+        assignments.retries.removeFirst(ready.count)
+        for unit in ready
+        where reconciler.runtimeOptions(of: unit) == nil && !assignments.rejected.contains(unit) {
+            confirmRemoval(unit)
+        }
+    }
+}

@@ -1,0 +1,152 @@
+internal import Base
+internal import Placement
+internal import Records
+internal import Wire
+
+/// The writes that a leader has decided and the store has not confirmed.
+struct Commits {
+    struct Rollback {
+        var text: String
+        /// The hash of the unit file that is replaced.
+        var hash: UInt64
+        var status: RolloutStatus
+    }
+
+    /// The transactions of the current plan that have not been sent.
+    var queue: ArraySlice<TxnRequest> = []
+    var isWriting = false
+    var rollbacks: [String: Rollback] = [:]
+
+    var openCalls: [Dispatcher.Call] {
+        [.commit, .verifyLeadership]
+            + rollbacks.keys.sorted().flatMap { [.readForRollback($0), .rollBack($0)] }
+    }
+}
+
+extension Dispatcher {
+    /// Holds only while this scheduler leads.
+    private var leadership: Compare? {
+        guard case .leading(_, let key, let token) = phase else { return nil }
+        return Compare(target: .create, key: key, number: token)
+    }
+
+    mutating func plan(at time: Time) {
+        guard let leadership else { return }
+        let decisions = state.controller.plan(at: time.now, clock: time.clock)
+        nextPlan = state.controller.due
+        effects.append(.planned(decisions))
+        log(decisions)
+        for decision in decisions { prepare(decision) }
+        let marks = state.markRevisions
+        commits.queue = ArraySlice(
+            Batch.batches(decisions, at: time.wall).map { $0.request([leadership], marks: marks) })
+        commitNext()
+        state.auditor.start(at: time.now)
+    }
+
+    private mutating func prepare(_ decision: Controller.Decision) {
+        switch decision {
+        case .assign(_, let machine, _, _), .release(_, let machine):
+            state.auditor.noteChange(on: machine)
+        case .revert(let unit, let text, let hash, let status):
+            commits.rollbacks[unit] = Commits.Rollback(text: text, hash: hash, status: status)
+            let key = SystemKeys.units + Array(unit.utf8)
+            effects += [.store(.cancel(.rollBack(unit))), .store(.call(.readForRollback(unit), .get(key)))]
+        case .explain, .noteRollout, .noteRun, .noteReboot: break
+        }
+    }
+
+    /// One transaction at a time, so that no decision is written before those that it depends on.
+    private mutating func commitNext() {
+        let request = commits.queue.popFirst()
+        commits.isWriting = request != nil
+        if let request { effects.append(.store(.call(.commit, .transact(request)))) }
+    }
+
+    mutating func handleCommit(_ reply: StoreReply) {
+        if let failure = reply.failure {
+            effects.log(.warning, "cannot commit assignments: \(failure); reloading cluster state")
+            return reload()
+        }
+        if reply == .committed(false), let leadership {
+            return effects.append(.store(.call(.verifyLeadership, .get(leadership.key))))
+        }
+        commitNext()
+        nextPlan = .zero
+    }
+
+    /// A comparison has failed: another scheduler leads, or a machine's mark has changed.
+    mutating func handleConflict(_ reply: StoreReply, at now: Instant) {
+        if case .pairs(let pairs) = reply, pairs.first?.createRevision != leadership?.number {
+            return stepDown("this scheduler no longer holds the election key", at: now)
+        }
+        effects.log(
+            .info,
+            "assignments conflict with a concurrent change to a machine; reloading cluster state")
+        reload()
+    }
+
+    // MARK: Rollbacks
+
+    /// Rolls back only if nobody has submitted another unit file in the meantime.
+    mutating func rollBack(_ unit: String, _ reply: StoreReply, at time: Time) {
+        guard case .pairs(let pairs) = reply else { return finishRollback(unit, reply) }
+        guard let rollback = commits.rollbacks[unit], let leadership, let pair = pairs.first,
+            let request = UnitWish.revert(
+                pair, to: rollback.text, from: rollback.hash, rollback.status, while: leadership,
+                at: time.wall)
+        else { return finishRollback(unit, .done) }
+        effects.append(.store(.call(.rollBack(unit), .transact(request))))
+    }
+
+    /// The controller already acts on the previous unit file, so after a failure it starts over.
+    mutating func finishRollback(_ unit: String, _ reply: StoreReply) {
+        commits.rollbacks[unit] = nil
+        guard let failure = reply.failure else { return }
+        effects.log(.warning, "cannot roll back '\(unit)': \(failure); reloading cluster state")
+        reload()
+    }
+
+    // MARK: Logging
+
+    private mutating func log(_ decisions: [Controller.Decision]) {
+        if state.controller.isStorm, !wasStorm {
+            effects.log(
+                .warning,
+                "many machines were lost at once; rate-limiting the rescheduling of their units")
+        }
+        wasStorm = state.controller.isStorm
+        let isLong = decisions.count > Limits.loggedDecisions
+        if isLong {
+            effects.log(
+                .info, "made \(decisions.count) scheduling decisions; not logging each assignment")
+        }
+        effects += decisions.filter { !isLong || !$0.isRoutine }.compactMap(\.logLine).map(Effect.log)
+    }
+}
+
+extension Controller.Decision {
+    /// A plan may have thousands of these.
+    fileprivate var isRoutine: Bool {
+        switch self {
+        case .assign, .release, .explain: true
+        case .noteRollout, .noteRun, .revert, .noteReboot: false
+        }
+    }
+
+    fileprivate var logLine: LogLine? {
+        switch self {
+        case .assign(let unit, let machine, _, _):
+            LogLine(.info, "assigning '\(unit)' to '\(machine)'")
+        case .release(let unit, let machine): LogLine(.info, "removing '\(unit)' from '\(machine)'")
+        case .explain(let unit, let reason?): LogLine(.info, "'\(unit)' is pending: \(reason)")
+        case .noteRollout(let unit, let status?):
+            LogLine(.info, "rolling update of '\(unit)': \(status.summary)")
+        case .revert(let unit, _, _, let status):
+            LogLine(.warning, "rolling back '\(unit)' to its previous unit file: \(status.reason)")
+        case .noteReboot(let machine, let request) where request.granted != 0:
+            LogLine(.info, "machine '\(machine)' is drained and may reboot")
+        case .explain, .noteRollout, .noteRun, .noteReboot: nil
+        }
+    }
+}

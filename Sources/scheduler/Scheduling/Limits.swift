@@ -1,0 +1,40 @@
+package import Base
+
+/// The intervals and timeouts of this target. Lease lifetimes are in seconds.
+package enum Limits {
+    /// Another scheduler leads this long after the leader has crashed.
+    static let electionTTL: Int64 = 5
+    static let electionPause = Instant.Span.seconds(1)
+    /// How long a leader that shuts down waits for the store to revoke its lease.
+    static let resignTimeout = Instant.Span.seconds(1)
+    /// The assignments of a longer plan are not logged one by one.
+    static let loggedDecisions = 100
+    /// The seconds in which every machine is audited, and the fewest between two steps.
+    static let auditRound = 300
+    static let auditStep = 2
+
+    /// The lease on a machine ID lives as long as the machine's record.
+    static let machineIDTTL: Int64 = 10
+    /// The record and the lease of a machine's previous boot expire within these attempts.
+    static let registrationAttempts = 8
+    static let registrationPause = Instant.Span.seconds(2)
+    /// The pause after a refusal or an error.
+    static let registrationRetry = Instant.Span.seconds(10)
+    static let reconnectPause = Instant.Span.seconds(1)
+    static let removalPause = Instant.Span.seconds(5)
+
+    static let fenceTTL: Int64 = 15
+    static let fenceInterval = Instant.Span.seconds(3)
+    static let fenceRetry = Instant.Span.seconds(1)
+    /// A renewal that takes longer restarts no fence timer.
+    static let fenceReply = Instant.Span.seconds(2)
+    /// The milliseconds that a renewal may wait to share a disk sync with others.
+    static let fenceSharing: UInt32 = 250
+    /// The seconds after which a fence timer stops its unit, and those after which it kills it.
+    package static let fenceTimeout: UInt64 = 9
+    package static let fenceKill: UInt64 = 2
+    /// An exclusive unit starts only this soon after the renewal that last restarted its timer.
+    static let fenceStart = Instant.Span.seconds(7)
+    /// A restored store has forgotten locks. The timers have stopped their units after this long.
+    package static let fenceAfterRestore = Instant.Span.seconds(fenceTimeout + fenceKill + 1)
+}

@@ -1,0 +1,112 @@
+import Client
+import Daemon
+import DaemonMain
+import EventLoop
+import Scheduling
+import UnitFiles
+import Wire
+
+/// Performs the effects of `Agent`.
+final class AgentShell {
+    var onAdmission: (Admission) -> Void = { _ in }
+    private let options: Options
+    private let log: Log
+    private let installer: UnitInstaller
+    private let runner: CoreRunner<Agent>
+    private let store: StoreShell<Agent.Call>
+    private let bus: BusShell
+    private let records: LeasedRecords
+    private let healthChecker: HealthChecker
+    private let loadSampler: LoadSampler
+    private let memoryTrimmer: MemoryTrimmer
+    private var admission = Admission.admitted
+    private var wasRegistered = false
+
+    init(_ client: Client, _ options: Options, _ log: Log) throws(StartFailure) {
+        let saved: [SavedUnit]
+        (installer, saved) = try AgentShell.openDirectories(options, log)
+        self.options = options
+        self.log = log
+        let (loop, record) = (client.loop, options.record)
+        let requests = client.workerName.map { SystemKeys.request(by: $0, for: []) }
+        let runner = CoreRunner(
+            Agent(machine: options.machine, record: record, workerRequests: requests), on: loop)
+        self.runner = runner
+        store = StoreShell(client) { runner.send(.store($0)) }
+        bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
+        records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
+        healthChecker = HealthChecker(on: loop) { runner.send(.health($0, $1)) }
+        loadSampler = LoadSampler(on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)) {
+            runner.send(.load($0))
+        }
+        memoryTrimmer = MemoryTrimmer(on: loop)
+        runner.perform = { [weak self] in self?.perform($0) }
+        runner.send(.start(saved: saved))
+    }
+
+    private static func openDirectories(
+        _ options: Options, _ log: Log
+    ) throws(StartFailure) -> (UnitInstaller, [SavedUnit]) {
+        do throws(SmallFile.Fault) {
+            let installer = try UnitInstaller(options)
+            return (installer, try installer.savedUnits(log))
+        } catch {
+            throw StartFailure(
+                "cannot use the directories '\(options.data)' and '\(options.units)': "
+                    + "\(error); run as root, use --user, or choose others with --data and --units")
+        }
+    }
+
+    private static func logPublishing(_ failure: String?, _ log: Log) {
+        guard let failure else { return log.info("this machine is registered in the store again") }
+        log.warning(
+            "cannot update this machine's status in the store: \(failure); units keep running")
+    }
+
+    /// Nil once this machine's record has reached the store.
+    var healthFailure: String? {
+        if runner.core.isAdmitted, records.isSettled { wasRegistered = true }
+        guard !wasRegistered else { return nil }
+        return admission.reason ?? "this machine is not registered in the store yet"
+    }
+
+    private func perform(_ effect: Agent.Effect) {
+        switch effect {
+        case .store(let effect): store.perform(effect)
+        case .publish(let key, let value): records.set(key, value)
+        case .startPublishing: records.resume()
+        case .bus(let effect): bus.perform(effect)
+        case .file(let operation): runner.send(.file(operation, perform(operation)))
+        case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
+        case .admission(let admission):
+            self.admission = admission
+            onAdmission(admission)
+        case .log(let line): log.write(line)
+        }
+    }
+
+    private func perform(_ operation: FileOperation) -> FileResult {
+        memoryTrimmer.postpone()
+        do throws(SmallFile.Fault) {
+            return .done(try installer.perform(operation, options))
+        } catch {
+            return .failed("\(error)")
+        }
+    }
+
+    private func monitor(_ unit: String, isUp: Bool, _ policy: HealthPolicy?) {
+        healthChecker.update(unit, isUp: isUp, policy)
+        guard isUp, unit.hasSuffix(".service") else { return loadSampler.track(unit, group: nil) }
+        bus.controlGroup(of: unit) { [loadSampler] in loadSampler.track(unit, group: $0) }
+    }
+
+    /// Exclusive units run for as long as their timers let them, and the next process restarts those.
+    func close() {
+        runner.close()
+        store.close()
+        bus.perform(.disconnect)
+        records.close()
+        healthChecker.close()
+        loadSampler.close()
+    }
+}

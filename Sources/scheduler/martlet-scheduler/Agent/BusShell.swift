@@ -1,0 +1,94 @@
+import EventLoop
+import Placement
+import Scheduling
+import SystemdBus
+
+/// Performs the agent's requests to systemd.
+final class BusShell {
+    private let loop: Loop
+    private let owner: SystemdBus.Owner
+    private let send: (BusEvent) -> Void
+    private var bus: SystemdBus?
+
+    init(on loop: Loop, of owner: SystemdBus.Owner, send: @escaping (BusEvent) -> Void) {
+        self.loop = loop
+        self.owner = owner
+        self.send = send
+    }
+
+    func perform(_ effect: BusEffect) {
+        switch effect {
+        case .connect: connect()
+        case .disconnect: bus.take()?.close()
+        case .listUnits:
+            bus?.listUnits(then: report { .listed($0.map { $0.map(UnitState.init) }) })
+        case .reload(let purpose):
+            bus?.daemonReload(then: report { result in
+                guard case .failure(let failure) = result else { return .reloaded(purpose, nil) }
+                return .reloaded(purpose, failure)
+            })
+        case .enqueue(let job): enqueue(job)
+        case .resetFailed(let unit): bus?.resetFailed(unit)
+        }
+    }
+
+    /// `then` is called only if the service has a control group, and it could be read.
+    func controlGroup(of service: String, then: @escaping (String) -> Void) {
+        bus?.controlGroup(of: service) { if case .success(let group?) = $0 { then(group) } }
+    }
+
+    private func connect() {
+        do throws(SystemdBus.Failure) {
+            let bus = try SystemdBus(on: loop, of: owner)
+            self.bus = bus
+            bus.onUnit = { [send] in send(.changed(UnitState($0))) }
+            bus.onReload = { [send] in send(.changesMissed) }
+            bus.onLost = { [send] in send(.lost($0)) }
+            bus.subscribe()
+        } catch {
+            send(.lost(error.description))
+        }
+    }
+
+    private func enqueue(_ job: SystemdJob) {
+        let type: SystemdBus.JobType =
+            switch job.kind {
+            case .start: .start
+            case .stop: .stop
+            case .restart: .restart
+            }
+        bus?.runJob(
+            type, job.unit, onQueued: { [send] in send(.queued(job)) },
+            then: report { result in
+                switch result {
+                case .success(let end): .finished(job, failure: end.reason)
+                case .failure(let failure): .failed(job, failure)
+                }
+            })
+    }
+
+    /// A call that fails with its connection gets no event of its own, since `lost` follows.
+    private func report<Value>(
+        _ event: @escaping (Result<Value, BusFailure>) -> BusEvent
+    ) -> SystemdBus.Completion<Value> {
+        { [send] result in
+            if result.failure?.kind != .disconnected { send(event(result.mapError(BusFailure.init))) }
+        }
+    }
+}
+
+extension UnitState {
+    fileprivate init(_ unit: SystemdBus.Unit) {
+        self.init(unit.name, Reconciler.SystemdState(active: unit.active, sub: unit.sub))
+    }
+}
+
+extension BusFailure {
+    fileprivate init(_ failure: SystemdBus.Failure) {
+        guard case .rejected = failure.kind else {
+            self.init(.unconfirmed, failure.description)
+            return
+        }
+        self.init(failure.isNoSuchUnit ? .noSuchUnit : .rejected, failure.description)
+    }
+}

@@ -1,0 +1,50 @@
+import Daemon
+import Placement
+import Records
+import Scheduling
+import SystemdBus
+import Wire
+
+/// The agent's file operations.
+extension UnitInstaller {
+    /// Reads what an earlier process left, and converts the files of earlier releases.
+    func savedUnits(_ log: Log) throws(SmallFile.Fault) -> [SavedUnit] {
+        var units: [SavedUnit] = []
+        for (name, assignment) in try savedAssignments() {
+            guard let desired = assignment?.desiredUnit else {
+                log.warning("ignoring the saved assignment of '\(name)': cannot read it")
+                continue
+            }
+            let isUpgraded = try upgrade(name, desired)
+            var unit = SavedUnit(name, desired, installed: installed(name), wasStarted: wasStarted(name))
+            unit.wasTransient = wasTransient(name)
+            unit.isUpgraded = isUpgraded
+            units.append(unit)
+        }
+        return units
+    }
+
+    func perform(_ operation: FileOperation, _ options: Options) throws(SmallFile.Fault) -> [String] {
+        switch operation {
+        case .install(let name, let text): return try install(name, text)
+        case .remove(let name): try remove(name)
+        case .save(let name, let desired): try saveAssignment(name, desired)
+        case .markStarted(let name): try markStarted(name)
+        case .findHostUnit(let name): return hostUnit(of: name).map { [$0] } ?? []
+        case .writeSecret(let secret, let unit, let value): try writeSecret(secret, of: unit, value)
+        case .findSecret(let secret, let unit): return hasSecret(secret, of: unit) ? [secret] : []
+        case .installFenceUnits: return try installFenceUnits(options)
+        }
+        return []
+    }
+
+    private func installFenceUnits(_ options: Options) throws(SmallFile.Fault) -> [String] {
+        var changed: [String] = []
+        for (name, text) in FenceUnits.templates(isUser: options.owner == .user)
+        where installed(name) != text {
+            try SmallFile.replace("\(options.units)/\(name)", Array(text.utf8))
+            changed.append(name)
+        }
+        return changed
+    }
+}

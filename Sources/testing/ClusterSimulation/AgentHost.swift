@@ -1,0 +1,68 @@
+import Base
+import Placement
+import Records
+import Scheduling
+import Wire
+
+/// Performs the effects of `Agent` on a simulated machine.
+final class AgentHost {
+    private let process: Process
+    private let records: SimulatedOwnRecords
+    private var driver: Driver<Agent>!
+    private var store: SimulatedCalls<Agent.Call>!
+    private(set) var bus: SimulatedBus!
+
+    private var node: Node { process.node }
+    private var world: World { process.world }
+
+    init(_ process: Process) {
+        self.process = process
+        records = SimulatedOwnRecords(process)
+        store = SimulatedCalls(process) { [unowned self] in driver.send(.store($0)) }
+        bus = SimulatedBus(process) { [unowned self] in driver.send(.bus($0)) }
+        driver = process.drive(Agent(machine: node.name, record: node.record)) { [unowned self] in
+            perform($0)
+        }
+        driver.send(.start(saved: node.notes.keys.sorted().map(saved)))
+    }
+
+    private func saved(_ name: String) -> SavedUnit {
+        var desired = node.notes[name]!.desiredUnit
+        if world.scenario.injectedBug == .amnesia { desired.isStarted = false }
+        return SavedUnit(
+            name, desired, installed: node.systemd.files[name],
+            wasStarted: node.systemd.taken.contains(name))
+    }
+
+    private func perform(_ effect: Agent.Effect) {
+        switch effect {
+        case .store(let effect): store.perform(effect)
+        case .publish(let key, let value):
+            world.checker.willPublish(world, node, key, value)
+            records.set(key, value)
+        case .startPublishing: records.begin()
+        case .bus(let effect): bus.perform(effect)
+        case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
+        case .monitor: break
+        case .admission(let admission): world.note("\(node.name): \(admission)")
+        case .log(let line): world.note("\(node.name): \(line.text)")
+        }
+    }
+
+    private func perform(_ operation: FileOperation) -> [String] {
+        let systemd = node.systemd!
+        switch operation {
+        case .install(let name, let text): systemd.files[name] = text
+        case .remove(let name): systemd.files[name] = nil
+        case .save(let name, let desired):
+            node.notes[name] = desired.map { Assignment($0) }
+            systemd.taken.remove(name)
+        case .markStarted(let name): systemd.taken.insert(name)
+        case .installFenceUnits:
+            let wasInstalled = exchange(&systemd.fences.isInstalled, with: true)
+            return wasInstalled ? [] : FenceUnits.templates(isUser: false).map(\.name)
+        case .findHostUnit, .findSecret, .writeSecret: break
+        }
+        return []
+    }
+}

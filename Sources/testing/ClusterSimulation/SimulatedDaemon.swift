@@ -1,0 +1,30 @@
+import Base
+import Scheduling
+
+/// One machine's martlet-scheduler: the shipped cores, connected to the models.
+final class SimulatedDaemon {
+    let process: Process
+    let agent: AgentHost
+    private let dispatcher: DispatcherHost?
+
+    init(_ node: Node) {
+        process = Process(node)
+        agent = AgentHost(process)
+        dispatcher = node.number <= Limits.candidates ? DispatcherHost(process) : nil
+    }
+}
+
+extension Process {
+    /// Runs a core with this process's clocks.
+    func drive<Machine: Core>(
+        _ core: Machine, perform: @escaping (Machine.Effect) -> Void
+    ) -> Driver<Machine> {
+        let alarm = Alarm(self)
+        weak var running: Driver<Machine>?
+        let driver = Driver(
+            core, clock: { [self] in time }, arm: { alarm.set(at: $0) { running?.tick() } },
+            perform: perform)
+        running = driver
+        return driver
+    }
+}
