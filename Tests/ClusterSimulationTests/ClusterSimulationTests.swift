@@ -22,6 +22,19 @@ import Testing
         #expect(ClusterSimulation.run(options(4)) == report)
     }
 
+    /// Each fault occurs in one of the first seeds, and no run up to that one fails.
+    @Test(arguments: ["restore", "busError"]) func theClusterSurvives(_ fault: String) {
+        let seed = (1...20 as ClosedRange<UInt64>).first { seed in
+            var options = options(seed)
+            options.machines = 3
+            options.without = ClusterSimulation.faults.filter { $0 != fault && $0 != "member" }
+            let report = ClusterSimulation.run(options)
+            #expect(report.violation == nil, "replay: \(options.line)")
+            return report.counters.restores + report.counters.busErrors > 0
+        }
+        #expect(seed != nil)
+    }
+
     /// Whoever judges must see what is wrong. Some mistakes need a long time to show.
     @Test(arguments: InjectedBug.allCases) func mistakesAreFound(_ planted: InjectedBug) {
         let seed = (1...60 as ClosedRange<UInt64>).first { seed in

@@ -537,7 +537,9 @@ private struct ReconcilerHarness {
         bench.reconciler.claimed("a.service")
         #expect(bench.reconciler.plan(at: bench.now).last == .start("a.service"))
         bench.reconciler.answered("a.service", nil, at: bench.now)
-        #expect(bench.reconciler.plan(at: bench.now) == [.taken("a.service")])
+        #expect(bench.reconciler.plan(at: bench.now) == [])
+        // The job may wait for a dependency for any length of time.
+        #expect(bench.reconciler.plan(at: bench.now + .seconds(60)) == [])
     }
 
     /// The lease lives on for others, and with it the claim.
@@ -568,7 +570,7 @@ private struct ReconcilerHarness {
         #expect(bench.reconciler.plan(at: bench.now).contains(.start("a.service")))
         bench.reconciler.answered("a.service", nil, at: bench.now)
         bench.order("a.service", nil)
-        #expect(bench.reconciler.plan(at: bench.now) == [.taken("a.service")])
+        #expect(bench.reconciler.plan(at: bench.now) == [])
         bench.reconciler.heard("a.service", .init(active: "activating", sub: ""), at: bench.now)
         #expect(bench.reconciler.plan(at: bench.now).contains(.stop("a.service")))
     }

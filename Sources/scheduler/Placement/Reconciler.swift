@@ -183,7 +183,9 @@ package struct Reconciler: Equatable, Sendable {
             awaitsJob = false
             mayHaveStartJob = false
             trouble = ""
-            if case .asked(let isNoted) = startRequest { startRequest = .answered(isNoted: isNoted) }
+            if case .asked(let isNoted) = startRequest {
+                startRequest = .answered(isNoted: isNoted)
+            }
         }
 
         /// The start is retried after a pause, unless the unit turns out to run by then.
@@ -241,7 +243,8 @@ package struct Reconciler: Equatable, Sendable {
         }
 
         var isHopeless: Bool {
-            attempts > runtimeOptions.retry.attempts && (!state.isUp || health.isUnwell || hasStartFailure)
+            attempts > runtimeOptions.retry.attempts
+                && (!state.isUp || health.isUnwell || hasStartFailure)
         }
 
         var isToBeStarted: Bool {
@@ -349,6 +352,9 @@ package struct Reconciler: Equatable, Sendable {
     /// The state of any of systemd's units, since an assigned unit may depend on it.
     package mutating func heard(_ name: String, _ state: SystemdState, at now: Instant) {
         updateDependents(of: name, state)
+        // A restart that has to kill the old process passes through the failed state.
+        let isBetween = state.active == "failed" && entries[name]?.isReturning == true
+        let state = isBetween ? .none : state
         guard let old = entries[name], old.state != state else { return }
         update(name, to: state, at: now)
         guard state.isRunning, !old.state.isRunning, let desired = old.desired else { return }
@@ -378,7 +384,7 @@ package struct Reconciler: Equatable, Sendable {
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
             }
-            if state.isRunning, !entry.awaitsJob { entry.mayHaveStartJob = false }
+            if state.isRunning, state.hasBegun { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
             entry.state = state
             if entry.startRequest == .doubtful, state.isRunning, state.hasBegun {
@@ -455,6 +461,7 @@ package struct Reconciler: Equatable, Sendable {
         for name in names {
             update(name, to: states[name] ?? .none, at: now)
             entries[name]!.awaitsJob = false
+            entries[name]!.isReturning = false
             entries[name]!.resume()
         }
         for name in dependents.watched { updateDependents(of: name, states[name] ?? .none) }
@@ -551,7 +558,9 @@ package struct Reconciler: Equatable, Sendable {
 
     /// The request to stop the unit failed. It is repeated after a pause while the unit runs, and,
     /// unless systemd's refusal `isFinal`, while it may have a start job.
-    package mutating func stopFailed(_ name: String, _ reason: String, isFinal: Bool, at now: Instant) {
+    package mutating func stopFailed(
+        _ name: String, _ reason: String, isFinal: Bool, at now: Instant
+    ) {
         guard entries[name] != nil else { return }
         change(name) { entry in
             entry.isBusy = false
@@ -588,7 +597,8 @@ package struct Reconciler: Equatable, Sendable {
             let entry = entries[name]!
             return min(
                 next, entry.proof, entry.isTurning ? entry.moving : .never,
-                (entry.isToBeStarted || entry.hasLoadFailure) && entry.due > planned ? entry.due : .never)
+                (entry.isToBeStarted || entry.hasLoadFailure) && entry.due > planned
+                    ? entry.due : .never)
         }
     }
 
@@ -608,7 +618,9 @@ package struct Reconciler: Equatable, Sendable {
             if entries[name]!.proof <= now {
                 entries[name]!.found(
                     .unwell("no check passed within \(Limits.proof.words) of the start"), at: now)
-            } else if !batch.contains(name), !entries[name]!.isToBeStarted, !entries[name]!.hasLoadFailure {
+            } else if !batch.contains(name), !entries[name]!.isToBeStarted,
+                !entries[name]!.hasLoadFailure
+            {
                 continue
             }
             settle(name, at: now, &actions)
@@ -677,6 +689,7 @@ package struct Reconciler: Equatable, Sendable {
     private func cancelStart(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
         entry.mayHaveStartJob = false
         entry.awaitsJob = false
+        entry.isReturning = false
         entry.isBusy = true
         actions.append(.stop(name))
     }
@@ -775,6 +788,7 @@ package struct Reconciler: Equatable, Sendable {
         }
         entry.awaitsJob = false
         entry.mayHaveStartJob = false
+        entry.isReturning = false
         act(.stop(name), &entry, &actions)
     }
 

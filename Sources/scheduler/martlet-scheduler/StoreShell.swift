@@ -82,7 +82,8 @@ final class StoreShell<Call: Hashable & Sendable> {
         }
         switch request {
         case .get(let key):
-            return client.range(RangeRequest(key: key), policy, then: reply { .pairs($0.kvs) }).cancel
+            return client.range(RangeRequest(key: key), policy, then: reply { .pairs($0.kvs) })
+                .cancel
         case .getOncePermitted(let key):
             client.rangeOncePermitted(RangeRequest(key: key), then: reply { .pairs($0.kvs) })
             return {}
@@ -98,8 +99,10 @@ final class StoreShell<Call: Hashable & Sendable> {
             return client.delete(DeleteRangeRequest(key: key), policy, then: reply()).cancel
         case .grant(let ttl, let id):
             let request = LeaseGrantRequest(ttl: ttl, id: id)
-            return client.grant(request, policy, then: reply { .granted(lease: $0.id, ttl: $0.ttl) })
-                .cancel
+            return client.grant(
+                request, policy, then: reply { .granted(lease: $0.id, ttl: $0.ttl) }
+            )
+            .cancel
         case .keepAlive(let request): return client.keepAlive(request, policy, then: reply()).cancel
         case .revoke(let lease):
             return client.revoke(LeaseRevokeRequest(id: lease), policy, then: reply()).cancel

@@ -22,14 +22,17 @@ final class DispatcherHost {
     init(_ process: Process) {
         self.process = process
         store = SimulatedCalls(process) { [unowned self] in receive($0) }
-        let core = Dispatcher(machine: process.node.name, isBalancing: false, seed: world.systemd.next())
+        let core = Dispatcher(
+            machine: process.node.name, isBalancing: false, seed: world.systemd.next())
         driver = process.drive(core) { [unowned self] in perform($0) }
         driver.send(.start)
     }
 
     private func receive(_ event: StoreEvent<Dispatcher.Call>) {
         if case .reply(_, .elected) = event { world.count(\.leaderTerms) }
-        guard case .update(let prefix, let update) = event else { return driver.send(.store(event)) }
+        guard case .update(let prefix, let update) = event else {
+            return driver.send(.store(event))
+        }
         observe(update, under: prefix)
         for (prefix, update) in bug?.corrupt(update, under: prefix) ?? [(prefix, update)] {
             driver.send(.store(.update(prefix: prefix, update)))

@@ -51,7 +51,10 @@ extension InjectedBug {
             (.forgetfulness, SystemKeys.jobs):
             if case .snapshot = update { [(prefix, .snapshot([]))] } else { [] }
         case (.trust, SystemKeys.assignments):
-            [(prefix, update), (SystemKeys.reports, .changes(update.writes.map(Self.healthyReport)))]
+            [
+                (prefix, update),
+                (SystemKeys.reports, .changes(update.writes.map(Self.healthyReport))),
+            ]
         default: [(prefix, update)]
         }
     }

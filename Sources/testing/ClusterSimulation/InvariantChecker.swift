@@ -71,7 +71,9 @@ struct InvariantChecker {
                 return "'\(name)' runs on \(node.name) but is not desired"
             }
             for name in node.systemd.files.keys.sorted()
-            where view.assignment(name, on: node.name) == nil && !view.places(name).contains(node.name) {
+            where view.assignment(name, on: node.name) == nil
+                && !view.places(name).contains(node.name)
+            {
                 return "the file of '\(name)' is left on \(node.name)"
             }
         }

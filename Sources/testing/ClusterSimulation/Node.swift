@@ -38,7 +38,8 @@ final class Node {
                 MachineLabel(name: "zone", value: "z\(number % 3)"),
                 MachineLabel(name: "disk", value: disk),
             ], cpu: UInt32(generator.pick([2_000, 4_000, 8_000])),
-            memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1", listen: "10.0.0.\(number):2385")
+            memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1",
+            listen: "10.0.0.\(number):2385")
         systemd = SimulatedSystemd(self)
     }
 

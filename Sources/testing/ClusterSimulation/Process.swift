@@ -67,7 +67,8 @@ final class Process {
     /// Asks until there is an answer, or patience ends: then nil. The store may have done it all the same,
     /// and more than once.
     func ask<Answer>(
-        for patience: Instant.Span = Limits.patience, while isWanted: @escaping () -> Bool = { true },
+        for patience: Instant.Span = Limits.patience,
+        while isWanted: @escaping () -> Bool = { true },
         _ call: @escaping (inout SimulatedStore) -> Answer,
         then: @escaping (Answer?) -> Void
     ) {

@@ -24,7 +24,9 @@ final class SimulatedBus {
         case .disconnect: disconnect()
         case .listUnits:
             request { [self] back in
-                send(.listed(injectedError().map { .failure($0) } ?? .success(node.systemd.states)), on: back)
+                send(
+                    .listed(injectedError().map { .failure($0) } ?? .success(node.systemd.states)),
+                    on: back)
             }
         case .reload(let purpose):
             request { [self] back in
@@ -74,7 +76,8 @@ final class SimulatedBus {
         guard node.hasBusErrors, world.systemd.once(in: 3) else { return nil }
         world.count(\.busErrors)
         return world.systemd.coin()
-            ? BusFailure(.rejected, "injected refusal") : BusFailure(.unconfirmed, "injected timeout")
+            ? BusFailure(.rejected, "injected refusal")
+            : BusFailure(.unconfirmed, "injected timeout")
     }
 
     private func enqueue(_ job: SystemdJob) {

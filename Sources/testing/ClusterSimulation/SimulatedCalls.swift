@@ -32,7 +32,9 @@ final class SimulatedCalls<Call: Hashable & Sendable> {
         case .unwatchAll: for replica in exchange(&replicas, with: []) { replica.cancel() }
         case .renew(let lease, let ttl, let since):
             keeper?.close()
-            keeper = SimulatedLeaseKeeper(process, lease: lease, seconds: UInt64(ttl), granted: since) {
+            keeper = SimulatedLeaseKeeper(
+                process, lease: lease, seconds: UInt64(ttl), granted: since
+            ) {
                 [send] in send(.leaseLost("the lease was not renewed"))
             }
         case .stopRenewing: keeper.take()?.close()
@@ -40,7 +42,9 @@ final class SimulatedCalls<Call: Hashable & Sendable> {
     }
 
     /// A cancelled call is not retried, but an attempt that is under way may still be executed.
-    private func submit(_ call: Call, _ number: Int, _ request: StoreRequest, _ timeout: StoreTimeout) {
+    private func submit(
+        _ call: Call, _ number: Int, _ request: StoreRequest, _ timeout: StoreTimeout
+    ) {
         let world = process.world
         let isOpen = { [self] in calls[call] == number }
         let skipsLocks = world.scenario.injectedBug == .noClaims

@@ -54,7 +54,8 @@ final class SimulatedFenceTimers {
         }
     }
 
-    private func after(_ seconds: UInt64, unlessChanged name: String, _ event: @escaping () -> Void) {
+    private func after(_ seconds: UInt64, unlessChanged name: String, _ event: @escaping () -> Void)
+    {
         let generation = generations[name, default: 0]
         generations[name] = generation
         node.world.after(.seconds(seconds)) { [self] in

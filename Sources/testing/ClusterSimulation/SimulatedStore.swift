@@ -58,8 +58,11 @@ struct SimulatedStore {
 
     /// An election is read as one key, whose creation revision is the token of its leader.
     func get(_ key: [UInt8]) -> [KeyValue] {
-        if let holder = waitQueues[key]?.first { return [KeyValue(key: key, createRevision: holder.token)] }
-        return entries[key].map { [KeyValue(key: key, modRevision: $0.modified, value: $0.value)] } ?? []
+        if let holder = waitQueues[key]?.first {
+            return [KeyValue(key: key, createRevision: holder.token)]
+        }
+        return entries[key].map { [KeyValue(key: key, modRevision: $0.modified, value: $0.value)] }
+            ?? []
     }
 
     subscript(key: [UInt8]) -> [UInt8]? { entries[key]?.value }
@@ -153,7 +156,8 @@ struct SimulatedStore {
         let old = exchange(&self, with: backup)
         cluster = old.cluster + 1
         unavailableSince = old.unavailableSince
-        changes = old.changes + range([]).map { Change(revision: revision, key: $0.key, value: $0.value) }
+        changes =
+            old.changes + range([]).map { Change(revision: revision, key: $0.key, value: $0.value) }
     }
 
     // MARK: Locks and elections

@@ -116,7 +116,8 @@ package struct Agent: Core {
     private mutating func runWithoutStore() {
         storeDeadline = .never
         guard !hasAssignments, !registration.hasConflict else { return }
-        effects.log(.warning, "cannot reach the store; running the units from the saved assignments")
+        effects.log(
+            .warning, "cannot reach the store; running the units from the saved assignments")
         hasAssignments = true
         planSoon()
     }
@@ -159,7 +160,8 @@ package struct Agent: Core {
         }
     }
 
-    private mutating func handle(_ result: FileResult, of operation: FileOperation, at now: Instant) {
+    private mutating func handle(_ result: FileResult, of operation: FileOperation, at now: Instant)
+    {
         switch (operation, result) {
         case (.installFenceUnits, _): fence.handleInstall(result, at: now, &effects)
         case (.findHostUnit(let unit), .done(let paths)): accept(unit, hostUnit: paths.first)
@@ -172,11 +174,13 @@ package struct Agent: Core {
                     .warning,
                     "cannot create the [Install] link '\(link)' of '\(unit)': the name is in use")
             }
-        case (.install(let unit, _), .failed(let reason)), (.save(let unit, _), .failed(let reason)):
+        case (.install(let unit, _), .failed(let reason)),
+            (.save(let unit, _), .failed(let reason)):
             effects.log(.error, "cannot write the files of '\(unit)': \(reason)")
             reconciler.answered(unit, "cannot write the unit's files: \(reason)", at: now)
             planSoon()
-        case (.remove(let unit), .failed(let reason)), (.markStarted(let unit), .failed(let reason)):
+        case (.remove(let unit), .failed(let reason)),
+            (.markStarted(let unit), .failed(let reason)):
             effects.log(.error, "cannot write the files of '\(unit)': \(reason)")
         case (.remove, .done), (.save, .done), (.markStarted, .done): break
         }

@@ -30,8 +30,11 @@ extension Agent {
         case readMachines, claimMachineID
         case renewFenceLease, grantFenceLease
         /// With the unit's name.
-        case lock(String), unlock(String), readSecret(String)
-        case deleteReport(String), deleteAssignment(String)
+        case lock(String)
+        case unlock(String)
+        case readSecret(String)
+        case deleteReport(String)
+        case deleteAssignment(String)
     }
 }
 

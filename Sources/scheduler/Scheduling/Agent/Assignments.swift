@@ -85,12 +85,15 @@ extension Agent {
         guard let (assignment, isFromSnapshot) = assignments.unchecked.removeValue(forKey: name)
         else { return }
         assignments.rejected.remove(name)
-        guard let hostUnit else { return setDesired(name, assignment, isFromSnapshot: isFromSnapshot) }
+        guard let hostUnit else {
+            return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
+        }
         guard assignment.target != .gone else {
             publish(nil, of: name)
             return confirmRemoval(name)
         }
-        let reason = "the name conflicts with the machine's own unit '\(hostUnit)'; rename your unit"
+        let reason =
+            "the name conflicts with the machine's own unit '\(hostUnit)'; rename your unit"
         effects.log(.warning, "rejected '\(name)': \(reason)")
         assignments.rejected.insert(name)
         let report = UnitReport(
@@ -99,7 +102,8 @@ extension Agent {
         publish(report, of: name)
     }
 
-    private mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool) {
+    private mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool)
+    {
         reconciler.setDesired(name, assignment.desiredUnit)
         // A restored store may have a lock that this machine released after the backup.
         if isFromSnapshot, assignment.target == .gone || isExclusive(name) {

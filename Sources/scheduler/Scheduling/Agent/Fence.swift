@@ -147,7 +147,8 @@ struct Fence {
         if case .failed(.leaseNotFound, _) = reply {
             loseLease(&effects)
             let request = StoreRequest.grant(ttl: Limits.fenceTTL, id: lease)
-            return effects.append(.store(.call(.grantFenceLease, request, .after(Limits.fenceReply))))
+            return effects.append(
+                .store(.call(.grantFenceLease, request, .after(Limits.fenceReply))))
         }
         renewing = nil
         let isDone = reply.failure == nil && leftovers.isEmpty
@@ -208,9 +209,12 @@ struct Fence {
         tick(at: now, &effects)
     }
 
-    private mutating func retryTemplates(_ reason: String, at now: Instant, _ effects: inout Effects) {
+    private mutating func retryTemplates(
+        _ reason: String, at now: Instant, _ effects: inout Effects
+    ) {
         effects.log(
-            .error, "cannot start exclusive units: cannot install the fence units: \(reason); retrying")
+            .error,
+            "cannot start exclusive units: cannot install the fence units: \(reason); retrying")
         due = now + Limits.fenceInterval
     }
 
@@ -263,7 +267,8 @@ struct Fence {
         }
         arming[unit] = nil
         if let failure {
-            effects.log(.error, "cannot start the fence timer of exclusive unit '\(unit)': \(failure)")
+            effects.log(
+                .error, "cannot start the fence timer of exclusive unit '\(unit)': \(failure)")
             due = min(due, now + Limits.fenceRetry)
         } else if job.kind == .restart {
             confirm(unit, renewed: step.renewed, at: now)
@@ -283,7 +288,8 @@ struct Fence {
 
     /// Handles the state of a unit's fence service. Returns true when the service begins to stop the
     /// unit, and again when it has finished.
-    mutating func handleService(_ state: String, of unit: String, _ effects: inout Effects) -> Bool {
+    mutating func handleService(_ state: String, of unit: String, _ effects: inout Effects) -> Bool
+    {
         guard serviceStates[unit] != state else { return false }
         serviceStates[unit] = state == "inactive" ? nil : state
         guard state == "activating" || state == "active" else { return false }

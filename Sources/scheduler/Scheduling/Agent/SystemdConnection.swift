@@ -28,7 +28,9 @@ extension Agent {
         }
     }
 
-    private mutating func passToFence(_ job: SystemdJob, _ failure: String?, at now: Instant) -> Bool {
+    private mutating func passToFence(_ job: SystemdJob, _ failure: String?, at now: Instant)
+        -> Bool
+    {
         guard let unit = FenceUnits.unit(ofTimer: job.unit) ?? FenceUnits.unit(ofService: job.unit)
         else { return false }
         fence.handleJob(job, of: unit, failure: failure, at: now, &effects)

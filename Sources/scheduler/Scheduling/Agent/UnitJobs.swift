@@ -29,7 +29,9 @@ extension Agent {
         continueStart(unit, UnitJobs.PendingStart(kind: kind, secrets: secrets[...]), at: now)
     }
 
-    private mutating func continueStart(_ unit: String, _ start: UnitJobs.PendingStart, at now: Instant) {
+    private mutating func continueStart(
+        _ unit: String, _ start: UnitJobs.PendingStart, at now: Instant
+    ) {
         if let secret = start.secrets.first {
             jobs.pending[unit] = start
             // A unit in a namespace gets the secrets of that namespace.

@@ -51,7 +51,9 @@ extension Dispatcher {
         case .revert(let unit, let text, let hash, let status):
             commits.rollbacks[unit] = Commits.Rollback(text: text, hash: hash, status: status)
             let key = SystemKeys.units + Array(unit.utf8)
-            effects += [.store(.cancel(.rollBack(unit))), .store(.call(.readForRollback(unit), .get(key)))]
+            effects += [
+                .store(.cancel(.rollBack(unit))), .store(.call(.readForRollback(unit), .get(key))),
+            ]
         case .explain, .noteRollout, .noteRun, .noteReboot: break
         }
     }
@@ -121,7 +123,8 @@ extension Dispatcher {
             effects.log(
                 .info, "made \(decisions.count) scheduling decisions; not logging each assignment")
         }
-        effects += decisions.filter { !isLong || !$0.isRoutine }.compactMap(\.logLine).map(Effect.log)
+        effects += decisions.filter { !isLong || !$0.isRoutine }.compactMap(\.logLine).map(
+            Effect.log)
     }
 }
 

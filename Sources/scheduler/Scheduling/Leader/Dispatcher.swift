@@ -30,7 +30,8 @@ package struct Dispatcher: Core {
         case grant, campaign, revoke
         case commit, verifyLeadership
         /// With the unit's name.
-        case readForRollback(String), rollBack(String)
+        case readForRollback(String)
+        case rollBack(String)
         /// With the machine's name.
         case audit(String)
     }

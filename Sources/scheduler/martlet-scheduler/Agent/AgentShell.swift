@@ -36,7 +36,9 @@ final class AgentShell {
         bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
         records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
         healthChecker = HealthChecker(on: loop) { runner.send(.health($0, $1)) }
-        loadSampler = LoadSampler(on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)) {
+        loadSampler = LoadSampler(
+            on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)
+        ) {
             runner.send(.load($0))
         }
         memoryTrimmer = MemoryTrimmer(on: loop)

@@ -23,10 +23,13 @@ final class BusShell {
         case .listUnits:
             bus?.listUnits(then: report { .listed($0.map { $0.map(UnitState.init) }) })
         case .reload(let purpose):
-            bus?.daemonReload(then: report { result in
-                guard case .failure(let failure) = result else { return .reloaded(purpose, nil) }
-                return .reloaded(purpose, failure)
-            })
+            bus?.daemonReload(
+                then: report { result in
+                    guard case .failure(let failure) = result else {
+                        return .reloaded(purpose, nil)
+                    }
+                    return .reloaded(purpose, failure)
+                })
         case .enqueue(let job): enqueue(job)
         case .resetFailed(let unit): bus?.resetFailed(unit)
         }
@@ -72,7 +75,9 @@ final class BusShell {
         _ event: @escaping (Result<Value, BusFailure>) -> BusEvent
     ) -> SystemdBus.Completion<Value> {
         { [send] result in
-            if result.failure?.kind != .disconnected { send(event(result.mapError(BusFailure.init))) }
+            if result.failure?.kind != .disconnected {
+                send(event(result.mapError(BusFailure.init)))
+            }
         }
     }
 }

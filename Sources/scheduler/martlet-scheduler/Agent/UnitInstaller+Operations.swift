@@ -16,7 +16,8 @@ extension UnitInstaller {
                 continue
             }
             let isUpgraded = try upgrade(name, desired)
-            var unit = SavedUnit(name, desired, installed: installed(name), wasStarted: wasStarted(name))
+            var unit = SavedUnit(
+                name, desired, installed: installed(name), wasStarted: wasStarted(name))
             unit.wasTransient = wasTransient(name)
             unit.isUpgraded = isUpgraded
             units.append(unit)
@@ -24,7 +25,8 @@ extension UnitInstaller {
         return units
     }
 
-    func perform(_ operation: FileOperation, _ options: Options) throws(SmallFile.Fault) -> [String] {
+    func perform(_ operation: FileOperation, _ options: Options) throws(SmallFile.Fault) -> [String]
+    {
         switch operation {
         case .install(let name, let text): return try install(name, text)
         case .remove(let name): try remove(name)

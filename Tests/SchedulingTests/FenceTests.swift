@@ -1,0 +1,76 @@
+import Scheduling
+import Testing
+import Wire
+
+@Suite struct FenceTests {
+    private let unit = "a.service"
+    private let timer = "martlet-fence@a.service.timer"
+    private let service = "martlet-fence@a.service.service"
+
+    /// Assigns an exclusive unit, and grants its lock.
+    private func lock(_ harness: inout AgentHarness, _ options: String = "") {
+        harness.assign(unit, "[Service]\n[X-Martlet]\nExclusive=yes\n\(options)")
+        harness.reply(.renewFenceLease, .done)
+        harness.reply(.lock(unit), .done)
+        harness.reply(.renewFenceLease, .done)
+    }
+
+    private func arm(_ harness: inout AgentHarness) {
+        harness.run(service, through: [])
+        harness.run(timer, through: [])
+    }
+
+    @Test func theTimerRunsBeforeTheUnitStarts() {
+        var harness = AgentHarness()
+        lock(&harness)
+        arm(&harness)
+        #expect(harness.takeJobs() == ["stop \(service)", "restart \(timer)", "start \(unit)"])
+    }
+
+    @Test(arguments: [false, true]) func nothingStartsIfTheTimerCannotBeArmed(isTimer: Bool) {
+        var harness = AgentHarness()
+        lock(&harness)
+        if isTimer { harness.run(service, through: []) }
+        harness.run(isTimer ? timer : service, through: [], failure: "failed")
+        #expect(!harness.takeJobs().contains("start \(unit)"))
+        harness.wait(1)
+        harness.reply(.renewFenceLease, .done)
+        arm(&harness)
+        #expect(harness.takeJobs().last == "start \(unit)")
+    }
+
+    @Test func aSecretThatArrivesAfterTheTimerStartsNothing() {
+        var harness = AgentHarness()
+        lock(&harness, "Secret=key")
+        arm(&harness)
+        _ = harness.takeJobs()
+        harness.wait(10)
+        harness.reply(.readSecret(unit), .pairs([KeyValue(value: [1])]))
+        #expect(harness.takeJobs() == [])
+    }
+
+    @Test func aRestoredLeaseIsNotTakenForTheLock() {
+        var harness = AgentHarness()
+        lock(&harness)
+        arm(&harness)
+        harness.run(unit)
+        _ = harness.takeJobs()
+        harness.send(.store(.clusterChanged))
+        harness.reply(.renewFenceLease, .done)
+        #expect(harness.takeJobs() == [] && harness.calls[.lock(unit)] != nil)
+    }
+
+    @Test func afterARestoreAUnitWaitsForTheTimersOfOtherMachines() {
+        var harness = AgentHarness()
+        harness.send(.store(.clusterChanged))
+        lock(&harness)
+        for _ in 0..<4 {
+            arm(&harness)
+            #expect(!harness.takeJobs().contains("start \(unit)"))
+            harness.wait(3)
+            harness.reply(.renewFenceLease, .done)
+        }
+        arm(&harness)
+        #expect(harness.takeJobs().last == "start \(unit)")
+    }
+}
