@@ -41,7 +41,7 @@ def places(name):
 def test_a_job_whose_dependency_fails_has_failed():
     write("n1", f"{UNITS}/needed.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/false\n")
     job = "[Unit]\nRequires=needed.service\nAfter=needed.service\n[Service]\nExecStart=/usr/bin/touch /run/ran\n"
-    done = start("needy.service", job + "[X-Martlet]\nJob=yes\nRetry=attempts=5 pause=1min\n")
+    done = start("needy.service", job + "[X-Martlet]\nJob=yes\nRetry=attempts=5 pause=1m\n")
     assert done.returncode == 1 and "a dependency failed: 'needed.service'" in done.stderr, done
     assert node("n1", "test", "-e", "/run/ran", check=False).returncode == 1
     destroy("needy.service")

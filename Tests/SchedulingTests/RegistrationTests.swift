@@ -3,16 +3,20 @@ import Testing
 import Wire
 
 @Suite struct RegistrationTests {
-    private func records(_ name: String, id: String = "abc", boot: String) -> StoreReply {
-        let record = MachineRecord(id: id, boot: boot, address: "10.0.0.9")
+    private func records(
+        _ name: String, id: String = "abc", boot: String, address: String = "10.0.0.9"
+    ) -> StoreReply {
+        let record = MachineRecord(id: id, boot: boot, address: address)
         return .pairs([KeyValue(key: SystemKeys.machines + Array(name.utf8), value: record.encoded)]
         )
     }
 
-    @Test(arguments: ["m1", "m2"]) func aCloneIsRefused(original: String) {
+    /// Containers on one kernel have the same boot ID.
+    @Test(arguments: ["m1", "m2"], ["1", "2"]) func aCloneIsRefused(original: String, boot: String)
+    {
         var harness = AgentHarness(registers: false)
         for _ in 0...8 {
-            harness.reply(.readMachines, records(original, boot: "2"))
+            harness.reply(.readMachines, records(original, boot: boot))
             harness.wait(2)
         }
         #expect(harness.admission.isRefused && !harness.isPublishing && harness.watches == 0)
@@ -42,7 +46,7 @@ import Wire
 
     @Test(arguments: ["m1", "old-name"]) func aRestartedSchedulerDoesNotWait(name: String) {
         var harness = AgentHarness(registers: false)
-        harness.reply(.readMachines, records(name, boot: "1"))
+        harness.reply(.readMachines, records(name, boot: "1", address: "10.0.0.1"))
         #expect(harness.isPublishing && harness.watches == 1)
     }
 

@@ -70,7 +70,9 @@ enum SchedulerManPage {
             """
             A unit with Job= or Schedule= runs to completion and is not started again after it \
             succeeds. It runs at least once: if its machine is lost before the cluster has \
-            recorded the result, it runs again on another machine.
+            recorded the result, it runs again on another machine. A job that systemd cannot start, \
+            for example because a unit in Requires= fails, is retried as Retry= allows and has then \
+            failed.
             """
         ],
         example: """

@@ -52,7 +52,8 @@ struct Registration {
             return refuse(reason, at: now, &effects)
         }
         let sameID = machines.filter { $1.id == record.id && ($0 == name || !record.id.isEmpty) }
-        if sameID.contains(where: { $1.boot == record.boot }) {
+        // The boot ID alone is not enough: containers on one kernel may share it.
+        if sameID.contains(where: { $1.boot == record.boot && $1.address == record.address }) {
             // Only the scheduler has restarted, and the lease is this machine's.
             admit(&effects)
         } else if let (holder, other) = sameID.first {
