@@ -6,7 +6,15 @@ Run by `compose/check`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
 import json
 
 from nodes import node, unit, until, write
-from secure_cluster import MEMBERS, WORKER, await_machines, journal, main, operator, show
+from secure_cluster import (
+    MEMBERS,
+    WORKER,
+    await_machines,
+    journal,
+    main,
+    operator,
+    show,
+)
 
 SCHEDULER = "martlet-scheduler.service"
 SLEEP = "[Service]\nExecStart=/usr/bin/sleep infinity\n"

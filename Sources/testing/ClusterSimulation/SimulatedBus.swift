@@ -72,10 +72,10 @@ final class SimulatedBus {
         back.send(after: pause()) { [deliver] in deliver(event) }
     }
 
-    private func injectedError() -> BusFailure? {
+    private func injectedError(mayReject: Bool = true) -> BusFailure? {
         guard node.hasBusErrors, world.systemd.once(in: 3) else { return nil }
         world.count(\.busErrors)
-        return world.systemd.coin()
+        return mayReject && world.systemd.coin()
             ? BusFailure(.rejected, "injected refusal")
             : BusFailure(.unconfirmed, "injected timeout")
     }
@@ -87,7 +87,11 @@ final class SimulatedBus {
         }
         if job.kind != .stop { perform(.resetFailed(job.unit)) }
         request { [self] back in
-            guard let error = injectedError() else { return run(job, replyingOn: back) }
+            // systemd does not refuse to cancel a start job.
+            let cancels = job.kind == .stop && node.systemd.units[job.unit]?.isRunning == false
+            guard let error = injectedError(mayReject: !cancels) else {
+                return run(job, replyingOn: back)
+            }
             if error.kind == .unconfirmed, world.systemd.coin() { _ = submit(job) { _ in } }
             send(.failed(job, error), on: back)
         }

@@ -81,14 +81,10 @@ final class SimulatedUsers {
     /// finds them by their reports.
     private func destroyStrays() {
         world.after(.seconds(5)) { [unowned self] in
-            var view = LeaderView()
-            for pair in world.store.range(SystemKeys.units) {
-                view.apply(pair.key, pair.value, SystemKeys.units)
-            }
             for pair in world.store.range(SystemKeys.reports) {
                 let (machine, unit) = SystemKeys.pair(pair.key, under: SystemKeys.reports)!
                 let key = SystemKeys.assignments + Array("\(machine)/\(unit)".utf8)
-                guard world.store[key] == nil, view.desiredState(of: unit) == nil else { continue }
+                guard world.store[key] == nil else { continue }
                 world.note("user: destroy '\(unit)' on \(machine)")
                 write(.put(key, Assignment(target: .gone).encoded))
             }
