@@ -2,8 +2,16 @@
 import Glibc
 import PackageDescription
 
+/// Compiles a target in one compiler process in debug builds, which takes a third less CPU time.
+let wholeModule = SwiftSetting.unsafeFlags(
+    [
+        "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
+        "-num-threads", "1",
+    ], .when(configuration: .debug))
+
 /// Compiler settings of every target.
 let settings: [SwiftSetting] = [
+    wholeModule,
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("ExistentialAny"),
@@ -13,18 +21,11 @@ let settings: [SwiftSetting] = [
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
-/// Compiles a target in one compiler process in debug builds, which takes a third less CPU time.
-let wholeModule = SwiftSetting.unsafeFlags(
-    [
-        "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
-        "-num-threads", "1",
-    ], .when(configuration: .debug))
-
 /// Targets that tests call millions of times are optimised in debug builds too, with their
 /// assertions.
 let busy = ["Base", "Wire", "MVCC", "WAL", "Disk", "Placement", "ClusterSimulation"]
 let quick: [SwiftSetting] = [
-    .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)), wholeModule,
+    .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
 ]
 
 /// Tests use pointers without the `unsafe` keyword.
@@ -165,12 +166,14 @@ let package = Package(
         // scheduler
         library("scheduler/Placement", ["UnitFiles", "Base"]),
         library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Base"]),
+        library("scheduler/Scheduling", ["Placement", "Records", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Tickets", ["UnitFiles", "Wire", "Base"]),
         library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["YAML", "UnitFiles", "Base"]),
         program(
             "scheduler/martlet-scheduler",
             [
+                "Scheduling",
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
                 "Roff", "Base", "DaemonMain", argumentParser,
@@ -220,7 +223,7 @@ let package = Package(
         library("testing/Simulation", ["Store", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         library(
             "testing/ClusterSimulation",
-            ["Simulation", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+            ["Simulation", "Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         program(
             "testing/martlet-simulate",
             ["Simulation", "ClusterSimulation", "Store", "Base", argumentParser]),
@@ -256,6 +259,8 @@ let package = Package(
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests("RecordsTests", ["Records", "Placement", "UnitFiles", "Wire", "Base"]),
+        tests(
+            "SchedulingTests", ["Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),

@@ -13,7 +13,7 @@ enum Layers {
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
         "Simulation", "ClusterSimulation", "KeyImport",
-        "CloudConfig", "Prometheus", "TOML", "BootSlots",
+        "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling",
     ]
 
     /// The system modules that all other targets may import.

@@ -183,7 +183,7 @@ def mounted(folder, options, test):
 
 
 def full_disk(folder):
-    mounted(folder, "size=64m,mode=700",
+    mounted(folder, "size=16m,mode=700",
             lambda place: refused(Member(folder, data=os.path.join(place, "data")), "MiB free"))
 
 
@@ -353,7 +353,7 @@ def damage_of_a_state_heals(folder):
 
 def misused(folder):
     for words, expected in [
-        (["--repair", "maybe"], "auto or never"),
+        (["--repair", "maybe"], "auto, never or truncate"),
         (["--scrub-rate", "fast"], "bytes per second"),
         (["--nam", "m1"], "--name"),
         (["--election-ms", "20", "--heartbeat-ms", "20"], "twice the heartbeat"),

@@ -1593,7 +1593,7 @@ const ProtobufCMessageDescriptor martlet__raft__vote_request__descriptor =
   (ProtobufCMessageInit) martlet__raft__vote_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__raft__vote_response__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__raft__vote_response__field_descriptors[4] =
 {
   {
     "granted",
@@ -1631,16 +1631,29 @@ static const ProtobufCFieldDescriptor martlet__raft__vote_response__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "lost_tail",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Raft__VoteResponse, lost_tail),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__raft__vote_response__field_indices_by_name[] = {
   0,   /* field[0] = granted */
+  3,   /* field[3] = lost_tail */
   1,   /* field[1] = pre_vote */
   2,   /* field[2] = recovering */
 };
 static const ProtobufCIntRange martlet__raft__vote_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__raft__vote_response__descriptor =
 {
@@ -1650,7 +1663,7 @@ const ProtobufCMessageDescriptor martlet__raft__vote_response__descriptor =
   "Martlet__Raft__VoteResponse",
   "martlet.raft",
   sizeof(Martlet__Raft__VoteResponse),
-  3,
+  4,
   martlet__raft__vote_response__field_descriptors,
   martlet__raft__vote_response__field_indices_by_name,
   1,  martlet__raft__vote_response__number_ranges,

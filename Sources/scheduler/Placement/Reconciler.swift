@@ -218,7 +218,7 @@ package struct Reconciler: Equatable, Sendable {
         mutating func found(_ found: Health, at now: Instant) {
             guard health != found else { return }
             health = found
-            proof = found == .unproven ? now + Limits.proof : .never
+            proof = found == .unproven ? now + runtimeOptions.startTimeout : .never
             if found == .well || found == .unchecked { steady = now }
             if found.isUnwell { failed(at: now) }
         }
@@ -728,7 +728,7 @@ package struct Reconciler: Equatable, Sendable {
         // It is looked at anew.
         if entry.health != .unchecked {
             entry.health = .unproven
-            entry.proof = now + Limits.proof
+            entry.proof = now + entry.runtimeOptions.startTimeout
         }
         entry.mayHaveStartJob = true
         entry.awaitsJob = true

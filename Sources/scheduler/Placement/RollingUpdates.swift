@@ -132,10 +132,10 @@ extension Controller {
         if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
         if unitSpec.isGlobal {
             // Where it runs as before, it takes the room that it took.
-            var faults: [UnitFault] = []
-            let old = UnitSpec(UnitFile(active.before), of: active.name, &faults)
-            unitSpec.cpu = max(unitSpec.cpu, old.cpu)
-            unitSpec.memory = max(unitSpec.memory, old.memory)
+            for old in outdatedSpecs(of: active.name, including: active.before) {
+                unitSpec.cpu = max(unitSpec.cpu, old.cpu)
+                unitSpec.memory = max(unitSpec.memory, old.memory)
+            }
         }
         place(active.name, Controller.desiredState(unitSpec, active.edition, .running))
     }

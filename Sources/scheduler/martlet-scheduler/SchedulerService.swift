@@ -45,7 +45,7 @@ final class SchedulerService: Service {
         }
         // A worker has no permission to decide where units run.
         dispatcher =
-            client.workerName != nil
+            keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
             ? nil
             : DispatcherShell(client, options, log)
         context.ready(status)

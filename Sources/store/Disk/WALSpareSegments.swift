@@ -17,6 +17,7 @@ package final class Spares: Sendable {
     private struct Pool {
         var ready: [String] = []
         var made: UInt64 = 0
+        var recycles = true
 
         mutating func name() -> String {
             made += 1
@@ -84,8 +85,17 @@ package final class Spares: Sendable {
 
     /// The name under which a file of this size may be kept; nil when it is not wanted.
     func place(for size: Int) -> String? {
-        size == segmentBytes ? pool.withLock { $0.name() } : nil
+        pool.withLock { size == segmentBytes && $0.recycles ? $0.name() : nil }
     }
+
+    /// Removes all spares, which may hold old records. Until `resumeRecycling`, a dropped segment
+    /// is removed too. Call it from the thread that writes the log.
+    package func stopRecycling() throws(DiskFailure) {
+        pool.withLock { $0.recycles = false }
+        while let name = pool.withLock({ $0.ready.popLast() }) { try folder.remove(name) }
+    }
+
+    package func resumeRecycling() { pool.withLock { $0.recycles = true } }
 
     func add(_ name: String) {
         pool.withLock { $0.ready.append(name) }

@@ -102,7 +102,8 @@ package struct DataDirectoryCheck {
         switch recovery {
         case .ready(let wal, let records, let cut):
             let tail =
-                cut == nil ? "" : "; the last write is incomplete, which is normal after a crash"
+                cut == nil
+                ? "" : "; the last write is incomplete or damaged, which a power cut can cause"
             addFinding(
                 "log", true,
                 counted(wal.segments.count, "segment")

@@ -142,6 +142,7 @@ package struct Store {
             settings: settings.raft(for: identity.member), hardState: recovered.newestHardState,
             snapshot: log.mark, log: log.entries, applied: LogIndex(rawValue: mvcc.meta.mark.index),
             life: recovered.life ?? wal.life, isLogWhole: wal.abandoned.isEmpty,
+            lostTail: recovered.lostTailEnd,
             generator: SeededGenerator(seed: seed, name: "raft"), now: now)
         earlyElection = EarlyElection(at: now, &generator)
         persistence.durable = raft.lastIndex

@@ -269,8 +269,10 @@ struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "How to handle a corrupt WAL or database at startup: 'auto' recovers the missing data "
-                + "from other members, 'never' refuses to start. Default: auto.",
-            valueName: "auto|never"))
+                + "from other members, 'never' refuses to start. 'truncate' is like 'auto', but "
+                + "also lets the only member of a cluster discard its WAL from the corruption on, "
+                + "which loses acknowledged writes. Default: auto.",
+            valueName: "auto|never|truncate"))
     var repair: String?
 
     @Option(
@@ -639,7 +641,7 @@ struct Options {
 
     private static func repair(_ word: String) throws -> RepairPolicy {
         guard let policy = RepairPolicy(rawValue: word) else {
-            throw ValidationError("invalid --repair '\(word)': expected auto or never")
+            throw ValidationError("invalid --repair '\(word)': expected auto, never or truncate")
         }
         return policy
     }

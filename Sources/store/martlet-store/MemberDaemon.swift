@@ -78,23 +78,12 @@ final class MemberDaemon {
                 log.notice(words)
             }
         }
-        if let cut = opened.tornTail {
-            log.notice(
-                "discarded a torn write from WAL segment \(cut.segment) at offset \(cut.offset); "
-                    + "it was never acknowledged")
-        }
-        if let damage = opened.damage {
-            log.warning(
-                opened.recovered.wal.abandoned.isEmpty
-                    ? "\(damage); discarded the corrupt entries, which a checkpoint already "
-                        + "covers"
-                    : "\(damage); this member cannot become leader until it has recovered the "
-                        + "entries from its peers")
-        }
+        for warning in opened.recoveryWarnings { log.warning(warning) }
         let links = PeerLinks(
             on: loop, identity: opened.identity, software: Options.software,
             keyring: secrecy.peers)
-        let shell = Shell(on: loop, opened, settings: options.settings, links: links)
+        let settings = options.settings.limited(by: opened.directory.budget)
+        let shell = Shell(on: loop, opened, settings: settings, links: links)
         shell.report = { [weak self] in self?.handle($0) }
         shell.startSecrets(with: secretsKeyFile())
         self.shell = shell

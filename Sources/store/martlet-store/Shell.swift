@@ -103,7 +103,7 @@ final class Shell {
             incarnation: incarnation, seed: Loop.seed(), now: loop.now)
         store.process.started = loop.now
         store.process.diskBytes = Int64(opened.directory.usedBytes())
-        let thread = LogThread(opened.files, opened.slots)
+        let thread = LogThread(opened)
         logThread = thread
         let handover = Handover(thread)
         log = Worker(on: loop, name: "log") { handover.take() }
@@ -529,6 +529,7 @@ final class Shell {
         case .done: break
         case .checkpointed:
             guard renew() else { return }
+            measureSpace()
             store.step(.checkpointed(tables), at: now)
             thrift?.postpone()
         case .opened(let transfer, let mark, let membership, let digest):

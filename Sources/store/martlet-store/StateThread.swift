@@ -82,6 +82,13 @@ final class StateThread {
         return !mayHaveRemains
     }
 
+    /// Replaces the database by a changed copy. Nil while a snapshot or a checkpoint is unfinished.
+    func rewrite(_ transform: (Bytes) -> [UInt8]?) throws(Engine.RewriteFailure) -> Engine? {
+        guard restore == nil, !isBehind else { return nil }
+        engine = try engine.rewritten(in: directory, transform)
+        return engine
+    }
+
     private func rewind(_ transfer: UInt64) -> Outcome {
         snapshots[transfer]?.cursor = nil
         return .done

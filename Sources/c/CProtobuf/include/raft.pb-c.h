@@ -262,10 +262,16 @@ struct  Martlet__Raft__VoteResponse
    * committed an entry: with N voters, there must be more of them than N minus a majority of N.
    */
   protobuf_c_boolean recovering;
+  /*
+   * Set together with `recovering`: the voter lacks only its last write before a crash, and the
+   * candidate's log may end before that write does. If every voter grants its vote, no member has
+   * more than the candidate, and this vote counts as if `recovering` were not set.
+   */
+  protobuf_c_boolean lost_tail;
 };
 #define MARTLET__RAFT__VOTE_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__raft__vote_response__descriptor) \
-    , 0, 0, 0 }
+    , 0, 0, 0, 0 }
 
 
 /*

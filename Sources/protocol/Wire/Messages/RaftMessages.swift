@@ -483,13 +483,24 @@ package struct VoteResponse: WireMessage {
     /// that elects a leader, but the other votes must intersect every majority that may have
     /// committed an entry: with N voters, there must be more of them than N minus a majority of N.
     package var recovering: Bool
+    /// Set together with `recovering`: the voter lacks only its last write before a crash, and the
+    /// candidate's log may end before that write does. If every voter grants its vote, no member
+    /// has
+    /// more than the candidate, and this vote counts as if `recovering` were not set.
+    package var lostTail: Bool
 
     package init() { self.init(granted: false) }
 
-    package init(granted: Bool = false, preVote: Bool = false, recovering: Bool = false) {
+    package init(
+        granted: Bool = false,
+        preVote: Bool = false,
+        recovering: Bool = false,
+        lostTail: Bool = false
+    ) {
         self.granted = granted
         self.preVote = preVote
         self.recovering = recovering
+        self.lostTail = lostTail
     }
 }
 
@@ -514,12 +525,14 @@ extension VoteResponse: @unsafe Packed {
         granted = unsafe raw.granted != 0
         preVote = unsafe raw.pre_vote != 0
         recovering = unsafe raw.recovering != 0
+        lostTail = unsafe raw.lost_tail != 0
     }
 
     func pack(into raw: inout Martlet__Raft__VoteResponse, _ arena: Arena) {
         unsafe raw.granted = granted ? 1 : 0
         unsafe raw.pre_vote = preVote ? 1 : 0
         unsafe raw.recovering = recovering ? 1 : 0
+        unsafe raw.lost_tail = lostTail ? 1 : 0
     }
 }
 

@@ -35,7 +35,7 @@ final class AgentShell {
         store = StoreShell(client) { runner.send(.store($0)) }
         bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
         records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
-        healthChecker = HealthChecker(on: loop) { runner.send(.health($0, $1)) }
+        healthChecker = HealthChecker(client, options) { runner.send(.health($0, $1)) }
         loadSampler = LoadSampler(
             on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)
         ) {

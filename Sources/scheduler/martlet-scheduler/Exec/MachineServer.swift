@@ -13,6 +13,8 @@ import Wire
 /// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, and
 /// the machine's status for any client.
 final class MachineServer {
+    /// The cluster has refused this machine. It then gives no name, so that its units are rescheduled.
+    var isRefused = false
     private let client: Client
     private let options: Options
     private let log: Log
@@ -96,7 +98,8 @@ final class MachineServer {
         do throws(MessageFault) {
             switch header.method {
             case .machineStatus:
-                let status = MachineStatusResponse(of: options)
+                var status = MachineStatusResponse(of: options)
+                if isRefused { status.machine = "" }
                 connection.send(.response, stream: number, method: header.method) {
                     status.encode(into: &$0)
                 }

@@ -145,7 +145,8 @@ extension Message {
         case .voteResponse(let vote):
             .voteResponse(
                 Wire::VoteResponse(
-                    granted: vote.granted, preVote: vote.preVote, recovering: vote.recovering))
+                    granted: vote.granted, preVote: vote.preVote,
+                    recovering: vote.recovering || vote.lostTail, lostTail: vote.lostTail))
         case .appendRequest(let append):
             .appendRequest(
                 Wire::AppendRequest(
@@ -187,7 +188,7 @@ extension Message {
             self = .voteResponse(
                 Raft::VoteResponse(
                     term: term, granted: vote.granted, preVote: vote.preVote,
-                    recovering: vote.recovering))
+                    recovering: vote.recovering && !vote.lostTail, lostTail: vote.lostTail))
         case .appendRequest(let append):
             guard let request = Raft::AppendRequest(append, term: term) else { return nil }
             self = .appendRequest(request)

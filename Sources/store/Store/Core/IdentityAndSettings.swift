@@ -155,6 +155,8 @@ package struct Recovered {
     package var tables: any Tables
     /// The log's life, where it is not the WAL's own: when a recording is done again.
     package var life: UInt64?
+    /// Set by `findLostTail`.
+    package var lostTail: LostTail?
 
     package init(
         wal: WAL, records: [WAL.Record], hardState: HardState, tables: any Tables
@@ -167,11 +169,16 @@ package struct Recovered {
 
     /// Somebody else votes, from whom what was lost can be had.
     package func hasOtherVoters(than member: MemberID) -> Bool {
+        membership.voters.contains { $0 != member }
+    }
+
+    /// The latest membership in the log or the checkpoint.
+    var membership: Membership {
         var membership = MembershipMessage.raft(decoding: MVCC(tables: tables).membership)
         for record in records {
             if case .membership(let newer) = Entry(record: record).body { membership = newer }
         }
-        return membership.voters.contains { $0 != member }
+        return membership
     }
 
     /// A log may hold entries of a term that the slots do not know yet; no vote was told in it.

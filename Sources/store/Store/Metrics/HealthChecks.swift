@@ -64,7 +64,7 @@ extension Store {
 extension Store {
     /// One failing check for each alarm that stands and is not in `excluded`.
     package func alarmChecks(except excluded: [String]) -> [HealthCheck] {
-        alarms.filter { !excluded.contains($0.kind.shortName) }.map { alarm in
+        alarms.filter { !excluded.contains($0.kind.shortName) && !isTolerated($0) }.map { alarm in
             HealthCheck("alarm", "ALARM \(alarm.kind.shortName)")
         }
     }

@@ -61,6 +61,7 @@ extension Store {
     mutating func read(_ call: Call, _ body: Bytes, serializable: Bool) throws(RequestError) {
         precondition(!performing, "requests come between steps")
         guard !serializable else { return try serve(call, body) }
+        try checkDiskStall()
         try admit(read: body.count, call.connection)
         reads.add(.init(call: call, body: body.array))
         precondition(reads.bytes >= body.count, "who waits is weighed")

@@ -197,7 +197,7 @@ package struct StartFacts: Sendable {
         lastIndex = recovered.wal.lastIndex
         life = recovered.life ?? recovered.wal.life
         guard settings.recordingBytes > 0, recovered.wal.abandoned.isEmpty,
-            settings.unixUsers.isEmpty
+            settings.unixUsers.isEmpty, recovered.lostTail == nil
         else { return }
         let logBytes = recovered.records.reduce(0) { $0 + $1.payload.count + 32 }
         guard logBytes <= Limits.recordedStart,

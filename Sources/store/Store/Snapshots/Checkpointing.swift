@@ -270,6 +270,8 @@ extension Store {
         checkLogInvariants()
         openBackups()
         precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")
+        // A small volume can fill up between two regular checks.
+        if availableBytes ?? .max < settings.spaceFloor, !hasAlarm(.disk) { space.due = now }
         dropDamagedLog(below: mark)
         purgeLog(below: mark)
         trimLog(below: mark)
