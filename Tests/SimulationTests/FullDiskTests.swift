@@ -6,9 +6,9 @@ import Wire
 
 /// Full disks in a cluster of three, with no other fault.
 @Suite struct FullDiskTests {
-    /// The outcomes of the puts that were sent once the alarms stood. The run fails unless every
+    /// The outcomes of the writes that were sent once the alarms stood. The run fails unless every
     /// member catches up, and the alarms clear, when there is space again.
-    private func puts(withFull nodes: [Int]) throws -> [Simulation::Operation.Outcome] {
+    private func writes(withFull nodes: [Int]) throws -> [Simulation::Operation.Outcome] {
         var options = Simulation.Options(seed: 1, members: 3, clients: 3, duration: .seconds(5))
         options.isScript = true
         let world = World(options)
@@ -16,17 +16,17 @@ import Wire
         try world.run()
         let period = Moment.zero + .seconds(3)..<Moment.zero + .seconds(5)
         return world.history.operations
-            .filter { $0.request.method == .put && period.contains($0.invoked) }.map(\.outcome)
+            .filter { $0.request.isCommand && period.contains($0.invoked) }.map(\.outcome)
     }
 
     /// One of the three is the leader.
     @Test(arguments: 0..<3) func aQuorumWithSpaceGoesOn(full: Int) throws {
-        let outcomes = try puts(withFull: [full])
+        let outcomes = try writes(withFull: [full])
         #expect(!outcomes.contains(.refused(.noSpace)))
         #expect(outcomes.contains { if case .answered = $0 { true } else { false } })
     }
 
     @Test func writesAreRefusedWithoutOne() throws {
-        #expect(try puts(withFull: [0, 1]).contains(.refused(.noSpace)))
+        #expect(try writes(withFull: [0, 1]).contains(.refused(.noSpace)))
     }
 }

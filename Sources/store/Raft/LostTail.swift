@@ -42,10 +42,13 @@ extension Raft {
     mutating func assumeLostTail(upTo end: LogEnd) {
         precondition(role == .follower && leader == nil, "the member has just started")
         guard logEnd < end else { return }
+        precondition(lostTail == nil, "the log is examined once")
+        precondition(acknowledgement.target == .zero, "nothing was acknowledged since the start")
         CoverageMark.tailLost.mark()
         lostTail = end
         adopt(max(term, end.term).next)
         precondition(term > end.term, "the next leader's entries lie beyond the lost ones")
+        precondition(vote == nil, "a later term starts without a vote")
     }
 
     mutating func forgetLostTailIfReplaced() {

@@ -39,6 +39,7 @@ extension Membership {
             if said && log(member.id) == .lostTail { lostTails += 1 }
         }
         precondition(yes + no <= voters, "each voter has one vote")
+        precondition(knowing + lostTails <= yes, "only granted votes prove anything")
         let majority = voters / 2 + 1
         // No voter has more than the candidate, so there is nobody to wait for.
         if yes == voters { knowing += lostTails }

@@ -30,6 +30,7 @@ extension WAL {
         }
 
         private init?(lastRecordOfGroup bytes: Bytes) {
+            precondition(bytes.count >= Limits.groupHeaderBytes, "a group begins with its header")
             var last: Record?
             var offset = Limits.groupHeaderBytes
             while let (record, next) = Record.decode(bytes, at: offset, after: .max) {
