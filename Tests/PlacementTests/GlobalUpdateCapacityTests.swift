@@ -2,6 +2,20 @@ import Placement
 import Testing
 
 @Suite struct GlobalUpdateCapacityTests {
+    @Test func aGlobalUnitThatStartsElsewhereDoesNotCountAsLeaving() throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        try harness.want("g", "v1", "Global=yes\nMemory=5G")
+        try harness.want("a", "v1", "Memory=1G\nMachineID=m1")
+        try harness.settle()
+        harness.isSlow = true
+        harness.add("m2")
+        try harness.settle()
+        try harness.want("a", "v2", "Memory=4G\nMachineID=m1")
+        try harness.settle()
+        #expect(harness.starts.contains("a v1") && !harness.starts.contains("a v2"))
+    }
+
     /// m3 runs a unit file that is neither the last good one nor the desired one.
     @Test func aGlobalUnitKeepsTheCapacityOfAnUpdateThatWasReplaced() throws {
         var harness = ControllerHarness()
