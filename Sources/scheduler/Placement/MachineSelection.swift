@@ -301,8 +301,10 @@ extension Placement {
     /// It is to go, or it runs there and is to run elsewhere.
     private func isLeaving(_ job: Int, _ host: Int) -> Bool {
         let assignment = jobs[job].assignments[on: host]!
+        // A global unit that starts elsewhere stays here.
+        let isGlobal = jobs[job].kind.map { kinds[$0].need.isGlobal } == true
         return !assignment.isAssigned
-            || assignment.isRunning
+            || assignment.isRunning && !isGlobal
                 && jobs[job].assignments.contains {
                     $0.host != host && $0.isAssigned && !$0.isRunning
                         && machines.hosts[Int($0.host)].machine != nil
