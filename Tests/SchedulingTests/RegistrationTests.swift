@@ -50,6 +50,13 @@ import Wire
         #expect(harness.isPublishing && harness.watches == 1)
     }
 
+    @Test func aMachineThatMayReadOnlyItsOwnRecordRegisters() {
+        var harness = AgentHarness(registers: false)
+        harness.reply(.readMachines, .failed(.notPermitted, ""))
+        harness.register()
+        #expect(harness.isPublishing && harness.watches == 1)
+    }
+
     @Test func aNameThatIsInUseIsRefused() {
         var harness = AgentHarness(registers: false)
         harness.reply(.readMachines, records("m1", id: "other", boot: "2"))

@@ -19,7 +19,8 @@ struct Registration {
     private(set) var due = Instant.never
     private let name: String
     private let record: MachineRecord
-    private let isWorker: Bool
+    /// Whether it may read only its own record.
+    private var isWorker: Bool
     private var conflicts = 0
     private var requested = Instant.zero
 
@@ -41,6 +42,11 @@ struct Registration {
     }
 
     mutating func handleRecords(_ reply: StoreReply, at now: Instant, _ effects: inout Effects) {
+        // A machine with a certificate from `martlet cert machine` has a worker's permissions.
+        if case .failed(.notPermitted, _) = reply, !isWorker {
+            isWorker = true
+            return attempt(at: now, &effects)
+        }
         guard case .pairs(let pairs) = reply else { return retry(reply, at: now, &effects) }
         let machines = pairs.compactMap { pair in
             MachineRecord(stored: pair.value).map { (pair.name(after: SystemKeys.machines), $0) }
