@@ -82,6 +82,18 @@ import UnitFiles
         #expect(harness["a"] == [other(first)], "it has waited long enough")
     }
 
+    @Test func aStickyUnitDoesNotWaitForARemovedMachine() throws {
+        var harness = harness()
+        try harness.want("a", "Sticky=yes")
+        try harness.settle()
+        let first = harness["a"][0]
+        harness.lose(first)
+        _ = harness.placement.plan(at: harness.now)
+        harness.placement.set(try UnitName("a.service"), on: first, nil)
+        let decisions = harness.placement.plan(at: harness.now)
+        #expect(decisions.contains { if case .assign = $0 { true } else { false } })
+    }
+
     @Test func whatIsExclusiveWaitsForTheFence() throws {
         var harness = harness()
         try harness.want("a", "Exclusive=yes")

@@ -323,6 +323,12 @@ package struct Placement: Equatable, Sendable {
         body(&assignment)
         guard assignment != old else { return }
         put(assignment, of: job)
+        // Only `machine remove` deletes the assignments of an offline machine. It will not return.
+        if old.assigned?.target != nil, assignment.assigned == nil,
+            machines.hosts[host].machine == nil, jobs[job].last == Int32(host)
+        {
+            jobs[job].last = nil
+        }
         if assignment.reported == .hopeless, let revision = assignment.assigned?.revision {
             fail(job, host, revision)
         }
