@@ -216,6 +216,16 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.store.contents.contains { $0.contains("work/m1/old@1.service") })
     }
 
+    @Test(arguments: ["stop shop:a", "unload shop:a", "destroy shop:a --yes"])
+    func aRoleOfOneNamespaceNeedsNoDefaultNamespace(command: String) {
+        store("shop:a.service", service)
+        stage.store.refusal = { method, body in
+            let key = method == .range ? (try? RangeRequest(decoding: body.span))?.key : nil
+            return key == SystemKeys.assignments ? WireError(code: .notPermitted) : nil
+        }
+        #expect(stage.run("unit \(command)") == 0, "\(stage.err)")
+    }
+
     @Test func aDrainNamesAPinnedUnitAtOnce() {
         store("pinned.service", service + "[X-Fleet]\nMachineID=m1\n")
         place("pinned.service", on: "m1", UnitReport(active: "active"))

@@ -260,6 +260,8 @@ def owners_are_kept_apart(house):
         house.report(f"{name}:web.service", "m1", "active")
         assert "m1" in house.martlet("unit", "list", **tenant(name))
     house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
+    # A full name needs no default namespace.
+    house.martlet("unit", "destroy", "mail:web", "--yes", "--no-block", **{**tenant("mail"), "MARTLET_NAMESPACE": ""})
     with open(house.log) as log:
         words = log.read()
     assert re.search(r"audit: 'shop-dev' from .*txn .*write .*shop:web\.service.*: done", words), words

@@ -66,7 +66,7 @@ package struct MachineDrainVerb: Verb {
     ) throws(CommandError) {
         var (shown, named) = (-1, pinned)
         let span = session.globalOptions.timeout?.span ?? Limits.drain
-        let (after, isOver) = try session.watchUnits(for: span, allNamespaces: true) { book in
+        let (after, isOver) = try session.watchUnits(for: span, in: nil) { book in
             let left = book.toMove(from: machine)
             for unit in left {
                 guard let reason = book.pendingReasons[unit], named.insert(unit).inserted else {

@@ -2,16 +2,42 @@ internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
+internal import UnitFiles
 internal import Wire
 
 extension CommandContext {
     /// Reads the state of units and machines. With `ofAll`, the default namespace is ignored.
     func clusterSnapshot(allNamespaces ofAll: Bool = false) throws(CommandError) -> SchedulerState {
+        try clusterSnapshot(of: ofAll ? nil : namespace)
+    }
+
+    /// The same for one namespace, or for all if it is nil.
+    func clusterSnapshot(of namespace: String?) throws(CommandError) -> SchedulerState {
         var book = SchedulerState()
-        for prefix in SchedulerState.prefixes(of: ofAll ? nil : namespace) {
+        for prefix in SchedulerState.prefixes(of: namespace) {
             try scan(prefix, "read the units and machines") { book.apply($0.key, $0.value) }
         }
         return book
+    }
+
+    /// The namespace to read in order to see these units; nil for all. A name can have another
+    /// namespace than the default one, and the user's role may be limited to it.
+    func scope(of names: [UnitName]) throws(CommandError) -> String? {
+        let owners = Set(names.map { $0.namespace.map(String.init) })
+        guard owners.count == 1, case let owner?? = owners.first else { return nil }
+        if owner == namespace { return owner }
+        return try mayRead(SystemKeys.assignments, "read the units and machines") ? nil : owner
+    }
+
+    /// False if the store denies access to the key.
+    func mayRead(_ key: [UInt8], _ what: String) throws(CommandError) -> Bool {
+        let client = try client()
+        let outcome: Result<RangeResponse, ClientFailure> = client.wait {
+            client.range(RangeRequest(key: key, countOnly: true), retryPolicy, then: $0)
+        }
+        guard case .failure(let failure) = outcome else { return true }
+        guard failure.code == .notPermitted else { throw commandError(what, failure) }
+        return false
     }
 
     /// Like `clusterSnapshot`, with the results of jobs if the user may read them.
@@ -45,16 +71,15 @@ extension CommandContext {
 
     /// Watches the units until `isOver` returns true or the time is up. Returns the last state, and
     /// whether the condition was met. `withProgress` adds jobs and rolling updates, if the user may
-    /// read them.
+    /// read them. A nil `namespace` stands for all.
     func watchUnits(
-        for span: Instant.Span, allNamespaces ofAll: Bool = false, withProgress: Bool = false,
+        for span: Instant.Span, in namespace: String?, withProgress: Bool = false,
         until isOver: (SchedulerState) -> Bool
     ) throws(CommandError) -> (SchedulerState, Bool) {
         let client = try client()
         var book = SchedulerState()
-        let required = SchedulerState.prefixes(of: ofAll ? nil : namespace)
-        let optional =
-            withProgress ? SchedulerState.progressPrefixes(of: ofAll ? nil : namespace) : []
+        let required = SchedulerState.prefixes(of: namespace)
+        let optional = withProgress ? SchedulerState.progressPrefixes(of: namespace) : []
         var missing = Set(required + optional)
         let replicas = (required + optional).map { prefix in
             let isOptional = optional.contains(prefix)

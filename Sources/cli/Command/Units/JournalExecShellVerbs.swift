@@ -62,7 +62,7 @@ package struct UnitJournalVerb: Verb {
             pulse.start(every: .seconds(1))
             defer { pulse.close() }
             while !isOver() {
-                _ = try session.watchUnits(for: .seconds(3_600)) { book in
+                _ = try session.watchUnits(for: .seconds(3_600), in: session.namespace) { book in
                     reader.connect(at: book, on: machine)
                     return isOver()
                 }

@@ -28,7 +28,8 @@ extension CommandContext {
         pulse.start(every: .seconds(1))
         defer { pulse.close() }
         let span = globalOptions.timeout?.span ?? Limits.drain
-        let (book, isOver) = try watchUnits(for: span, withProgress: true) { book in
+        let scope = try scope(of: [name])
+        let (book, isOver) = try watchUnits(for: span, in: scope, withProgress: true) { book in
             let progress = RolloutProgress(of: name, hash, book)
             if progress.summary != shown {
                 terminal.show(bar: "\(progress.summary) updated")

@@ -54,7 +54,7 @@ extension CommandContext {
     /// The error for a unit that has no record of its own.
     func notStored(_ name: UnitName) throws(CommandError) -> CommandError {
         if let error = try managedByTemplate(name) { return error }
-        let book = try clusterSnapshot()
+        let book = try clusterSnapshot(of: try scope(of: [name]))
         if let machine = book.placedUnits(of: name).flatMap(book.currentLocations).first?.machine {
             return .failed(
                 "'\(name)' runs on '\(machine)' but has no unit file in the cluster. Submit it "

@@ -176,7 +176,7 @@ extension CommandContext {
             changes[$0].isNoOp && !changes[$0].name.isTemplate
         }
         guard !unchanged.isEmpty else { return }
-        let book = try clusterSnapshot()
+        let book = try clusterSnapshot(of: try scope(of: unchanged.map { changes[$0].name }))
         for index in unchanged {
             let places = book.currentLocations(changes[index].name.description)
             guard !places.isEmpty, places.allSatisfy({ $0.report?.ended == true }),
@@ -441,13 +441,16 @@ package struct UnitDestroyVerb: Verb {
         let names = try arguments.units.named(session).map(\.name)
         try session.confirm(yes, "stop and delete \(Formatting.names(names))")
         var changes: [UnitChange] = []
-        try session.commit("destroy \(Formatting.names(names))") { () throws(CommandError) in
-            let book = try session.clusterSnapshot()
+        let what = "destroy \(Formatting.names(names))"
+        for name in names { try requirePermission(for: name, what, session) }
+        let scope = try session.scope(of: names)
+        try session.commit(what) { () throws(CommandError) in
+            let book = try session.clusterSnapshot(of: scope)
             var writes: [GuardedWrite] = []
             changes = []
             for name in names {
                 let change = UnitChange(name: name, old: try session.storedUnit(name), new: nil)
-                writes += [change.write] + (try removals(for: change, book, session))
+                writes += [change.write] + (try removals(for: change, book, of: scope, session))
                 changes.append(change)
             }
             return writes
@@ -455,13 +458,23 @@ package struct UnitDestroyVerb: Verb {
         try session.finish(changes, .destroyed, noBlock: arguments.noBlock)
     }
 
+    /// The store audits writes but not reads, so it is a write that must be refused. This one
+    /// could delete only a key that does not exist.
+    private func requirePermission(
+        for name: UnitName, _ what: String, _ session: CommandContext
+    ) throws(CommandError) {
+        let key = SystemKeys.units + Array(name.description.utf8)
+        if try session.mayRead(key, what) { return }
+        _ = try session.commit(what, [GuardedWrite(key: key, revision: 0, operation: .delete(key))])
+    }
+
     /// The writes that stop the copies which the scheduler has not assigned, as after a restore.
     private func removals(
-        for change: UnitChange, _ book: SchedulerState, _ session: CommandContext
+        for change: UnitChange, _ book: SchedulerState, of scope: String?, _ session: CommandContext
     ) throws(CommandError) -> [GuardedWrite] {
         if change.old == nil, let error = try session.managedByTemplate(change.name) { throw error }
         // The snapshot of one namespace has no assignments, so there every copy looks unassigned.
-        guard change.old == nil || session.namespace == nil else { return [] }
+        guard change.old == nil || scope == nil else { return [] }
         guard change.old != nil || !book.placedUnits(of: change.name).isEmpty else {
             throw try session.notStored(change.name)
         }

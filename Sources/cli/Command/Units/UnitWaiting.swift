@@ -61,7 +61,8 @@ extension CommandContext {
         var first: [UnitGoal.Progress]?
         var last = goals.map { UnitGoal.Progress.waiting(done: 0, next: $0.name.description) }
         var shown = ""
-        let (book, _) = try watchUnits(for: span, withProgress: true) { book in
+        let scope = try scope(of: goals.map(\.name))
+        let (book, _) = try watchUnits(for: span, in: scope, withProgress: true) { book in
             for index in goals.indices where last[index].isWaiting {
                 last[index] = goals[index].progress(in: book)
             }
