@@ -17,6 +17,9 @@ import sys
 import tempfile
 import time
 
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Python"))
+from loopback_ports import free_ports  # noqa: E402
+
 NAMES = ["a", "b", "c", "_h", "d.e", "%C3%A9", "%20x", "a%2Fb", "..", ".", "", "q;r", "%ff", "<&>"]
 VALUES = ["", "x", "1", "hello%20world", "%3Cb%3E%26", "a+b", "%E2%82%AC", "%ff%fe", "x=y", "%22%5C%0A"]
 BOOLS = ["true", "false", "1", "0", "t", "F", "TRUE", "yes", "", "True"]
@@ -27,16 +30,6 @@ LIVES = ["50000", "70000", "100000", "-1", "x", "", "1.5"]
 # Headers that say who answers and when, and how the body is framed.
 UNLIKE = {"date", "x-etcd-cluster-id", "x-raft-index", "x-raft-term", "connection", "content-length",
           "transfer-encoding"}
-
-
-def free_ports(count):
-    probes = [socket.socket() for _ in range(count)]
-    for probe in probes:
-        probe.bind(("127.0.0.1", 0))
-    ports = [probe.getsockname()[1] for probe in probes]
-    for probe in probes:
-        probe.close()
-    return ports
 
 
 class Servers:

@@ -219,6 +219,8 @@ def test_a_user_has_only_its_role(package):
     assert output("admin", f"martlet store get app/colour {as_app}") == "blue\n"
     assert shell("admin", f"martlet store put app/colour red {as_app}", check=False).returncode == 1
     assert "db-password" in step("security", "secret")
+    step("security", "save-key")
+    assert output("admin", "stat -c %a secrets.key") == "600\n"
 
 
 def test_machines_are_added_and_removed(package):

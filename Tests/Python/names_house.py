@@ -1,20 +1,14 @@
 """A store and a martlet-discovery that serves names, for tests and figures."""
 
 import os
-import socket
 import subprocess
 import sys
 
 import martlet_client
+from loopback_ports import free_port
 
 sys.path.append(martlet_client._folder.name)
 import catalog_pb2  # noqa: E402  made when the client was loaded
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class House:

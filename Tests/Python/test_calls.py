@@ -140,8 +140,11 @@ def test_the_store_decides_who_gets_one_and_tells(cluster):
                         base64.b64encode(value).decode(), "--user", "root:secret")
     refused = cluster.martlet("machine", "shell", "m1", "--user", "ann:secret", "--", "true", check=False)
     assert refused.returncode == 1 and "may not write the cluster record" in refused.stderr, refused.stderr
-    log = cluster.log("martlet-store")
-    assert "ann" in log and "calls/shell/m1/" in log, "who tried is told"
+    # The store responds before it logs.
+    end = time.monotonic() + LIMIT
+    while not ("ann" in (log := cluster.log("martlet-store")) and "calls/shell/m1/" in log):
+        assert time.monotonic() < end, "who tried is told"
+        os.sched_yield()
 
 
 def main():

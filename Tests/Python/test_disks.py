@@ -15,7 +15,7 @@ import subprocess
 import sys
 
 import test_start
-from test_scenarios import CLI, ballast, drain, run, single, succeeds, until
+from test_scenarios import CLI, ballast, drain, run, says, single, succeeds, until
 from test_start import LIMIT, Member, Skip, Trio, mounted, refused
 
 CLONE_NEWNS = 0x20000
@@ -113,8 +113,8 @@ def a_damaged_last_write_is_not_lost(folder):
             lose_unsynced_mark(data)
         # The second start finds the damaged group erased, and must still remember it.
         trio.start("b")
-        words = trio.members["b"].stop(signal.SIGKILL)
-        assert "may have been acknowledged" in words, words
+        says(trio.members["b"], "may have been acknowledged")
+        kill(trio, "b")
         trio.start("b")
         trio.start("c")
         assert not succeeds(trio.ports["c"], "store", "range", key), "a leader was elected"
@@ -224,8 +224,7 @@ def a_quorum_with_space_goes_on(folder):
         trio = Trio(folder)
         for member in trio.members.values():
             drain(member)
-        until("there is a leader", lambda: status(trio.ports["a"])["leader_name"])
-        full = status(trio.ports["a"])["leader_name"]
+        full = json.loads(run("status", "--wait", "--json", port=trio.ports["a"]))["leader_name"]
         second, third = (name for name in trio.peers if name != full)
         port = trio.ports[third]
 

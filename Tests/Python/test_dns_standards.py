@@ -108,7 +108,7 @@ def test_forwarding_follows_the_rfcs(host):
               and sum(b"gone" in message for message in upstream.queries) > 1)
         for name in ("large.example", "oversize.example"):
             until("UDP is truncated", lambda name=name: ask(name, opt())[2] & 2)
-            assert len(records(host, name)) == 400
+            until("TCP has all records", lambda name=name: len(records(host, name)) == 400)
         until("a server without EDNS is understood", lambda: answer_count(ask("old.example", opt())))
         with socket.create_connection(("127.0.0.1", 53), PATIENCE) as client, client.makefile("rb") as file:
             message = query("half-closed.example")

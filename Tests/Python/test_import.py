@@ -61,7 +61,7 @@ def tree(base, path="/"):
     def shape(node):
         return node.get("key"), node.get("value"), "ttl" in node, [shape(child) for child in node.get("nodes", [])]
 
-    return shape(v2(base, path, recursive="true", sorted="true"))
+    return shape(v2(base, path, recursive="true", sorted="true", quorum="true"))
 
 
 def etcdctl(*words, url=SOURCE, **options):
@@ -143,7 +143,8 @@ def test_dumps_in_every_form(processes):
         martlet("store", "delete", "--all", "--yes")
     assert "truncated" in martlet("store", "import", stdin=dump[:-40].encode(), code=1).err
     for flag, warning in [("--limit=1", "--limit"), ("--keys-only", "--keys-only")]:
-        assert warning in martlet("store", "import", stdin=etcdctl("get", "", "--prefix", flag, "-w", "json").stdout).err
+        partial = etcdctl("get", "", "--prefix", flag, "-w", "json").stdout
+        assert warning in martlet("store", "import", stdin=partial).err
 
 
 def test_what_cannot_be_copied_or_has_changed_fails_the_comparison(processes):

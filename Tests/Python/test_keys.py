@@ -17,14 +17,10 @@ import time
 import urllib.error
 import urllib.request
 
+from loopback_ports import free_port
+
 programs = os.path.abspath(sys.argv[1])
 LIMIT = 60
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def until(what, holds):

@@ -53,10 +53,11 @@ def assert_logged(processes, name, text, *arguments, **options):
 
 def test_a_store_without_tls_warns_and_names_other_protocols(processes):
     local = processes.store("--advertise", STORE, listen="0.0.0.0:2390")
-    assert "run code as root" in processes.log("m1")
+    processes.await_log("m1", "run code as root")
     for host in [local, STORE]:
         assert "run code as root" in martlet("status", "--wait", host=host).out
-    assert json.loads(martlet("status", "--wait", "--json").out)["members"][0]["plaintext_addresses"] == ["0.0.0.0:2390"]
+    [member] = json.loads(martlet("status", "--wait", "--json").out)["members"]
+    assert member["plaintext_addresses"] == ["0.0.0.0:2390"]
     private = processes.store(name="m2", listen="127.0.0.1:3390", peer="127.0.0.1:3391")
     assert "as root" not in martlet("status", "--wait", host=private).out + processes.log("m2")
     assert_logged(processes, "m1", "speaks gRPC", 2390, PREFACE)
@@ -95,12 +96,13 @@ def test_an_intermediate_ca_and_its_expired_revocation_list(processes):
 
     (pki / "index").touch()
     (pki / "openssl.conf").write_text(f"[ca]\ndefault_ca = own\n[own]\ndatabase = {pki}/index\ndefault_md = sha256\n")
-    run("openssl", "ca", "-gencrl", "-config", pki / "openssl.conf", "-cert", pki / "ca.crt", "-keyfile", pki / "ca.key",
-        "-crl_lastupdate", "20200101000000Z", "-crl_nextupdate", "20200201000000Z", "-out", pki / "old.crl")
+    run("openssl", "ca", "-gencrl", "-config", pki / "openssl.conf", "-cert", pki / "ca.crt",
+        "-keyfile", pki / "ca.key", "-crl_lastupdate", "20200101000000Z", "-crl_nextupdate", "20200201000000Z",
+        "-out", pki / "old.crl")
     address = "127.0.0.1:3390"
     processes.store(*tls_flags(pki, "m2"), "--crl-file", pki / "old.crl", name="m2", listen=address,
                     peer="127.0.0.1:3391")
-    assert f"revocation list '{pki}/old.crl' expired on 2020-02-01" in processes.log("m2")
+    processes.await_log("m2", f"revocation list '{pki}/old.crl' expired on 2020-02-01")
     until("the client names the list",
           lambda: "revocation list" in martlet("store", "get", "a", *client_flags(pki), host=address, code=1).err)
     processes.await_log("m2", f"the revocation list '{pki}/old.crl' has expired")

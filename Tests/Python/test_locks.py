@@ -9,21 +9,16 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 
+from loopback_ports import free_port
+
 program = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else "martlet-store"
 cli = os.path.join(os.path.dirname(program), "martlet")
 LIMIT = 30
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Cluster:
@@ -101,9 +96,9 @@ def one_at_a_time(cluster, folder):
 
 
 def a_dead_holder_loses_it(cluster, folder):
-    first = cluster.start("store", "lock", "gate", "--ttl", "2", "--json")
+    first = cluster.start("store", "lock", "gate", "--ttl", "5", "--json")
     token = int(re.search(r'"token":(\d+)', first.stdout.readline()).group(1))
-    second = cluster.start("store", "lock", "gate", "--ttl", "2", "--json")
+    second = cluster.start("store", "lock", "gate", "--json")
     until("the second stands in line", lambda: len(line(cluster, "gate")) == 2)
     first.kill()
     next_token = int(re.search(r'"token":(\d+)', second.stdout.readline()).group(1))

@@ -84,7 +84,7 @@ def heard(line, end):
 
 
 def leader(trio):
-    return json.loads(run("status", "--json", port=trio.ports[trio.follower()]))["leader_name"]
+    return json.loads(run("status", "--wait", "--json", port=trio.ports[trio.follower()]))["leader_name"]
 
 
 def state(port):
@@ -178,7 +178,8 @@ def all_members_are_replaced(folder):
         ports[new] = client
 
         def names():
-            return {m["name"] for m in json.loads(run("store", "member", "list", "--json", port=other))["members"]}
+            listed = run("store", "member", "list", "--json", "--timeout", "30s", port=other)
+            return {m["name"] for m in json.loads(listed)["members"]}
 
         until(f"'{new}' sits in the place of '{old}'", lambda: names() == set(ports))
         # It may still be on its way out by itself.

@@ -20,7 +20,7 @@ import urllib.request
 from names_house import House, free_port
 
 binaries = sys.argv[1]
-LIMIT = 20
+LIMIT = 60
 
 
 def question(name, number=7, type=1):

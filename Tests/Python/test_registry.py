@@ -7,7 +7,6 @@ usage: test_registry.py ETCD PROGRAMS   PROGRAMS is the folder of martlet, martl
 import json
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -16,14 +15,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+from loopback_ports import free_port
+
 etcd, programs = sys.argv[1], os.path.abspath(sys.argv[2])
 LIMIT = 60
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def until(what, holds):

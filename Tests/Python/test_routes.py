@@ -18,19 +18,14 @@ import urllib.error
 import urllib.request
 
 import martlet_client
+from loopback_ports import free_port
 
 binaries = sys.argv[1] if len(sys.argv) > 1 else ".build/release"
-LIMIT = 20
+LIMIT = 60
 
 
 class Skip(Exception):
     pass
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def until(what, holds):

@@ -118,7 +118,7 @@ def a_copied_directory_is_a_twin(folder):
 
 def is_known(trio, name):
     """Whether the cluster would tell this member from another that comes under its name."""
-    seen = json.loads(run("status", "--json", port=trio.ports[name]))["members"]
+    seen = json.loads(run("status", "--wait", "--json", port=trio.ports[name]))["members"]
     peer = f"127.0.0.1:{trio.peers[name]}"
     # Who was never heard of may be added once more.
     return (all(m.get("cluster_version", 0) > 1 for m in seen)
@@ -147,7 +147,7 @@ def a_wiped_member_comes_back(folder):
                  data=os.path.join(folder, "d"), peer=peer).started()
 
     def seats():
-        answer = json.loads(run("store", "member", "list", "--json", port=trio.ports[other]))
+        answer = json.loads(run("store", "member", "list", "--json", "--timeout", "30s", port=trio.ports[other]))
         return {m["name"]: m.get("role") or m.get("learner") for m in answer["members"]}
 
     until("'d' sits in its place", lambda: set(seats()) == (set(trio.peers) - {name}) | {"d"})
@@ -209,6 +209,7 @@ def members_are_followed_over_lost_connections(folder):
     for name in set(trio.peers) - {old}:
         trio.members[name].stop()
         trio.start(name)
+    run("status", "--wait", port=trio.ports[new])
     peer = free_port()
     joined = Member(folder, "--join", f"127.0.0.1:{trio.ports[new]}", "--metrics-address", "none",
                     name="d", data=os.path.join(folder, "d"), peer=peer).started()
@@ -240,7 +241,8 @@ def a_disk_fills_up_and_clears(folder):
         ballast(place)
         number = 0
         # Segments are made ahead: it may take some writes until the disk is asked.
-        while succeeds(port, "store", "put", f"more{number}", "x" * 100_000):
+        while succeeds(port, "store", "put", f"more{number}", "x" * 100_000) or succeeds(
+                port, "store", "put", "more", "1"):
             number += 1
             assert number < 2_000, "a full disk takes everything"
         words = run("store", "put", "more", "1", port=port, code=1)
@@ -410,12 +412,20 @@ def a_killed_restoration_is_noticed(folder):
     kept, new = os.path.join(folder, "kept.backup"), os.path.join(folder, "new")
     run("store", "backup", kept, port=port)
     member.stop()
-    process = subprocess.Popen([CLI, "store", "restore", kept, "--data-dir", new, "--name", "m1"],
-                               stdout=subprocess.DEVNULL)
-    until("it has begun", lambda: glob.glob(new + ".new/state*") or process.poll() is not None)
-    process.kill()
-    process.wait()
-    assert not os.path.exists(new), "it was there before it was whole"
+
+    def is_killed_in_time():
+        process = subprocess.Popen([CLI, "store", "restore", kept, "--data-dir", new, "--name", "m1"],
+                                   stdout=subprocess.DEVNULL)
+        until("it has begun", lambda: glob.glob(new + ".new/state*") or process.poll() is not None)
+        process.kill()
+        process.wait()
+        if not os.path.exists(new):
+            return True
+        assert "intact" in run("store", "verify", "--data-dir", new), "it was there before it was whole"
+        shutil.rmtree(new)
+        return False
+
+    until("a restore is killed before it ends", is_killed_in_time)
     words = run("store", "verify", "--data-dir", new, code=1)
     assert new in words, words
     run("store", "restore", kept, "--data-dir", new, "--name", "m1")

@@ -88,7 +88,8 @@ class Node:
 
     def put(self, name, value, **more):
         """Repeats the write, which a change of leader may fail."""
-        until(f"{name} is stored", lambda: not self.call("secret", "put", name, stdin=value, code=None, **more).returncode)
+        until(f"{name} is stored",
+              lambda: not self.call("secret", "put", name, stdin=value, code=None, **more).returncode)
 
     def await_version(self, version):
         def question():

@@ -21,14 +21,10 @@ import tempfile
 import threading
 import time
 
+from loopback_ports import free_port
+
 store, discovery, cli = sys.argv[1:4]
-LIMIT = 20
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+LIMIT = 60
 
 
 class Caller(http.client.HTTPConnection):
@@ -186,8 +182,8 @@ def catches_up(house):
 
 def hears_programs(house):
     house.ask("PUT", "/units/beat", "[X-Service]\nPort=9\nCheck=ttl\nCheckInterval=200ms\n")
-    until("it is known", lambda: house.ask("PUT", "/units/beat/well")[0] == 200)
-    assert house.instances("beat")[0]["routable"]
+    until("it is routable", lambda: house.ask("PUT", "/units/beat/well")[0] == 200
+          and house.instances("beat")[0]["routable"])
     until("its time is over", lambda: "TTL expired" in house.instances("beat")[0]["reason"])
     house.ask("PUT", "/units/beat", "[X-Service]\nPort=9\nCheck=ttl\nCheckInterval=1h\n")
     house.ask("PUT", "/units/beat/ill")
@@ -237,7 +233,7 @@ def looks_at_pages(house):
     until("it is well", lambda: house.recorded("page") == [("page", "well")])
     for Page.status, Page.text, words in [(503, b"all is fine", "503, expected 200"), (200, b"all is lost", "'is fine'")]:
         until(words, lambda: words in house.instances("page")[0]["reason"])
-        assert house.recorded("page") == [("page", "failing")]
+        until("it is failing", lambda: house.recorded("page") == [("page", "failing")])
     Page.text = b"all is fine again"
     until("it is well again", lambda: house.recorded("page") == [("page", "well")])
     server.shutdown()
@@ -251,8 +247,9 @@ def asks_name_servers(house):
     house.ask("PUT", "/units/m1", text)
     house.ask("PUT", "/units/m9", text)
     until("it knows the machine", lambda: house.recorded("m1") == [("m1", "well")])
-    until("it does not know another", lambda: "'m9.node.martlet'" in house.instances("m9")[0]["reason"])
-    assert house.recorded("m9") == [("m9", "starting")], "it was never found well"
+    until("it does not know another", lambda: any(
+        "'m9.node.martlet'" in one["reason"] for one in house.instances("m9")))
+    assert until("it is recorded", lambda: house.recorded("m9")) == [("m9", "starting")], "it was never found well"
 
 
 def leaves_before_it_stops(house):

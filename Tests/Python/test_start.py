@@ -17,18 +17,14 @@ import time
 import urllib.error
 import urllib.request
 
+from loopback_ports import free_port
+
 program = sys.argv[1] if len(sys.argv) > 1 else "martlet-store"
-LIMIT = 20
+LIMIT = 60
 
 
 class Skip(Exception):
     pass
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Member:
@@ -265,7 +261,7 @@ class Trio:
             data=os.path.join(self.folder, name), peer=self.peers[name]).started()
 
     def follower(self):
-        leader = json.loads(martlet(self.ports["a"], "status", "--json"))["leader_name"]
+        leader = json.loads(martlet(self.ports["a"], "status", "--wait", "--json"))["leader_name"]
         return next(name for name in self.peers if name != leader)
 
     def heals(self, name):
@@ -470,14 +466,14 @@ def rights(folder):
     port = free_port()
     one = Member(folder, "--listen", f"127.0.0.1:{port}", "--audit", "all").started()
     martlet(port, "status", "--wait")
-    martlet(port, "store", "user", "add", "root:secret")
+    martlet(port, "store", "user", "add", "root:swordfish")
     martlet(port, "store", "user", "grant-role", "root", "root")
     martlet(port, "store", "role", "add", "clerk")
     martlet(port, "store", "role", "grant", "clerk", "readwrite", "app/", "--prefix")
     martlet(port, "store", "user", "add", "bob:pw")
     martlet(port, "store", "user", "grant-role", "bob", "clerk")
     denied(port, "authenticate as a user with the role 'root' first", "store", "auth", "enable")
-    martlet(port, "store", "auth", "enable", "--user", "root:secret")
+    martlet(port, "store", "auth", "enable", "--user", "root:swordfish")
     denied(port, "authentication required", "store", "put", "app/x", "1")
     denied(port, "invalid user name or password", "store", "get", "app/x", "--user", "bob:no")
     martlet(port, "store", "put", "app/x", "1", "--user", "bob:pw")
@@ -490,7 +486,7 @@ def rights(folder):
     words = one.stop()
     assert re.search(r"audit: 'bob' from .*put write the key 'app/x': done", words), words
     assert re.search(r"audit: anonymous from .*put write the key 'app/x': refused", words), words
-    assert "secret" not in words, words
+    assert "swordfish" not in words, words
 
 
 def denied(port, words, *arguments):

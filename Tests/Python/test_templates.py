@@ -8,20 +8,15 @@ import os
 import select
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 
+from loopback_ports import free_port
+
 programs = os.path.abspath(sys.argv[1])
 LIMIT = 30
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def until(what, holds):
@@ -159,7 +154,7 @@ def what_is_wrong_spoils_nothing(house):
         assert read(house.path(name)) == "old", name
     house.says("cannot write '/proc/nowhere/.file.new'")
     house.says("is already the target of")
-    assert not [name for name in os.listdir(house.folder) if name.endswith(".new")]
+    until("no temporary file is left", lambda: not any(name.endswith(".new") for name in os.listdir(house.folder)))
 
 
 def a_full_disk_spoils_nothing(house):

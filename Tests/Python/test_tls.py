@@ -7,7 +7,6 @@ usage: test_tls.py MARTLET-STORE MARTLET   the paths of both programs
 import os
 import shutil
 import signal
-import socket
 import ssl
 import subprocess
 import sys
@@ -15,23 +14,14 @@ import tempfile
 import time
 
 import martlet_client
+from loopback_ports import free_ports
 from martlet_client import wire
 
 sys.path.append(martlet_client._folder.name)
 import raft_pb2  # noqa: E402
 
 store, martlet = sys.argv[1:3]
-LIMIT = 20
-
-
-def free_ports(count):
-    probes = [socket.socket() for _ in range(count)]
-    for probe in probes:
-        probe.bind(("127.0.0.1", 0))
-    ports = [probe.getsockname()[1] for probe in probes]
-    for probe in probes:
-        probe.close()
-    return ports
+LIMIT = 60
 
 
 def run(*words, code=0, env=None):

@@ -18,6 +18,7 @@ import traceback
 import urllib.parse
 
 import martlet_client
+from loopback_ports import free_port
 
 sys.path.append(martlet_client._folder.name)
 import scheduler_pb2 as scheduler  # noqa: E402  made when the client was loaded
@@ -150,12 +151,6 @@ class House:
             process.wait(timeout=LIMIT)
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def until(what, question):
     """Asks until the answer is true; each question is a conversation, which paces the asking."""
     end = time.monotonic() + LIMIT
@@ -260,10 +255,13 @@ def owners_are_kept_apart(house):
         house.report(f"{name}:web.service", "m1", "active")
         assert "m1" in house.martlet("unit", "list", **tenant(name))
     house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
-    with open(house.log) as log:
-        words = log.read()
-    assert re.search(r"audit: 'shop-dev' from .*txn .*write .*shop:web\.service.*: done", words), words
-    assert re.search(r"audit: 'shop-dev' from .*mail:web\.service.*: refused", words), words
+
+    def is_logged(pattern):
+        with open(house.log) as log:
+            return re.search(f"audit: 'shop-dev' from .*{pattern}", log.read())
+
+    for pattern in (r"txn .*write .*shop:web\.service.*: done", r"mail:web\.service.*: refused"):
+        until(f"'{pattern}' is logged", lambda: is_logged(pattern))
 
 
 def work(house, unit):

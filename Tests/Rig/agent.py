@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
 
 import json
 
-from nodes import node, unit, until, write
+from nodes import node, online_machines, unit, until, write
 from secure_cluster import (
     MEMBERS,
     WORKER,
@@ -64,12 +64,15 @@ def test_a_unit_without_a_command_fails_and_leaves_nothing():
 def test_a_bound_unit_returns_with_its_dependency():
     assert start("main.service", SLEEP).returncode == 0
     assert start("bound.service", "[Unit]\nBindsTo=main.service\nAfter=main.service\n" + SLEEP).returncode == 0
-    for command in (lambda: operator("unit", "restart", "main"), lambda: node("n1", "systemctl", "kill", "-sKILL", "main")):
+    for command in (
+        lambda: operator("unit", "restart", "main"),
+        lambda: node("n1", "systemctl", "kill", "-sKILL", "main"),
+    ):
         before = show("n1", "bound.service", "InvocationID")
         command()
         until(
             "the bound unit runs again",
-            lambda old=before: show("n1", "bound.service", "InvocationID") not in ("", old) and is_active("bound.service"),
+            lambda: show("n1", "bound.service", "InvocationID") not in ("", before) and is_active("bound.service"),
         )
     destroy("bound.service", "main.service")
 
@@ -117,8 +120,8 @@ def test_a_second_machine_with_one_machine_id_is_not_admitted():
     node("n2", "systemctl", "restart", SCHEDULER)
     conflict = f"machine ID {identity.strip()} is already used by machine 'n1'"
     until("the status names the conflict", lambda: conflict in show("n2", SCHEDULER, "StatusText"), patience=90)
-    assert conflict in journal("n2", SCHEDULER)
-    assert "n2" not in operator("machine", "list").stdout.split()
+    until("the log names it", lambda: conflict in journal("n2", SCHEDULER))
+    assert "n2" not in until("the machines are listed", lambda: online_machines("n3"))
 
 
 main(__doc__, globals(), worker=True)

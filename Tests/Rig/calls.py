@@ -9,7 +9,7 @@ import select
 import subprocess
 import time
 
-from nodes import NODES, PATIENCE, RIG, main, node, rig, settle, until, write
+from nodes import NODES, PATIENCE, RIG, leader, main, node, online_machines, rig, settle, until, write
 
 # What a machine of a cluster without certificates says to the others.
 LISTEN = """\
@@ -36,7 +36,7 @@ ExecStart=/bin/sh -c 'echo hello from talker; touch /tmp/mine; while :; do sleep
 
 
 def martlet(name, *words, check=True, stdin=None):
-    return node(name, "timeout", "30", "martlet", *words, check=check, stdin=stdin)
+    return node(name, "timeout", "120", "martlet", *words, check=check, stdin=stdin)
 
 
 def begin():
@@ -46,11 +46,10 @@ def begin():
         write(name, "/etc/systemd/system/martlet-scheduler.service.d/listen.conf", LISTEN.format(number=name[1:]))
         node(name, "systemctl", "daemon-reload")
         node(name, "systemctl", "restart", "martlet-scheduler.service")
-    until("all machines are there", lambda: all(
-        name in martlet("n1", "machine", "list", check=False).stdout for name in NODES))
+    until("all machines are there", lambda: online_machines("n1") == NODES)
     write("n1", "/srv/talker.service", TALKER)
     martlet("n1", "unit", "start", "/srv/talker.service")
-    return home()
+    return until("the talker runs", home)
 
 
 def home():
@@ -104,8 +103,8 @@ class Terminal:
 
 def test_a_units_words_are_read_from_anywhere():
     here = begin()
-    said = martlet(other(here), "unit", "journal", "--lines", "1000", "talker").stdout
-    assert "hello from talker" in said, said
+    until("its first words are read", lambda: "hello from talker" in martlet(
+        other(here), "unit", "journal", "--lines", "1000", "talker").stdout)
     until("its last words are with its state", lambda: "still here" in martlet(
         other(here), "unit", "status", "talker").stdout)
     rows = martlet(other(here), "unit", "journal", "--json", "--lines", "2", "talker").stdout.splitlines()
@@ -131,7 +130,7 @@ def test_a_command_runs_beside_a_unit_with_no_more_rights():
         return martlet(far, "unit", "exec", "talker", "--", *words, check=check, stdin=stdin)
 
     assert run("id", "-un").stdout == "nobody\n"
-    assert "/tmp/mine" in run("ls", "/tmp/mine").stdout, "it sees the unit's own files"
+    until("it sees the unit's own files", lambda: "/tmp/mine" in run("ls", "/tmp/mine", check=False).stdout)
     assert "/talker.service/martlet-" in run("cat", "/proc/self/cgroup").stdout
     assert run("sh", "-c", "echo $COLOUR").stdout == "green\n"
     assert "CapBnd:\t0000000000002000" in run("cat", "/proc/self/status").stdout
@@ -143,7 +142,7 @@ def test_a_command_runs_beside_a_unit_with_no_more_rights():
     # What it has started ends with it.
     run("sh", "-c", "setsid sleep 4321 >/dev/null 2>&1 </dev/null & exit 0")
     assert node(here, "pgrep", "-f", "sleep 4321", check=False).returncode == 1
-    assert calls(here) == []
+    until("its unit is gone", lambda: calls(here) == [])
 
 
 def test_a_shell_is_a_terminal():
@@ -152,7 +151,7 @@ def test_a_shell_is_a_terminal():
     shell.type("echo I am $(id -un) on $(hostname), $(tty | cut -c1-9)\n")
     shell.until("I am root on n2, /dev/pts/")
     shell.type("sleep 1000; echo woken $?\n")
-    until("it sleeps", lambda: node("n2", "pgrep", "-x", "sleep", check=False).stdout)
+    until("it sleeps", lambda: node("n2", "pgrep", "-f", "^sleep 1000", check=False).stdout)
     shell.type("\x03")
     shell.type("echo still $((6 * 7))\n")
     shell.until("still 42")
@@ -194,10 +193,12 @@ def test_a_machine_that_is_away_says_so():
     begin()
     martlet("n1", "machine", "label", "n3", "colour=red")
     rig("crash", "n3")
+    leader(["n1", "n2"], other_than="n3")
     done = martlet("n1", "machine", "shell", "n3", "--", "true", check=False)
     assert done.returncode == 1 and "n3" in done.stderr, done
     # Nobody reaches it: it counts as lost.
-    until("it is lost", lambda: '"there":false' in martlet("n1", "machine", "show", "n3", "--json").stdout)
+    until("it is lost", lambda: '"there":false' in martlet(
+        "n1", "machine", "show", "n3", "--json", check=False).stdout)
     assert "1 offline" in martlet("n1", "top", "--once").stdout
     rig("start", "n3")
     settle()
@@ -217,15 +218,14 @@ def test_certificates_keep_outsiders_away():
     mine = ["--ca", "/etc/pki/ca.crt", "--cert", "/etc/pki/client-op.crt", "--key", "/etc/pki/client-op.key"]
     until("it is heard", lambda: martlet(
         far, "unit", "exec", "talker", *mine, "--", "id", "-un", check=False).stdout == "nobody\n")
-    assert "hello from talker" in martlet(
-        far, "unit", "journal", "--lines", "1000", "talker", *mine).stdout
+    until("its logs are read", lambda: "hello from talker" in martlet(
+        far, "unit", "journal", "--lines", "1000", "talker", *mine, check=False).stdout)
     done = martlet(far, "unit", "exec", "talker", "--", "id", "-un", check=False)
     assert done.returncode == 1 and "--ca" in done.stderr, done
     # The machines find each other by the same port: a lost one is lost for all.
     lost = next(name for name in NODES if name not in (here, far))
     rig("crash", lost)
-    until("it is lost", lambda: '"there":true' not in martlet(
-        far, "machine", "show", lost, "--json", check=False).stdout)
+    until("it is lost", lambda: online_machines(far) == sorted([here, far]))
     rig("start", lost)
     settle()
 

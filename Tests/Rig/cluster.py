@@ -16,6 +16,7 @@ from secure_cluster import (
     MEMBERS,
     WORKER,
     await_joined,
+    await_machines,
     await_voters,
     cloud_config,
     is_healthy,
@@ -81,7 +82,7 @@ def certificate(name):
 def await_refusal(name, words):
     until(f"{name} is refused with {words!r}", lambda: re.match(f"state = refused\n.*{words}", join_status(name)))
     until("its log says so", lambda: words in journal(name))
-    assert words in show(name, "martlet-provision.service", "StatusText")
+    until("its status says so", lambda: words in show(name, "martlet-provision.service", "StatusText"))
     assert not is_healthy(name, 4407)
     assert node(name, "test", "-e", "/etc/martlet/cluster.conf", check=False).returncode != 0
 
@@ -125,10 +126,10 @@ def test_three_members_form_a_cluster():
     await_voters(3)
     for name in MEMBERS:
         await_joined(name)
-        martlet(name, "status")
+        martlet(name, "status", "--wait")
     assert json.loads(operator("store", "auth", "status", "--json").stdout)["enabled"]
     in_group = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--groups=martlet"]
-    node("n2", *in_group, "martlet", "status")
+    node("n2", *in_group, "martlet", "status", "--wait")
     assert node("n2", *in_group, "cat", "/etc/martlet/pki/ca.key", check=False).returncode != 0
     without_certificate = ["--host", "10.99.0.1:2390", "--ca", "/etc/martlet/pki/ca.crt"]
     assert martlet("n2", "store", "get", "x", *without_certificate, check=False).returncode == 1
@@ -139,12 +140,13 @@ def test_a_worker_joins_and_runs_a_unit_with_a_secret():
     await_joined(WORKER)
     assert certificate(WORKER)["name"] == "worker:n4"
     assert show(WORKER, "martlet-store@n4", "ActiveState") == "inactive"
-    operator("secret", "put", "password", stdin="swordfish")
+    operator("secret", "put", "password", "--timeout", "60s", stdin="swordfish")
     operator("secret", "put", "other", stdin="not for n4")
     write("n3", "/run/web.service", WEB)
+    await_machines([WORKER])
     operator("unit", "start", "/run/web.service")
     until("the service is registered", lambda: instances("web") == ["well"])
-    assert "swordfish" in operator("unit", "journal", "web.service").stdout
+    until("it has the secret", lambda: "swordfish" in operator("unit", "journal", "web.service", check=False).stdout)
     assert operator("unit", "exec", "web.service", "--", "hostname").stdout == "n4\n"
     assert operator("machine", "shell", WORKER, "--", "hostname").stdout == "n4\n"
     for name in (WORKER, "n1"):
@@ -212,7 +214,9 @@ def test_a_worker_that_was_cut_off_stops_what_it_no_longer_has():
 def test_a_blank_first_member_joins_and_does_not_found():
     node("n1", "systemctl", "stop", "martlet.target", "martlet-store@n1", "martlet-provision")
     node("n1", "sh", "-c", "cd /etc/martlet && rm -r pki/machine.* cluster.conf store/* /var/lib/martlet/store/n1")
-    operator("store", "member", "remove", "n1", "--yes")
+    # If n1 led, the next leader refuses this until it has heard from the other member.
+    remove = ("store", "member", "remove", "n1", "--yes", "--timeout", "30s")
+    until("n1 is removed", lambda: operator(*remove, check=False).returncode == 0)
     node("n1", "systemctl", "start", "martlet.target")
     await_voters(3)
 

@@ -72,12 +72,12 @@ def setup():
 
     until("all machines are there", all_joined, patience=120)
     until("the cluster is healthy", lambda: martlet("status", check=False).returncode == 0, patience=60)
-    roles["member"] = json.loads(martlet("status", "--json").stdout)["leader_name"]
+    roles["member"] = json.loads(martlet("status", "--wait", "--json").stdout)["leader_name"]
     others = [name for name in MEMBERS if name != roles["member"]]
     roles["client"] = others[0]
     for name in others:
         martlet("machine", "cordon", name)
-    martlet("unit", "start", str(EXAMPLE))
+    martlet("unit", "start", str(EXAMPLE), "--timeout", "80s")
 
 
 def resolved(name):
@@ -151,7 +151,7 @@ def test_no_request_fails_while_a_worker_reboots():
 
 
 def test_a_destroyed_unit_leaves_no_container():
-    martlet("unit", "destroy", "--yes", EXAMPLE.name)
+    martlet("unit", "destroy", "--yes", EXAMPLE.name, "--timeout", "80s")
     for name in (roles["member"], WORKER):
         until(f"'{name}' has none", lambda name=name: node(name, "podman", "ps", "--all", "--quiet").stdout == "")
     until("the service has left DNS", lambda: resolved(roles["client"]) == set())

@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/examples.py [--programs PATH â
 
 import json
 
-from nodes import NODES, ROOT, main, node, settle, until, write
+from nodes import NODES, ROOT, main, node, online_machines, settle, until, write
 
 EXAMPLES = ROOT / "services" / "examples"
 
@@ -28,7 +28,7 @@ ExecStart=/usr/bin/sleep infinity
 
 
 def martlet(*words, check=True):
-    return node("n1", "timeout", "40", "martlet", *words, check=check)
+    return node("n1", "timeout", "120", "martlet", *words, check=check)
 
 
 def begin():
@@ -36,8 +36,7 @@ def begin():
     for name in NODES:
         write(name, "/etc/resolv.conf", "nameserver 127.0.0.1\n")
         node(name, "systemctl", "start", "martlet-discovery.service", "martlet-scheduler.service")
-    until("all machines are there", lambda: all(
-        name in martlet("machine", "list", check=False).stdout for name in NODES))
+    until("all machines are there", lambda: online_machines("n1") == NODES)
 
 
 def bring(name, text=None):

@@ -20,7 +20,8 @@ MachineMetadata=role=spare
 
 def install(name, kind):
     """With the owner and mode that the help asks for."""
-    for source, target in [("ca.crt", "ca.crt"), *((f"{kind}-{name}.{end}", f"machine.{end}") for end in ("crt", "key"))]:
+    own = [(f"{kind}-{name}.{end}", f"machine.{end}") for end in ("crt", "key")]
+    for source, target in [("ca.crt", "ca.crt"), *own]:
         write(name, f"{PKI}/{target}", node("n1", "cat", f"{SOURCE}/{source}").stdout)
     node(name, "chown", "root:martlet", f"{PKI}/machine.key")
     node(name, "chmod", "640", f"{PKI}/machine.key")
@@ -34,7 +35,8 @@ def setup():
     for name, kind in [("n1", "member"), ("n2", "machine")]:
         martlet("n1", "cert", kind, name, "--dir", SOURCE, "--address", f"10.99.0.{name[1]}")
         install(name, kind)
-    write("n1", "/etc/martlet/store/n1.conf", f"listen = 10.99.0.1:2390\nlisten-unix = /run/martlet/store.sock\n{FILES}")
+    listeners = "listen = 10.99.0.1:2390\nlisten-unix = /run/martlet/store.sock\n"
+    write("n1", "/etc/martlet/store/n1.conf", listeners + FILES)
     node("n1", "systemctl", "start", "martlet-store@n1.service")
     martlet("n1", "status", "--wait")
     martlet("n1", "store", "role", "add", "n2", "--machine", "n2")

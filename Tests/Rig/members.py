@@ -35,13 +35,14 @@ Check=exec:/usr/bin/test -e /run/fine
 CheckInterval=100ms
 """
 
-# It says that it is ready, and then nothing more.
+# It says that it is ready. When /run/hang appears, it shortens its watchdog and then says nothing more.
 WATCHED = """\
 [Service]
 Type=notify
 NotifyAccess=all
-WatchdogSec=3s
-ExecStart=/bin/sh -c 'systemd-notify --ready && exec sleep infinity'
+WatchdogSec=1h
+ExecStart=/bin/sh -c 'systemd-notify --ready; until test -e /run/hang; do sleep 0.1; done; \
+    systemd-notify WATCHDOG_USEC=500000; exec sleep infinity'
 [X-Service]
 Port=9
 Check=watchdog
@@ -95,6 +96,11 @@ mkdir -p "$1/usr" "$1/etc" && echo nameserver 127.0.0.1 >"$1/etc/resolv.conf"
 for name in bin lib lib64; do ln -s "usr/$name" "$1/$name"; done
 """
 
+
+def await_log(name, service, text):
+    until(f"'{service}' logs {text!r}", lambda: text in node(name, "journalctl", "--no-pager", "-u", service).stdout)
+
+
 # --- tests ----------------------------------------------------------------------------------------
 
 
@@ -128,8 +134,7 @@ def test_a_member_that_hangs_is_killed_by_the_watchdog():
     old = main_pid(victim)
     node(victim, "kill", "-STOP", str(old))
     restarted(victim, old)
-    journal = node(victim, "journalctl", "--no-pager", "-u", unit(victim)).stdout
-    assert "Watchdog timeout" in journal, "systemd's journal names the watchdog"
+    await_log(victim, unit(victim), "Watchdog timeout")
     leader()
 
 
@@ -182,7 +187,9 @@ def test_a_node_is_powered_off_and_comes_back():
 def test_a_removed_member_stays_down_until_it_joins_anew():
     leads = settle()
     victim, other = others(leads)
-    node(other, "timeout", "20", "martlet", "store", "member", "remove", victim, "--yes")
+    # It is refused until the leader has heard from the members that stay.
+    until("it is removed", lambda: node(
+        other, "martlet", "store", "member", "remove", victim, "--yes", "--timeout", "30s", check=False).returncode == 0)
     until("it has failed for good", lambda: properties(victim)["ActiveState"] == "failed")
     gone = properties(victim)
     assert gone["ExecMainStatus"] == "4", gone["ExecMainStatus"]
@@ -220,7 +227,7 @@ def test_the_socket_belongs_to_the_group():
 
 def conditions(name, service):
     """How the store knows each instance of a service, asked at this node."""
-    done = node(name, "timeout", "5", "martlet", "service", "show", service, "--json", check=False)
+    done = node(name, "martlet", "service", "show", service, "--json", "--timeout", "30s", check=False)
     return [one["condition"] for one in json.loads(done.stdout)["instances"]] if done.returncode == 0 else []
 
 
@@ -239,6 +246,8 @@ def test_a_unit_offers_its_service_while_it_is_up():
         [RIG, "exec", "n1", "bash", "-c", "exec 3<>/dev/tcp/10.99.0.1/8080 && echo inside && read -r"],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     assert caller.stdout.readline() == "inside\n"
+    until("its stop would be delayed", lambda: node(
+        "n1", "systemctl", "is-active", "martlet-drain@shop.service.service", check=False).returncode == 0)
     node("n1", "systemctl", "stop", "--no-block", "shop.service")
     until("callers are sent elsewhere first", lambda: conditions("n2", "shop") == ["draining"])
     assert node("n1", "systemctl", "is-active", "shop.service").stdout == "active\n"
@@ -248,8 +257,7 @@ def test_a_unit_offers_its_service_while_it_is_up():
     until("the shop is open again", lambda: conditions("n2", "shop") == ["well"])
     node("n1", "systemctl", "kill", "--signal=KILL", "shop.service")
     until("the shop has crashed", lambda: conditions("n2", "shop") == [])
-    journal = node("n1", "journalctl", "--no-pager", "-u", "martlet-discovery.service").stdout
-    assert "broken.service:4: invalid value 'none' for Port=" in journal, journal
+    await_log("n1", "martlet-discovery.service", "broken.service:4: invalid value 'none' for Port=")
     node("n1", "systemctl", "stop", "broken.service")
 
 
@@ -277,6 +285,7 @@ def test_a_program_or_the_watchdog_says_whether_a_unit_is_well():
     until("the program finds it well", lambda: conditions("n1", "looked-at") == ["well"])
     node("n1", "rm", "/run/fine")
     until("the program finds it ill", lambda: conditions("n1", "looked-at") == ["failing"])
+    node("n1", "touch", "/run/hang")
     until("who hangs is gone", lambda: conditions("n1", "watched") == [])
     node("n1", "systemctl", "stop", "looked-at.service")
 
@@ -353,8 +362,7 @@ def test_a_container_has_the_cluster_on_its_own_loopback():
 def test_a_member_without_its_configuration_does_not_start():
     done = node("n1", "systemctl", "start", "martlet-store@stranger.service", check=False)
     assert done.returncode != 0
-    journal = node("n1", "journalctl", "--no-pager", "-u", "martlet-store@stranger.service").stdout
-    assert "/etc/martlet/store/stranger.conf" in journal, journal
+    await_log("n1", "martlet-store@stranger.service", "/etc/martlet/store/stranger.conf")
 
 
 main(__doc__, globals())

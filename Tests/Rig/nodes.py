@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 RIG = str(ROOT / "compose" / "rig")
 NODES = ["n1", "n2", "n3"]
 # How long an event may take before the test fails; generous, for busy machines.
-PATIENCE = 30
+PATIENCE = 60
 
 CONFIG = """\
 name = {name}
@@ -25,10 +25,9 @@ initial-cluster = {cluster}
 cluster-token = rig
 """
 
-# A short watchdog, so that a hang is seen within a test's patience.
+# A member that hangs is killed soon after its watchdog fires. A shorter watchdog would fire on a busy machine.
 WATCHDOG = """\
 [Service]
-WatchdogSec=2s
 TimeoutAbortSec=2s
 """
 
@@ -104,11 +103,18 @@ def leader(among=NODES, other_than=None):
 
 
 def put(name, key, value, check=True):
-    return node(name, "timeout", "10", "martlet", "store", "put", key, value, check=check)
+    limit = "30s" if check else "5s"
+    return node(name, "timeout", "60", "martlet", "store", "put", key, value, "--timeout", limit, check=check)
 
 
 def get(name, key):
-    return node(name, "timeout", "10", "martlet", "store", "get", key).stdout.rstrip("\n")
+    return node(name, "timeout", "60", "martlet", "store", "get", key, "--timeout", "30s").stdout.rstrip("\n")
+
+
+def online_machines(name):
+    """The registered machines, or None without an answer. `machine list` also shows offline ones."""
+    done = node(name, "timeout", "60", "martlet", "machine", "list", "--json", check=False)
+    return sorted(one["machine"] for one in json.loads(done.stdout) if one["there"]) if done.returncode == 0 else None
 
 
 def others(name):

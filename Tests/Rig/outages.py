@@ -140,8 +140,12 @@ def test_the_example_of_the_man_page_makes_a_cluster():
     for name in MEMBERS:
         systemctl(name, "start", store(name))
     until("the cluster is healthy", lambda: martlet("n1", "status", check=False).returncode == 0)
-    members = json.loads(martlet("n1", "store", "member", "list", "--json").stdout)["members"]
-    assert sorted(one["client_addresses"] for one in members) == [[f"10.99.0.{n}:2390"] for n in "123"], members
+
+    def advertised():
+        members = json.loads(martlet("n1", "store", "member", "list", "--json", "--timeout", "60s").stdout)["members"]
+        return sorted(one["client_addresses"] for one in members)
+
+    until("all advertise their listeners", lambda: advertised() == [[f"10.99.0.{n}:2390"] for n in "123"])
     # The daemons kept running while their store was replaced.
     run_everywhere("first.service")
 

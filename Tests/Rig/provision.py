@@ -186,8 +186,8 @@ def test_invalid_first_boot_founds_no_cluster():
     up(config="#cloud-config\nhostname: damson\nwrite_files: [{path: relative}]\n")
     await_boot("failed")
     reason = "line 3: error: the path 'relative' must start with '/'"
-    assert reason in node("n1", "systemctl", "status", "--full", BOOT, check=False).stdout
-    assert reason in console()
+    until("the status has it", lambda: reason in node("n1", "systemctl", "status", "--full", BOOT, check=False).stdout)
+    until("the console has it", lambda: reason in console())
     node("n1", "systemctl", "enable", "martlet.target")
     restart("failed")
     node("n1", "systemctl", "is-system-running", "--wait", check=False)

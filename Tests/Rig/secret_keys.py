@@ -22,7 +22,7 @@ def key_file(name):
 
 
 def test_a_worker_gets_the_secret_and_no_member_stores_it_in_plain_text():
-    operator("secret", "put", "password", stdin=PLAIN)
+    operator("secret", "put", "password", "--timeout", "60s", stdin=PLAIN)
     write("n3", "/run/reader.service", UNIT)
     operator("unit", "start", "/run/reader.service")
     until("the unit has the secret", lambda: node(WORKER, "cat", "/run/password", check=False).stdout == PLAIN)

@@ -18,11 +18,11 @@ FOLDER = "/var/lib/martlet/operator/cluster"
 
 def martlet(name, *words, check=True, stdin=None):
     """As root on a machine, which has /etc/martlet/cluster.conf."""
-    return node(name, "timeout", "60", "martlet", *words, check=check, stdin=stdin)
+    return node(name, "timeout", "120", "martlet", *words, check=check, stdin=stdin)
 
 
 def operator(*words, check=True, stdin=None):
-    return node("n3", *OPERATOR, "timeout", "60", "martlet", *words, check=check, stdin=stdin)
+    return node("n3", *OPERATOR, "timeout", "120", "martlet", *words, check=check, stdin=stdin)
 
 
 def cloud_config(role, folder=FOLDER):

@@ -30,7 +30,7 @@ Update=healthy=100ms deadline={deadline} revert=yes
 
 def shown(key):
     """One property of each instance, from the machine that it is pinned to."""
-    return [show(machine, unit, key) for machine, unit in zip(MEMBERS, INSTANCES)]
+    return [show(machine, unit, key) for machine, unit in zip(MEMBERS[:2], INSTANCES, strict=True)]
 
 
 def test_start_waits_for_every_instance():

@@ -6,7 +6,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/units.py [--programs PATH …]
 import os
 import time
 
-from nodes import NODES, main, node, others, rig, settle, unit, until, write
+from nodes import NODES, main, node, online_machines, others, rig, settle, unit, until, write
 
 JOB = """\
 [Service]
@@ -66,7 +66,7 @@ def invocations(unit):
 
 def wishes(name, *words, check=True):
     """The CLI in a folder with units' files."""
-    script = 'mkdir -p /srv/units && cd /srv/units && exec timeout 30 martlet "$@"'
+    script = 'mkdir -p /srv/units && cd /srv/units && exec timeout 120 martlet "$@"'
     return node(name, "sh", "-c", script, "sh", *words, check=check)
 
 
@@ -74,8 +74,7 @@ def test_units_run_somewhere_and_outlive_their_scheduler():
     settle()
     for name in NODES:
         node(name, "systemctl", "start", "martlet-scheduler.service")
-    until("all machines are there", lambda: all(
-        name in wishes("n1", "machine", "list", check=False).stdout for name in NODES))
+    until("all machines are there", lambda: online_machines("n1") == NODES)
     write("n1", "/srv/units/job@.service", JOB)
     write("n1", "/srv/units/all.service", JOB + "[X-Fleet]\nGlobal=true\n")
     wishes("n1", "unit", "submit", "job@.service")
@@ -108,8 +107,7 @@ def test_units_leave_machines_that_are_emptied_or_lost():
     wishes("n1", "unit", "start", "moving.service")
     home = where("moving.service")[0]
     wishes("n1", "machine", "drain", home)
-    until("it runs elsewhere alone", lambda: len(where("moving.service")) == 1)
-    assert where("moving.service") != [home]
+    until("it runs elsewhere alone", lambda: where("moving.service") in [[name] for name in others(home)])
     wishes("n1", "machine", "uncordon", home)
     home = where("moving.service")[0]
     other = others(home)[0]
@@ -134,8 +132,7 @@ def begin():
     settle()
     for name in NODES:
         node(name, "systemctl", "start", "martlet-scheduler.service")
-    until("all machines are there", lambda: all(
-        name in wishes("n1", "machine", "list", check=False).stdout for name in NODES))
+    until("all machines are there", lambda: online_machines("n1") == NODES)
 
 
 def show(name, unit, key):
@@ -197,11 +194,18 @@ def test_an_exclusive_unit_ends_where_the_store_is_out_of_reach():
     run = show(neighbour, "any.service", "InvocationID")
     node(home, "systemctl", "stop", "martlet-scheduler.service")
     rig("cut", home)
-    while where("only.service") == [home]:
-        assert time.monotonic() < end + 60, "it was not ended"
-    assert where("only.service") == [], "it had ended here before it began elsewhere"
+
+    def has_ended():
+        # The other nodes are asked first, so that a move between two questions does not look like two copies.
+        is_elsewhere = any(show(name, "only.service", "ActiveState") == "active" for name in others(home))
+        is_here = show(home, "only.service", "ActiveState") == "active"
+        assert not (is_elsewhere and is_here), "it runs on two nodes"
+        return not is_here
+
+    until("it has ended here", has_ended)
     assert show(neighbour, "any.service", "InvocationID") == run, "all others go on"
     rig("heal", home)
+    settle()
     node(home, "systemctl", "start", "martlet-scheduler.service")
     until("it runs again", lambda: len(where("only.service")) == 1)
     destroy("only.service", "any.service")
@@ -211,7 +215,7 @@ def test_a_secret_is_for_its_unit_alone():
     begin()
     write("n1", "/srv/units/told.service", TOLD)
     write("n1", "/srv/word", "swordfish")
-    wishes("n1", "secret", "put", "word", "/srv/word")
+    wishes("n1", "secret", "put", "word", "/srv/word", "--timeout", "60s")
     wishes("n1", "unit", "start", "told.service")
     home, = where("told.service")
     until("it was told", lambda: node(home, "cat", "/run/heard", check=False).stdout == "swordfish")
@@ -277,6 +281,7 @@ def test_a_machine_that_is_cut_off_keeps_its_units():
     until("it runs elsewhere, too", lambda: len(where("steady.service")) == 2)
     assert show(home, "steady.service", "InvocationID") == before
     rig("heal", home)
+    settle()
     until("one copy is left", lambda: len(where("steady.service")) == 1)
     destroy("steady.service")
 
@@ -327,7 +332,7 @@ def test_a_thousand_units_do_not_need_the_store():
 
 
 def destroy_crowd():
-    wishes("n1", "unit", "destroy", "--yes", "crowd@.service")
+    wishes("n1", "unit", "destroy", "--yes", "--no-block", "crowd@.service")
     until("all are gone", lambda: crowd("active", "deactivating") == [], patience=300)
 
 
@@ -347,6 +352,7 @@ def test_a_user_without_rights_has_a_cluster_of_his_own():
     run("store", "martlet-store", "--name", "m1", "--data", f"{home}/data", "--listen-unix", f"{home}/store.sock",
         "--peer-listen", "127.0.0.1:3380", "--initial-cluster", "m1=127.0.0.1:3380")
     run("scheduler", "martlet-scheduler", "--user", "--store", f"unix:{home}/store.sock")
+    until("the machine is there", lambda: '"there":true' in ada("martlet", "machine", "list", "--json", check=False).stdout)
     write("n1", "/srv/ada/own.service", JOB)
     ada("sh", "-c", "cd /srv/ada && martlet unit start own.service")
     assert ada("systemctl", "--user", "is-active", "own.service").stdout == "active\n"

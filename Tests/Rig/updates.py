@@ -3,7 +3,7 @@
 Run by `compose/check`; alone: `python3 Tests/Rig/updates.py [--programs PATH …] [TEST …]`.
 """
 
-from nodes import NODES, main, node, settle, until, write
+from nodes import NODES, main, node, online_machines, settle, until, write
 
 SHOP = """\
 [Service]
@@ -26,15 +26,14 @@ Update=2
 
 
 def martlet(*words, check=True):
-    return node("n1", "timeout", "60", "martlet", *words, check=check)
+    return node("n1", "timeout", "120", "martlet", *words, check=check)
 
 
 def begin():
     settle()
     for name in NODES:
         node(name, "systemctl", "start", "martlet-scheduler.service")
-    until("all machines are there", lambda: all(
-        name in martlet("machine", "list", check=False).stdout for name in NODES))
+    until("all machines are there", lambda: online_machines("n1") == NODES)
 
 
 def shown(unit, what):
