@@ -49,4 +49,7 @@ package struct SpaceBudget: Equatable, Sendable {
     package var initialBytes: UInt64 {
         min(alarmBytes + reserveBytes + 3 * UInt64(segmentBytes), Disk.Limits.initialBytes)
     }
+
+    /// The free space that a copy of the database needs. It leaves room for two WAL segments.
+    package func bytesToCopy(database bytes: Int64) -> Int64 { 2 * (bytes + Int64(segmentBytes)) }
 }

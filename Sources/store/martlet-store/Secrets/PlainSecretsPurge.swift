@@ -35,8 +35,6 @@ final class PlainSecretsPurge {
     private var retryAt = Instant.zero
 
     private static let retryDelay = Instant.Span.seconds(60)
-    /// Free disk space that the copy must leave: two WAL segments.
-    private static let spareBytes: Int64 = 128 << 20
 
     init(_ shell: Shell) {
         self.shell = shell
@@ -86,7 +84,7 @@ final class PlainSecretsPurge {
 
     private func rewriteDatabase(_ migration: SecretsMigration, _ key: SecretsKey) {
         let facts = shell.store.process
-        let needed = 2 * facts.stateBytes + PlainSecretsPurge.spareBytes
+        let needed = shell.directory.budget.bytesToCopy(database: facts.stateBytes)
         guard facts.freeBytes < 0 || facts.freeBytes >= needed else {
             return postpone("a copy of the database needs \(needed >> 20) MiB of free disk space")
         }
