@@ -145,6 +145,12 @@ import Wire
         #expect(node.store.metrics.slowTurns == 1)
     }
 
+    @Test func anInternalCommandIsNamed() {
+        var slow = operation(0)
+        slow.method = InternalMethod.encryptSecret
+        #expect(TestMember().store.words(slow).hasPrefix("encrypt_secret took 200 ms"))
+    }
+
     @Test func theLogIsSparedAndToldHowMuch() {
         var slow = SlowOperations()
         #expect(slow.add(operation(0))?.suppressed == 0)

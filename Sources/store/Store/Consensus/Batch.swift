@@ -139,4 +139,21 @@ enum InternalMethod {
     static let encryptSecret: UInt32 = 0x100B
     /// Those of cluster version 2.
     static let known: ClosedRange<UInt32> = 0x1000...0x100A
+
+    /// The name for logs; nil for a client's method.
+    static func name(of method: UInt32) -> String? {
+        switch method {
+        case expireLeases: "expire_leases"
+        case renewLeases, renewNamedLeases: "renew_leases"
+        case expireSessions: "expire_sessions"
+        case expireTree: "expire_tree"
+        case clusterVersion: "raise_cluster_version"
+        case digestMark: "digest_mark"
+        case alarm: "change_alarm"
+        case birth: "record_birth"
+        case endReplacement: "end_replacement"
+        case encryptSecret: "encrypt_secret"
+        default: nil
+        }
+    }
 }

@@ -268,7 +268,8 @@ extension Store {
         precondition(operation.count > 0, "something was slow")
         let rest = operation.count > 1 ? " and \(operation.count - 1) more" : ""
         let total = Store.milliseconds(operation.total)
-        let what = Metrics.name(of: operation.method) + Store.quoted(operation.key) + rest
+        let name = InternalMethod.name(of: operation.method) ?? Metrics.name(of: operation.method)
+        let what = name + Store.quoted(operation.key) + rest
         return "\(what) took \(total), \(Store.milliseconds(operation.waited)) of it "
             + words(operation.cause)
     }
