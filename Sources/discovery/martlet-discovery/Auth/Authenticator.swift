@@ -172,16 +172,23 @@ final class Authenticator {
     }
 
     private func fetchStatus(then: @escaping (Status) -> Void) {
-        if !hasAnonymousLogin, !hasFixedLevel, lastStatus?.enabled != true { fetchVersion() }
+        let needsVersion = !hasAnonymousLogin && !hasFixedLevel
+        let wasEnabled = lastStatus?.enabled == true
+        if needsVersion, !wasEnabled { fetchVersion {} }
         daemonClient.accessStatus { [self] outcome in
             isStoreUnavailable = outcome.failure != nil
             if case .success(let status) = outcome { lastStatus = status }
-            then(outcome)
+            guard needsVersion, wasEnabled, lastStatus?.enabled == false else {
+                return then(outcome)
+            }
+            // A watch on the daemon's own client would outlive the next enabling.
+            fetchVersion { then(outcome) }
         }
     }
 
-    private func fetchVersion() {
+    private func fetchVersion(then: @escaping () -> Void) {
         daemonClient.status { [self] outcome in
+            defer { then() }
             guard case .success(let status) = outcome else { return }
             if status.clusterVersion >= Authenticator.anonymousLoginVersion {
                 hasAnonymousLogin = true
