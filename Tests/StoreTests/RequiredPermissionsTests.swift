@@ -343,6 +343,31 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
         #expect(states.allSatisfy { $0.appliedIndex == states[0].appliedIndex })
     }
 
+    @Test(arguments: [.secretsKeysGet, .secretsKeysAdd, .userList] as [Wire::Method])
+    func aLaggingMemberRefusesAnonymousCalls(method: Wire::Method) throws {
+        let cluster = TestCluster(3)
+        let leader = cluster.elect()
+        let lagging = try #require(cluster.nodes.first { $0.id != leader.id })
+        for _ in 0..<10 { cluster.advance(60) }
+        cluster.partitioned = [lagging.id]
+        let setup: [(Wire::Method, any WireMessage)] = [
+            (.userAdd, UserAddRequest(name: "root", password: "r")),
+            (.userGrantRole, UserGrantRoleRequest(name: "root", role: "root")),
+            (.authenticate, AuthenticateRequest(user: "root", password: "r")),
+            (.authEnable, AuthEnableRequest()),
+        ]
+        for (step, request) in setup {
+            leader.sendRequest(step, request.encoded)
+            cluster.settle()
+            cluster.advance(60)
+        }
+        #expect(leader.store.auth.isEnabled && !lagging.store.auth.isEnabled)
+        let call = lagging.sendRequest(method, [])
+        cluster.partitioned = []
+        for _ in 0..<100 where lagging.frames(call).isEmpty { cluster.advance(60) }
+        #expect(try lagging.code(call) == .unauthenticated)
+    }
+
     /// A batch that a member took before rights were asked for names nobody, and is refused.
     @Test func whatWasTakenBeforeEnablingIsRefused() throws {
         let guarded = try AuthFixture(TestMember())

@@ -152,7 +152,7 @@ extension Store {
         do throws(RequestError) {
             let body = read.body
             // Who stands in a line has been looked at there: see `reviewStreams`.
-            if auth.isEnabled, !body.isEmpty { try authorise(read.call, body.span) }
+            if auth.isEnabled, !read.isLockWaiterOrProbe { try authorise(read.call, body.span) }
             try serve(read.call, body.span)
         } catch {
             refuse(read.call.connection, read.call.stream, read.call.method, error)
@@ -179,6 +179,7 @@ extension Store {
         case .roleGet: try serveRole(call, body)
         case .roleList: try serveRoles(call, body)
         case .quotaList: try serveQuotas(call, body)
+        case .secretsKeysGet, .secretsKeysAdd: try authorizeSecretsKeys(call)
         default: throw .unknownMethod(call.method)
         }
     }
@@ -373,5 +374,15 @@ extension Reads {
         precondition(bytes >= 0, "bytes are counted both ways")
         precondition(count >= collecting.count, "all who wait are counted")
         precondition(rounds.count <= Reads.concurrentRounds, "rounds under way have their bound")
+    }
+}
+
+extension Reads.Waiting {
+    /// These have no request to authorize. An empty body alone is a request with default values.
+    fileprivate var isLockWaiterOrProbe: Bool {
+        switch Method(rawValue: Int32(truncatingIfNeeded: call.method)) {
+        case .lock, .campaign, .once, .none: true
+        default: false
+        }
     }
 }

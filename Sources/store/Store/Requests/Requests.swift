@@ -101,7 +101,7 @@ extension Store {
         case .memberUpdate: try updateMember(call, body)
         case .memberReplace: try beginReplacement(call, body)
         case .clusterVersion: try answerVersion(call, body)
-        case .secretsKeysGet, .secretsKeysAdd: try authorizeSecretsKeys(call)
+        case .secretsKeysGet, .secretsKeysAdd: try read(call, body, serializable: false)
         case .moveLeader: try moveLeader(call, body)
         case .authenticate: try authenticate(call, body)
         case .authStatus: try accessStatus(call, body)

@@ -223,7 +223,8 @@ extension Store {
 }
 
 /// The calls for the keys. The store authorizes and audits them; the shell, which has the keys,
-/// takes them out of the request and puts them into the response.
+/// takes them out of the request and puts them into the response. They are linearizable reads,
+/// because a member that is replaying its log may not know yet that authentication is enabled.
 extension Store {
     mutating func authorizeSecretsKeys(_ call: Call) throws(RequestError) {
         precondition(!performing, "requests come between steps")
