@@ -91,7 +91,7 @@ private final class Scraper {
 
     private static let invalid: [(String, Int)] = [
         ("POST / HTTP/1.1\r\nHost: h\r\n\r\n", 405), ("HEAD / HTTP/1.1\r\nHost: h\r\n\r\n", 405),
-        ("nonsense\r\n", 400), ("GET http://x/ HTTP/1.1\r\nHost: h\r\n\r\n", 400),
+        ("nonsense\r\n", 400), ("GET x/ HTTP/1.1\r\nHost: h\r\n\r\n", 400),
         ("GET / HTTP/2.0\r\nHost: h\r\n\r\n", 505), (get + "no colon\r\n\r\n", 400),
         ("GET /" + String(repeating: "a", count: 10_000), 414),
         (get + "a: " + String(repeating: "a", count: 10_000), 431),
