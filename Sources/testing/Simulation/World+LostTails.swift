@@ -7,8 +7,11 @@ import Wire
 // Damage to the last write of a log, which looks like a write that a power cut interrupted.
 extension World {
     /// Stops a minority, so that the next entries are committed by a bare majority. `spoilTail` follows.
+    ///
+    /// Not in a world that may damage every copy of an entry: members that all vote take an
+    /// unreadable last write for a torn one, and drop it.
     func prepareTailRot() {
-        guard let leader else { return }
+        guard let leader, !plan.isBeyondRepair else { return }
         let voters = leader.store!.members.filter { !$0.isLearner }.map(\.id)
         var followers = nodes.filter { $0 !== leader && voters.contains($0.identity.member) }
         guard !followers.isEmpty else { return }
