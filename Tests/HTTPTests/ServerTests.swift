@@ -67,6 +67,29 @@ private final class Caller {
     func say(_ text: String) { stream?.send(Array(text.utf8).span) }
 }
 
+@Suite struct DrainTests {
+    @Test func aRequestThatHasBegunIsAnswered() throws {
+        let test = try TestServer(ServerTests.echo)
+        let caller = try test.call("GET /late HTTP/1.1\r\n")
+        test.turn { test.server?.connectionCount == 1 && caller.stream != nil }
+        var isDrained = false
+        test.server?.drain(within: .seconds(60)) { isDrained = true }
+        #expect(!test.loop.run(for: .milliseconds(30)) { isDrained })
+        caller.say("Host: h\r\n\r\n")
+        test.turn { isDrained && caller.text.contains("GET /late") }
+    }
+
+    @Test func aSilentClientDelaysItOnlyUntilTheLimit() throws {
+        let test = try TestServer(ServerTests.echo)
+        let caller = try test.call("GET")
+        test.turn { test.server?.connectionCount == 1 }
+        var isDrained = false
+        test.server?.drain(within: .milliseconds(20)) { isDrained = true }
+        test.turn { isDrained }
+        #expect(caller.text.isEmpty)
+    }
+}
+
 @Suite struct ServerTests {
     static func echo(_ exchange: Exchange) {
         let words = "\(exchange.method) \(exchange.target) \(exchange.header("X-Word") ?? "-") "

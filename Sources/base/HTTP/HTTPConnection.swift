@@ -100,6 +100,16 @@ final class HTTPConnection {
     /// No request is being handled or answered.
     private var isIdle: Bool { [.detecting, .refusingHTTP2, .reading].contains(phase) }
 
+    /// Whether closing now would lose a request. A watch, which waits indefinitely, does not count.
+    var hasRequestInFlight: Bool {
+        switch phase {
+        case .detecting, .flushing: true
+        case .reading: !parser.isFresh
+        case .handling: exchange?.left == nil
+        case .refusingHTTP2, .closed: false
+        }
+    }
+
     private static let continueResponse = Array("HTTP/1.1 100 Continue\r\n\r\n".utf8)
 
     private func dispatch() {

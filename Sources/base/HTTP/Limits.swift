@@ -16,6 +16,8 @@ package enum Limits {
     package static let refusedBody = 16 << 20
     /// How long a connection may be idle, take to send a request, or stall reading a response.
     package static let timeout = Instant.Span.seconds(60)
+    /// How often a draining server checks for requests in flight.
+    static let drainInterval = Instant.Span.milliseconds(5)
     /// The next request is read only when at most this much output is unsent.
     package static let unread = 64 << 10
     /// Unsent bytes of a streamed response above which the connection is closed.

@@ -16,6 +16,7 @@ package final class Server {
     private var openConnections: [ObjectIdentifier: HTTPConnection] = [:]
     /// Closes idle connections.
     private var timer: Timer?
+    private var drainTimer: Timer?
     private var isClosed = false
     /// Called for each connection that is refused because of its protocol.
     package var onForeignProtocol: ((ForeignProtocol) -> Void)?
@@ -110,6 +111,21 @@ package final class Server {
         }
     }
 
+    /// Stops accepting connections, and calls `done` when the requests in flight are answered, or
+    /// after `limit`.
+    package func drain(within limit: Instant.Span, then done: @escaping () -> Void) {
+        for entry in listeners { entry.door.close() }
+        listeners = []
+        let deadline = loop.now + limit
+        drainTimer = Timer(on: loop) { [weak self, loop] timer in
+            let isBusy = self?.openConnections.values.contains(where: \.hasRequestInFlight) ?? false
+            guard !isBusy || loop.now >= deadline else { return }
+            timer.close()
+            done()
+        }
+        drainTimer?.start(every: Limits.drainInterval)
+    }
+
     /// Closes all listeners and connections.
     package func close() {
         guard !isClosed else { return }
@@ -118,6 +134,7 @@ package final class Server {
         listeners = []
         for line in Array(openConnections.values) { line.close() }
         timer?.close()
+        drainTimer?.close()
     }
 
     // MARK: Time

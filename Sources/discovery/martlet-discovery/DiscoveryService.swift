@@ -86,7 +86,13 @@ final class DiscoveryService: Service {
 
     var healthFailure: String? { feed?.staleness.map { "the service catalog is stale: \($0)" } }
 
+    /// New connections wait in systemd's sockets, so a restart fails no HTTP request.
     func stop(then done: @escaping () -> Void) {
+        guard let server else { return close(then: done) }
+        server.drain(within: .seconds(2)) { self.close(then: done) }
+    }
+
+    private func close(then done: () -> Void) {
         tenants?.close()
         authenticator?.close()
         dns?.close()
