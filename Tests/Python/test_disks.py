@@ -6,6 +6,7 @@ tests all are run.
 """
 
 import ctypes
+import glob
 import json
 import os
 import shutil
@@ -59,6 +60,15 @@ def change_last_group(data, change):
         file.seek(0)
         file.write(content)
     forget_durable_position(data)
+
+
+def is_logged(data, key):
+    """A member may apply an entry, and serve it, before its own log has it."""
+    for segment in glob.glob(os.path.join(data, "log", "segment-*")):
+        with open(segment, "rb") as file:
+            if key in file.read(MEBIBYTE):
+                return True
+    return False
 
 
 def flip_payload_bit(content, start, end):
@@ -128,8 +138,8 @@ def a_damaged_last_write_is_not_lost(folder):
 def a_power_cut_that_tears_every_log_needs_no_operator(folder):
     trio = Trio(folder)
     put(trio.ports["a"], "before")
-    for port in trio.ports.values():
-        expect_value(port, "before", "1")
+    for name in trio.peers:
+        until(f"'{name}' has logged it", lambda name=name: is_logged(os.path.join(folder, name), b"before"))
     kill(trio, *trio.peers)
     for name in trio.peers:
         change_last_group(os.path.join(folder, name), tear_next_write)

@@ -76,8 +76,8 @@ class Node:
 
         until(f"{self.name} logs '{words}'", question)
 
-    def call(self, *words, **more):
-        return run(*words, "--host", self.host, "--timeout", f"{PATIENCE}s", **more)
+    def call(self, *words, timeout=PATIENCE, **more):
+        return run(*words, "--host", self.host, "--timeout", f"{timeout}s", **more)
 
     def read(self, name, *words, **more):
         key = base64.b64encode(b"\0secrets/" + name.encode()).decode()
@@ -168,8 +168,14 @@ def a_restore_needs_the_key_for_secrets_only(folder):
     assert "load-key" in run(*restore, keyless.data, "--name", "m3").stderr
     keyless.start().await_log("secrets that cannot be decrypted: 1")
     assert keyless.call("store", "get", "k").stdout == "v\n"
-    refused = keyless.read("db", code=1)
-    assert "does not have the secrets key" in refused.stderr and refused.stdout == "", refused
+
+    def is_refused():
+        # The CLI looks for a member with the key until its timeout.
+        done = keyless.read("db", code=1, timeout=1)
+        assert done.stdout == "", done
+        return "does not have the secrets key" in done.stderr
+
+    until("the read is refused", is_refused)
     with Client(keyless.host, timeout=PATIENCE) as client:
         try:
             raise AssertionError(client.watch(NAME, start_revision=1).next())

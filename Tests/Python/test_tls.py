@@ -190,7 +190,7 @@ def nobody_speaks_for_another_member(folder):
 
     def message(sender, to):
         vote = raft_pb2.VoteRequest(last_index=1 << 40, last_term=1 << 40, transfer=True)
-        letter = raft_pb2.PeerMessage(to=to, term=1 << 40, vote_request=vote, version=2)
+        letter = raft_pb2.PeerMessage(to=to, term=1 << 40, vote_request=vote, version=3)
         setattr(letter, "from", sender)
         return martlet_client.Frame(wire.REQUEST, wire.ONE_WAY, 1, wire.PEER,
                                     martlet_client.FOREVER, letter.SerializeToString())
