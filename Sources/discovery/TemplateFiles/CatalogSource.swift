@@ -22,29 +22,26 @@ final class CatalogSource {
     }
 
     var isLoaded: Bool {
-        services?.state == .loaded && !optionalSources.contains { $0.state == .loading }
+        services?.state == .loaded && !isLoading
     }
 
-    var staleness: String? {
-        services?.staleness
-            ?? optionalSources.filter { $0.state != .denied }.compactMap(\.staleness).first
-    }
+    var isLoading: Bool { sources.contains { $0.state == .loading } }
+
+    var staleness: String? { sources.compactMap(\.staleness).first }
+
+    var denial: String? { services?.refusal.map { "cannot read the services (\($0))" } }
+
+    private var sources: [KeySource] { [services].compactMap { $0 } + optionalSources }
 
     func cancel() {
-        services?.cancel()
-        for source in optionalSources { source.cancel() }
+        for source in sources { source.cancel() }
     }
 
     private func follow(_ prefix: [UInt8]) -> KeySource {
         KeySource(client, prefix, isTree: false) { [weak self] change in
             if case .store(let notice) = change { self?.apply(notice, prefix) }
-            self?.changed(change)
+            self?.onChange(change != nil)
         }
-    }
-
-    private func changed(_ change: KeySource.Change?) {
-        for source in optionalSources where source.state == .denied { source.cancel() }
-        onChange(change != nil)
     }
 
     private func apply(_ notice: Replica.Notice, _ prefix: [UInt8]) {
@@ -71,7 +68,7 @@ final class CatalogSource {
         optionalSources.append(
             KeySource(client, Array(format.root.utf8), isTree: true) { [weak self] change in
                 if case .tree(let notice) = change { self?.apply(notice, place) }
-                self?.changed(change)
+                self?.onChange(change != nil)
             })
     }
 

@@ -149,18 +149,27 @@ package final class FileUpdater {
         followsServices = template.asksForServices
         source = TemplateDataSource(client, resource, services: followsServices) { [weak self] in
             self?.changed()
-        } onStale: { [weak self] why in
-            self?.reportStaleness(why)
+        } onStatus: { [weak self] old, new in
+            self?.report(new, after: old)
         }
         // A template without data sources can be rendered at once.
         if source?.isLoaded == true { changed() }
     }
 
-    private func reportStaleness(_ why: String?) {
-        if let why {
-            log.warning("not updating '\(resource.target)' until the store is available: \(why)")
-        } else {
-            log.notice("the store is available; resuming updates of '\(resource.target)'")
+    private func report(_ status: TemplateDataSource.Status, after old: TemplateDataSource.Status) {
+        let target = "'\(resource.target)'"
+        if case .unavailable = old {
+            log.notice("the store is available; resuming updates of \(target)")
+        } else if status == .current {
+            log.notice("all data of \(target) can be read now")
+        }
+        switch status {
+        case .current: break
+        case .unavailable(let why):
+            log.warning("not updating \(target) until the store is available: \(why)")
+        case .denied(let why): log.warning(TerminalText.escape("not updating \(target): \(why)"))
+        case .partlyDenied(let why):
+            log.notice(TerminalText.escape("\(target) does not follow all of its data: \(why)"))
         }
     }
 

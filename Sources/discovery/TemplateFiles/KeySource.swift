@@ -1,4 +1,5 @@
 internal import Client
+internal import EventLoop
 internal import Templates
 internal import Wire
 
@@ -20,16 +21,45 @@ final class KeySource {
     private(set) var state = State.loading
     /// Why the keys may be out of date; nil while they are current.
     private(set) var staleness: String?
+    /// The store's error while it refuses the read. Keys that were loaded before are kept.
+    private(set) var refusal: String?
+    let start: [UInt8]
+    private let isTree: Bool
     private let client: Client
-    private let start: [UInt8]
     private let onChange: (Change?) -> Void
     private var tree: TreeReplica?
     private var range: Replica?
     private var accessCheck: RetriedCall?
+    private var accessTimer: Timer?
+    /// The replica's last failure.
+    private var failure = ""
 
-    /// `onChange` gets nil when only the state or the staleness has changed.
+    /// `onChange` gets nil when only the state, the staleness or the refusal has changed.
     init(_ client: Client, _ start: [UInt8], isTree: Bool, onChange: @escaping (Change?) -> Void) {
-        (self.client, self.start, self.onChange) = (client, start, onChange)
+        (self.client, self.start, self.isTree, self.onChange) = (client, start, isTree, onChange)
+        accessTimer = Timer(on: client.loop) { [weak self] _ in self?.checkAccess() }
+        startReplica()
+    }
+
+    /// Which keys the client may not read, and the command that permits it.
+    var denial: String? {
+        guard let refusal else { return nil }
+        let path = String(decoding: start, as: UTF8.self)
+        let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-:".contains($0) }
+        let word = isPlain && !path.isEmpty ? path : "'\(path.replacing("'", with: #"'\''"#))'"
+        return
+            "cannot read the \(isTree ? "v2" : "v3") keys under '\(path)' (\(refusal)); to allow "
+            + "it, run 'martlet store role grant ROLE read \(isTree ? "--tree " : "")--prefix "
+            + "\(word)', where ROLE is 'worker' for workers"
+    }
+
+    func cancel() {
+        stopReplica()
+        accessCheck?.cancel()
+        accessTimer?.close()
+    }
+
+    private func startReplica() {
         if isTree {
             tree = client.treeReplica(start) { [weak self] in self?.received(.tree($0)) }
         } else {
@@ -39,35 +69,40 @@ final class KeySource {
         }
     }
 
-    func cancel() {
+    private func stopReplica() {
         tree?.cancel()
         range?.cancel()
-        accessCheck?.cancel()
+        (tree, range) = (nil, nil)
     }
 
     private func received(_ change: Change) {
         switch change {
         case .tree(.stale(let why)), .store(.stale(let why)):
-            guard state != .loading else { return checkAccess(after: why) }
-            staleness = why
-            onChange(nil)
+            failure = why
+            checkAccess()
         case .tree(.fresh), .store(.fresh):
-            staleness = nil
+            recovered()
             onChange(nil)
         case .tree(.whole), .store(.whole):
-            (state, staleness) = (.loaded, nil)
+            state = .loaded
+            recovered()
             onChange(change)
         case .tree(.changed), .store(.changed): onChange(change)
         }
     }
 
-    /// A replica reports a failure only as text, so the read is repeated to learn its kind. The
-    /// call waits for a store that is down.
-    private func checkAccess(after why: String) {
-        staleness = why
-        onChange(nil)
-        let policy = CallPolicy(timeout: nil, rounds: nil)
-        if tree != nil {
+    private func recovered() {
+        accessCheck?.cancel()
+        accessTimer?.stop()
+        (staleness, refusal) = (nil, nil)
+    }
+
+    /// A replica reports only its first failure, and only as text, so the read is repeated to learn
+    /// the kind, and then periodically until the keys are current.
+    private func checkAccess() {
+        accessCheck?.cancel()
+        let policy = CallPolicy(timeout: Limits.accessCheck, rounds: 1)
+        if isTree {
             let request = TreeRequest(path: start, recursive: true)
             accessCheck = client.list(request, policy) { [weak self] in self?.checked($0) }
         } else {
@@ -77,10 +112,18 @@ final class KeySource {
     }
 
     private func checked<Answer>(_ outcome: Result<Answer, ClientFailure>) {
-        guard state == .loading, case .failure(.refused(let error, _)) = outcome,
-            error.code == .notPermitted
-        else { return }
-        state = .denied
+        let isStopped = tree == nil && range == nil
+        switch outcome {
+        case .failure(.cancelled): return
+        case .failure(.refused(let error, _)) where error.code == .notPermitted:
+            // The replica would retry several times a second.
+            stopReplica()
+            (staleness, refusal) = (nil, error.message)
+            if state == .loading { state = .denied }
+        case .success where isStopped: startReplica()
+        case .success, .failure: if !isStopped { staleness = failure }
+        }
+        accessTimer?.start(after: Limits.accessCheck)
         onChange(nil)
     }
 }

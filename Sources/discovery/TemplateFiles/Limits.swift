@@ -12,6 +12,8 @@ package enum Limits {
     package static let resourceFile = 1 << 20
     /// How often a template that looks up names or files is rendered without a change of its keys.
     package static let lookupInterval = Instant.Span.seconds(30)
+    /// How often keys that could not be read are tried again, and the timeout of each attempt.
+    package static let accessCheck = Instant.Span.seconds(5)
     /// How long it may take to end after SIGTERM, before SIGKILL.
     package static let killAfter = Instant.Span.seconds(2)
 }

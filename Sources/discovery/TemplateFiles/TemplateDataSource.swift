@@ -4,9 +4,18 @@ package import Templates
 
 /// Watches the keys and services that a resource's template can read.
 package final class TemplateDataSource {
-    /// Why the data may be stale; nil while it is current.
-    package private(set) var staleness: String? {
-        didSet { if (staleness == nil) != (oldValue == nil) { onStale(staleness) } }
+    package enum Status: Equatable {
+        case current
+        /// The store cannot be reached, so the data may be stale.
+        case unavailable(String)
+        /// The client lacks a permission without which nothing can be rendered.
+        case denied(String)
+        /// The template can be rendered, but the client may not read some of its keys.
+        case partlyDenied(String)
+    }
+
+    package private(set) var status = Status.current {
+        didSet { if status != oldValue { onStatus(oldValue, status) } }
     }
     private let resource: TemplateResource
     /// The sources of each path. A confd resource has two, of which one must be readable.
@@ -16,15 +25,15 @@ package final class TemplateDataSource {
     private var services: CatalogSource?
     private var wasLoaded = false
     private let onChange: () -> Void
-    private let onStale: (String?) -> Void
+    private let onStatus: (_ old: Status, _ new: Status) -> Void
 
-    /// `onChange` is called on every change once all sources are loaded. `onStale` is called with a
-    /// reason when the store becomes unavailable, and with nil when it is back.
+    /// `onChange` is called on every change once all sources are loaded.
     package init(
         _ client: Client, _ resource: TemplateResource, services: Bool,
-        onChange: @escaping () -> Void, onStale: @escaping (String?) -> Void = { _ in }
+        onChange: @escaping () -> Void,
+        onStatus: @escaping (_ old: Status, _ new: Status) -> Void = { _, _ in }
     ) {
-        (self.resource, self.onChange, self.onStale) = (resource, onChange, onStale)
+        (self.resource, self.onChange, self.onStatus) = (resource, onChange, onStatus)
         let (paths, prefixes) = (Set(resource.keys), Set(resource.storeKeys))
         for start in paths.union(prefixes).sorted() {
             groups.append(
@@ -47,6 +56,9 @@ package final class TemplateDataSource {
         let pairs = layers.flatMap(\.pairs)
         var data = TemplateData(pairs.map { .init(resource.name(ofKey: $0.name), $0.value) })
         data.catalog = services?.catalog ?? Catalog()
+        data.unreadable = groups.joined().compactMap { source in
+            source.denial.map { .init(prefix: resource.name(ofKey: source.start), reason: $0) }
+        }
         data.host = HostReader.snapshot()
         return data
     }
@@ -66,12 +78,20 @@ package final class TemplateDataSource {
     }
 
     private func changed(hasNewData: Bool) {
-        for place in groups.indices where Self.isLoaded(groups[place]) {
-            for source in groups[place] where source.state == .denied { source.cancel() }
-            groups[place].removeAll { $0.state == .denied }
-        }
-        staleness = groups.joined().compactMap(\.staleness).first ?? services?.staleness
+        updateStatus()
         defer { wasLoaded = isLoaded }
         if isLoaded, hasNewData || !wasLoaded { onChange() }
+    }
+
+    private func updateStatus() {
+        let sources = groups.joined()
+        if let why = sources.compactMap(\.staleness).first ?? services?.staleness {
+            if case .unavailable = status { return }
+            status = .unavailable(why)
+        } else if !sources.contains(where: { $0.state == .loading }), services?.isLoading != true {
+            let denials = (sources.map(\.denial) + [services?.denial]).compactMap { $0 }
+            let why = denials.joined(separator: "; ")
+            status = denials.isEmpty ? .current : isLoaded ? .partlyDenied(why) : .denied(why)
+        }
     }
 }

@@ -12,10 +12,22 @@ package struct TemplateData: Equatable, Sendable {
         }
     }
 
+    /// Keys that may exist, but that the client has no permission to read.
+    package struct Unreadable: Equatable, Sendable {
+        package var prefix: [UInt8]
+        package var reason: String
+
+        package init(prefix: [UInt8], reason: String) {
+            self.prefix = prefix
+            self.reason = reason
+        }
+    }
+
     /// Sorted by name.
     package private(set) var pairs: [Pair] = []
     package var catalog = Catalog()
     package var host = HostData()
+    package var unreadable: [Unreadable] = []
 
     /// Of several pairs with one name, the last is kept.
     package init(_ unsorted: [Pair] = []) {

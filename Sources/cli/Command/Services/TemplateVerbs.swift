@@ -134,23 +134,38 @@ package struct TemplateRenderVerb: Verb {
         }
         let gathering = TemplateDataSource(client, order, services: template.asksForServices) {}
         defer { gathering.cancel() }
-        let patience = session.retryPolicy.timeout ?? Limits.timeout
-        guard session.loop.run(for: patience, until: { gathering.isLoaded }) else {
-            throw TemplateResourceError(
-                message: "cannot read the template's data: "
-                    + (gathering.staleness ?? "timed out"))
-        }
+        try load(gathering, session)
         do throws(TemplateFault) {
             var data = gathering.snapshot()
             while true {
                 switch try template.evaluate(with: data) {
-                case .rendered(let bytes): return bytes
+                case .rendered(let bytes):
+                    if case .partlyDenied(let why) = gathering.status {
+                        session.note(TerminalText.escape(why))
+                    }
+                    return bytes
                 case .needs(let queries):
                     data.host.answers.merge(HostReader.answers(to: queries)) { $1 }
                 }
             }
         } catch {
             throw TemplateResourceError(message: error.description)
+        }
+    }
+
+    private func load(
+        _ source: TemplateDataSource, _ session: CommandContext
+    ) throws(TemplateResourceError) {
+        _ = session.loop.run(for: session.retryPolicy.timeout ?? Limits.timeout) {
+            if case .denied = source.status { true } else { source.isLoaded }
+        }
+        guard !source.isLoaded else { return }
+        switch source.status {
+        case .denied(let why): throw TemplateResourceError(message: why)
+        case .unavailable(let why):
+            throw TemplateResourceError(message: "cannot read the template's data: \(why)")
+        case .current, .partlyDenied:
+            throw TemplateResourceError(message: "cannot read the template's data: timed out")
         }
     }
 }

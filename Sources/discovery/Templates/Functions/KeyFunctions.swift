@@ -22,10 +22,14 @@ enum KeyFunctions {
     }
 
     private static func value(_ given: FunctionArguments) throws(EvaluationError) -> [UInt8] {
-        if let value = given.context.data[try given.bytes(0)] { return value }
+        let (data, name) = (given.context.data, try given.bytes(0))
+        if let value = data[name] { return value }
+        let key = "key '\(try given.string(0))'"
+        if let denied = data.unreadable.first(where: { name.starts(with: $0.prefix) }) {
+            throw EvaluationError("\(key) is not among the readable keys: \(denied.reason)")
+        }
         throw EvaluationError(
-            "key '\(try given.string(0))' not found; use 'getv' with a default value, or test "
-                + "with 'exists'")
+            "\(key) not found; use 'getv' with a default value, or test with 'exists'")
     }
 
     private static func record(_ pair: TemplateData.Pair) -> Value {
