@@ -18,7 +18,8 @@ extension Store {
 
     /// Such a proxy may enable authentication if root has a password, which rules out a lockout.
     func mayEnableAnonymously(_ connection: ClientConnectionID) -> Bool {
-        connections[connection]?.login == Store.anonymous
+        precondition(!auth.isEnabled, "afterwards anonymous connections have no permissions")
+        return connections[connection]?.login == Store.anonymous
             && mvcc.user(AuthStore.root)?.verifier.isEmpty == false
     }
 }

@@ -76,6 +76,7 @@ extension Store {
     }
 
     mutating func watchDiskStall() {
+        precondition(appliedIndex <= raft.commitIndex, "only committed entries are applied")
         space.stall.observe(
             applied: appliedIndex, isFull: availableBytes ?? .max < settings.spaceFloor,
             hasWork: persistence.inFlight != nil || isOverfull || proposals.underWay > 0, at: now)
