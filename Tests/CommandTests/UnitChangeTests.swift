@@ -207,6 +207,36 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.run("unit list") == 0 && stage.out.hasSuffix(" \(word)\n"))
     }
 
+    @Test func aFailedInstanceOfAJobIsExplained() {
+        let text = counted + "Job=yes\n"
+        store("job@.service", text)
+        let record = JobRecord(
+            version: Hash64.of(Array("\(Hash64.of(Array(text.utf8))) 0".utf8)), through: 2,
+            failed: [2], ended: 1,
+            attempts: [
+                JobAttempt(instance: 1, machine: "m1"),
+                JobAttempt(instance: 2, machine: "m2", reason: "no disk"),
+            ])
+        stage.store.set(SystemKeys.key("jobs/job@.service"), record.encoded)
+        for command in ["start job@", "why job@", "why job@2", "status job@ -n 0"] {
+            #expect(stage.run("unit \(command)") == (command == "start job@" ? 1 : 0))
+            #expect((stage.out + stage.err).contains("failed on 'm2': no disk"), "\(command)")
+        }
+        #expect(stage.out.contains("'martlet unit restart job@.service'"))
+        #expect(stage.run("unit why job@1") == 0 && stage.out.contains("succeeded on 'm1'"))
+        #expect(stage.run("unit list") == 0 && stage.out.hasSuffix("failed (no disk)\n"))
+    }
+
+    @Test func whyNamesTheInstanceThatHoldsAnUpdate() {
+        let hash = Hash64.of(Array(counted.utf8))
+        store("w@.service", counted)
+        place("w@1.service", on: "m1", UnitReport(active: "active"))
+        place("w@2.service", on: "m1", UnitReport(active: "active", hash: hash, health: .unproven))
+        stage.store.set(SystemKeys.key("rollouts/w@.service"), RolloutRecord(hash: hash).encoded)
+        #expect(stage.run("unit why w@1") == 0)
+        #expect(stage.out.contains("waiting for 'w@2.service' to pass its health check"))
+    }
+
     @Test func aUnitWithoutAFileIsListedAndDestroyed() {
         stage.store.set(
             SystemKeys.report(of: "old@1.service", by: "m1"), UnitReport(active: "active").encoded)

@@ -55,6 +55,34 @@ def test_a_job_whose_dependency_fails_has_failed():
     destroy("needy.service")
 
 
+def test_a_finished_job_keeps_its_reason_and_its_logs():
+    write("n1", f"{UNITS}/gate.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/test -e /run/gate\n")
+    job = "[Unit]\nRequires=gate.service\nAfter=gate.service\n[Service]\nExecStart=/usr/bin/echo work is done\n"
+    start("gated.service", job + "[X-Martlet]\nJob=yes\nRetry=attempts=1 pause=100ms\n", "--no-block")
+
+    def output(verb):
+        done = operator("unit", verb, "gated", check=False)
+        return done.stdout + done.stderr
+
+    def await_result(result):
+        until(f"the job has {result}", lambda: f"is a job that has {result}" in output("why"))
+        until("its file is removed", lambda: not is_installed("gated.service"))
+
+    reason = "a dependency failed: 'gate.service'"
+    await_result("failed on 'n1'")
+    for verb in ("status", "why", "list", "start"):
+        text = output(verb)
+        assert reason in text and "n1" in text, (verb, text)
+    assert "'martlet unit restart gated.service'" in output("start")
+    until("the failure is in its logs", lambda: "Dependency failed" in output("journal"))
+
+    write("n1", "/run/gate", "")
+    operator("unit", "restart", "--no-block", "gated")
+    await_result("succeeded on 'n1'")
+    until("its output is in its logs", lambda: "work is done" in output("journal"))
+    destroy("gated.service")
+
+
 def test_a_unit_without_a_command_fails_and_leaves_nothing():
     done = start("empty.service", "[Service]\nNice=1\n")
     assert done.returncode == 1 and "bad unit file setting" in done.stderr, done

@@ -142,6 +142,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     UnitWish.self,
     RolloutRecord.self,
     JobRecord.self,
+    JobAttempt.self,
     RebootRecord.self,
     MachineLabel.self,
     MachineLoad.self,

@@ -142,6 +142,51 @@ void   martlet__scheduler__job_record__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__job_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__job_attempt__init
+                     (Martlet__Scheduler__JobAttempt         *message)
+{
+  static const Martlet__Scheduler__JobAttempt init_value = MARTLET__SCHEDULER__JOB_ATTEMPT__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__job_attempt__get_packed_size
+                     (const Martlet__Scheduler__JobAttempt *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__job_attempt__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__job_attempt__pack
+                     (const Martlet__Scheduler__JobAttempt *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__job_attempt__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__job_attempt__pack_to_buffer
+                     (const Martlet__Scheduler__JobAttempt *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__job_attempt__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__JobAttempt *
+       martlet__scheduler__job_attempt__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__JobAttempt *)
+     protobuf_c_message_unpack (&martlet__scheduler__job_attempt__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__job_attempt__free_unpacked
+                     (Martlet__Scheduler__JobAttempt *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__job_attempt__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__reboot_record__init
                      (Martlet__Scheduler__RebootRecord         *message)
 {
@@ -695,7 +740,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__rollout_record__descriptor 
   (ProtobufCMessageInit) martlet__scheduler__rollout_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_descriptors[7] =
 {
   {
     "run",
@@ -769,8 +814,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "attempts",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__JobRecord, n_attempts),
+    offsetof(Martlet__Scheduler__JobRecord, attempts),
+    &martlet__scheduler__job_attempt__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__job_record__field_indices_by_name[] = {
+  6,   /* field[6] = attempts */
   3,   /* field[3] = beyond */
   5,   /* field[5] = ended */
   4,   /* field[4] = failed */
@@ -781,7 +839,7 @@ static const unsigned martlet__scheduler__job_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__scheduler__job_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__job_record__descriptor =
 {
@@ -791,11 +849,75 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_record__descriptor =
   "Martlet__Scheduler__JobRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__JobRecord),
-  6,
+  7,
   martlet__scheduler__job_record__field_descriptors,
   martlet__scheduler__job_record__field_indices_by_name,
   1,  martlet__scheduler__job_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__job_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__job_attempt__field_descriptors[3] =
+{
+  {
+    "instance",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__JobAttempt, instance),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__JobAttempt, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__JobAttempt, reason),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__job_attempt__field_indices_by_name[] = {
+  0,   /* field[0] = instance */
+  1,   /* field[1] = machine */
+  2,   /* field[2] = reason */
+};
+static const ProtobufCIntRange martlet__scheduler__job_attempt__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.JobAttempt",
+  "JobAttempt",
+  "Martlet__Scheduler__JobAttempt",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__JobAttempt),
+  3,
+  martlet__scheduler__job_attempt__field_descriptors,
+  martlet__scheduler__job_attempt__field_indices_by_name,
+  1,  martlet__scheduler__job_attempt__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__job_attempt__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[3] =

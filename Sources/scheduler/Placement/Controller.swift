@@ -91,6 +91,8 @@ package struct Controller: Equatable, Sendable {
     var jobInstances: [String: JobInstances] = [:]
     var jobNames: [String] = []
     var runs: [String: Run] = [:]
+    /// Why a unit has used up its retries on a machine ("MACHINE/UNIT"), while that is reported.
+    var failureReasons: [String: String] = [:]
     package var reboots = RebootLocks()
     /// Decisions for the next plan.
     private var news: [Decision] = []
@@ -151,8 +153,15 @@ package struct Controller: Equatable, Sendable {
     }
 
     package mutating func heard(
-        _ unit: UnitName, on machine: String, _ condition: Placement.Condition?, version: UInt64
+        _ unit: UnitName, on machine: String, _ condition: Placement.Condition?, version: UInt64,
+        reason: String = ""
     ) {
+        if condition == .hopeless, !reason.isEmpty {
+            let kept = String(reason.unicodeScalars.prefix(Limits.reasonLength))
+            failureReasons["\(machine)/\(unit)"] = kept == reason ? kept : kept + "..."
+        } else if !failureReasons.isEmpty {
+            failureReasons["\(machine)/\(unit)"] = nil
+        }
         placement.heard(unit, on: machine, condition, version: version)
     }
 

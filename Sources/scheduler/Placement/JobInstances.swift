@@ -80,14 +80,15 @@ extension Controller {
     private func collectResults(_ instances: JobInstances, _ run: inout Run, clock: UInt64) {
         let version = Edition(instances.edition, again: run.due).version
         for number in run.next(instances.unitSpec.update.parallel, of: instances.count) {
-            let assignments = placement.statuses(of: instances.unit(number)).filter {
-                $0.version == version
-            }
-            if assignments.contains(where: { $0.condition == .ended }) {
-                run.end(number, isWell: true)
-            } else if assignments.contains(where: { $0.condition == .hopeless }) {
-                run.end(number, isWell: false)
-            }
+            let unit = instances.unit(number)
+            let assignments = placement.statuses(of: unit).filter { $0.version == version }
+            let succeeded = assignments.first { $0.condition == .ended }
+            guard let last = succeeded ?? assignments.first(where: { $0.condition == .hopeless })
+            else { continue }
+            let reason = failureReasons["\(last.machine)/\(unit)"] ?? ""
+            run.end(
+                Run.Attempt(instance: number, machine: last.machine, reason: reason),
+                isWell: succeeded != nil)
         }
         if run.through >= instances.count { run.ended = max(1, clock) }
     }

@@ -3,6 +3,20 @@
 /// It is noted in the store whenever one has ended, so that none runs again when its machine is lost later, or
 /// the leader.
 package struct Run: Equatable, Sendable {
+    /// The last attempt of a finished instance.
+    package struct Attempt: Equatable, Sendable {
+        package var instance: Int
+        package var machine: String
+        /// Why it failed; empty if it succeeded or its machine gave no reason.
+        package var reason: String
+
+        package init(instance: Int, machine: String, reason: String) {
+            self.instance = instance
+            self.machine = machine
+            self.reason = reason
+        }
+    }
+
     /// When it was due, in seconds since 1970; 0 for a job without a schedule.
     package var due: UInt64
     /// Of what it is run by: with another one it is run anew.
@@ -13,10 +27,12 @@ package struct Run: Equatable, Sendable {
     package var failed: [Int]
     /// In seconds since 1970; 0: not yet.
     package var ended: UInt64
+    /// For the first few instances that failed, and the latest that succeeded.
+    package var attempts: [Attempt]
 
     package init(
         due: UInt64, version: UInt64, through: Int = 0, beyond: [Int] = [], failed: [Int] = [],
-        ended: UInt64 = 0
+        ended: UInt64 = 0, attempts: [Attempt] = []
     ) {
         self.due = due
         self.version = version
@@ -24,6 +40,7 @@ package struct Run: Equatable, Sendable {
         self.beyond = beyond
         self.failed = failed
         self.ended = ended
+        self.attempts = attempts
     }
 
     package func hasEnded(_ number: Int) -> Bool { number <= through || beyond.contains(number) }
@@ -33,6 +50,14 @@ package struct Run: Equatable, Sendable {
         if !isWell, failed.count < Limits.failures { failed.append(number) }
         beyond.insert(number, at: beyond.firstIndex { $0 > number } ?? beyond.count)
         while beyond.first == through + 1 { through = beyond.removeFirst() }
+    }
+
+    /// Ends an instance and keeps its last attempt, within the limits.
+    mutating func end(_ attempt: Attempt, isWell: Bool) {
+        guard !hasEnded(attempt.instance) else { return }
+        if isWell { attempts.removeAll { [failed] in !failed.contains($0.instance) } }
+        if isWell || failed.count < Limits.failedAttempts { attempts.append(attempt) }
+        end(attempt.instance, isWell: isWell)
     }
 
     /// Those that are to run now: the first that have not ended.

@@ -75,14 +75,20 @@ extension JobRecord {
     package var progress: Run {
         Run(
             due: run, version: version, through: Int(through), beyond: beyond.map(Int.init),
-            failed: failed.map(Int.init), ended: ended / 1_000_000_000)
+            failed: failed.map(Int.init), ended: ended / 1_000_000_000,
+            attempts: attempts.map {
+                Run.Attempt(instance: Int($0.instance), machine: $0.machine, reason: $0.reason)
+            })
     }
 
     package init(_ run: Run) {
         self.init(
             run: run.due, version: run.version, through: UInt32(run.through),
             beyond: run.beyond.map(Int64.init), failed: run.failed.map(Int64.init),
-            ended: run.ended * 1_000_000_000)
+            ended: run.ended * 1_000_000_000,
+            attempts: run.attempts.map {
+                JobAttempt(instance: Int64($0.instance), machine: $0.machine, reason: $0.reason)
+            })
     }
 }
 

@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Scheduler__UnitWish Martlet__Scheduler__UnitWish;
 typedef struct Martlet__Scheduler__RolloutRecord Martlet__Scheduler__RolloutRecord;
 typedef struct Martlet__Scheduler__JobRecord Martlet__Scheduler__JobRecord;
+typedef struct Martlet__Scheduler__JobAttempt Martlet__Scheduler__JobAttempt;
 typedef struct Martlet__Scheduler__RebootRecord Martlet__Scheduler__RebootRecord;
 typedef struct Martlet__Scheduler__MachineLabel Martlet__Scheduler__MachineLabel;
 typedef struct Martlet__Scheduler__MachineLoad Martlet__Scheduler__MachineLoad;
@@ -175,10 +176,37 @@ struct  Martlet__Scheduler__JobRecord
    * Nanoseconds since 1970; 0 while the job is running.
    */
   uint64_t ended;
+  /*
+   * For the first few instances that failed, and the latest that succeeded. Older schedulers
+   * write none.
+   */
+  size_t n_attempts;
+  Martlet__Scheduler__JobAttempt **attempts;
 };
 #define MARTLET__SCHEDULER__JOB_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__job_record__descriptor) \
-    , 0, 0, 0, 0,NULL, 0,NULL, 0 }
+    , 0, 0, 0, 0,NULL, 0,NULL, 0, 0,NULL }
+
+
+/*
+ * The last attempt of a finished instance of a job.
+ */
+struct  Martlet__Scheduler__JobAttempt
+{
+  ProtobufCMessage base;
+  /*
+   * 1 for a job that is not a template.
+   */
+  int64_t instance;
+  char *machine;
+  /*
+   * Why it failed; human-readable, and truncated if long. Empty if it succeeded.
+   */
+  char *reason;
+};
+#define MARTLET__SCHEDULER__JOB_ATTEMPT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__job_attempt__descriptor) \
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -431,6 +459,25 @@ Martlet__Scheduler__JobRecord *
 void   martlet__scheduler__job_record__free_unpacked
                      (Martlet__Scheduler__JobRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__JobAttempt methods */
+void   martlet__scheduler__job_attempt__init
+                     (Martlet__Scheduler__JobAttempt         *message);
+size_t martlet__scheduler__job_attempt__get_packed_size
+                     (const Martlet__Scheduler__JobAttempt   *message);
+size_t martlet__scheduler__job_attempt__pack
+                     (const Martlet__Scheduler__JobAttempt   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__job_attempt__pack_to_buffer
+                     (const Martlet__Scheduler__JobAttempt   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__JobAttempt *
+       martlet__scheduler__job_attempt__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__job_attempt__free_unpacked
+                     (Martlet__Scheduler__JobAttempt *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__RebootRecord methods */
 void   martlet__scheduler__reboot_record__init
                      (Martlet__Scheduler__RebootRecord         *message);
@@ -594,6 +641,9 @@ typedef void (*Martlet__Scheduler__RolloutRecord_Closure)
 typedef void (*Martlet__Scheduler__JobRecord_Closure)
                  (const Martlet__Scheduler__JobRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__JobAttempt_Closure)
+                 (const Martlet__Scheduler__JobAttempt *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__RebootRecord_Closure)
                  (const Martlet__Scheduler__RebootRecord *message,
                   void *closure_data);
@@ -631,6 +681,7 @@ extern const ProtobufCEnumDescriptor    martlet__scheduler__unit_health__descrip
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_wish__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__rollout_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__job_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_label__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor;

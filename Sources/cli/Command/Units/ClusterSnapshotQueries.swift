@@ -40,16 +40,26 @@ extension CommandContext {
         return false
     }
 
-    /// Like `clusterSnapshot`, with the results of jobs if the user may read them.
-    func snapshotWithJobs() throws(CommandError) -> SchedulerState {
+    /// Like `clusterSnapshot`, with the results of jobs, and optionally the state of rolling
+    /// updates, if the user may read them.
+    func snapshotWithJobs(andRollouts: Bool = false) throws(CommandError) -> SchedulerState {
         var book = try clusterSnapshot()
-        let prefix = SchedulerState.progressPrefixes(of: namespace)[0]
+        for prefix in SchedulerState.progressPrefixes(of: namespace).prefix(andRollouts ? 2 : 1) {
+            book = try addingProgress(prefix, to: book)
+        }
+        return book
+    }
+
+    private func addingProgress(
+        _ prefix: [UInt8], to book: SchedulerState
+    ) throws(CommandError) -> SchedulerState {
+        var book = book
         let client = try client()
         let outcome: Result<RangeResponse, ClientFailure> = client.wait { then in
             scan(client, prefix, each: { book.applyProgress($0.key, $0.value) }, then: then)
         }
         if case .failure(let failure) = outcome, failure.code != .notPermitted {
-            throw commandError("read the results of jobs", failure)
+            throw commandError("read the state of jobs and updates", failure)
         }
         return book
     }

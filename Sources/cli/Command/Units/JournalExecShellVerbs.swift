@@ -34,7 +34,7 @@ package struct UnitJournalVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
+        let book = try session.snapshotWithJobs()
         let name = try session.resolveUnit(unit, book)
         let paper = CallTicket(lines: lines, follow: follow, json: session.isJSON)
         let reader = try JournalReader(session, name, paper) { text in

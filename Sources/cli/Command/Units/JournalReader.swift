@@ -42,10 +42,17 @@ final class JournalReader {
     var hasRead: Bool { !left.isEmpty }
 
     /// Goes to each machine where it is and was not yet asked for. A template stands for its instances.
+    /// A finished job is read on the machine of its last attempt.
     func connect(at book: SchedulerState, on machine: String? = nil) {
         for unit in units(book) {
             let machines = machine.map { [$0] } ?? book.currentLocations(unit).map(\.machine)
             for machine in machines { begin(Place(unit: unit, machine: machine), book) }
+        }
+        for result in book.jobResults(of: name.description)
+        where book.currentLocations(result.unit).isEmpty {
+            // With --follow, an offline machine must not end the wait for the next run.
+            if ticket.follow, machine == nil, book.machines[result.machine] == nil { continue }
+            begin(Place(unit: result.unit, machine: machine ?? result.machine), book)
         }
         isFirst = false
     }

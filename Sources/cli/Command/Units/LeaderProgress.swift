@@ -45,15 +45,21 @@ extension SchedulerState {
         }
     }
 
-    /// Nil unless the unit is a job whose latest run, with its current file, is over.
-    func jobState(of unit: String) -> JobState? {
-        guard let record = jobs[unit], record.ended != 0, let wish = desiredStates[unit],
-            wish.target == .launched
+    /// The record of a started job, unless it is about an earlier file or restart.
+    func currentRun(of unit: String) -> (record: JobRecord, isScheduled: Bool)? {
+        guard let record = jobs[unit], let wish = desiredStates[unit], wish.target == .launched
         else { return nil }
         // The version of a job with Schedule= does not depend on its file.
         let isScheduled = record.version == UnitReport.version(0, wish.restarts)
         let version = UnitReport.version(Hash64.of(Array(wish.text.utf8)), wish.restarts)
-        guard isScheduled || record.version == version else { return nil }
+        return isScheduled || record.version == version ? (record, isScheduled) : nil
+    }
+
+    /// Nil unless the unit is a job whose latest run, with its current file, is over.
+    func jobState(of unit: String) -> JobState? {
+        guard let (record, isScheduled) = currentRun(of: unit), record.ended != 0 else {
+            return nil
+        }
         if !record.failed.isEmpty { return .failed }
         return isScheduled && record.through == 0 ? .scheduled : .succeeded
     }

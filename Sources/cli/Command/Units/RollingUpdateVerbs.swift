@@ -93,6 +93,24 @@ private struct RolloutProgress {
     var summary: String { "\(done) of \(Formatting.count(all, "instance"))" }
 }
 
+extension SchedulerState {
+    /// The line of `unit why` about an unfinished rolling update of the unit or its template.
+    func rolloutDetails(of unit: String) -> [String] {
+        guard let own = try? UnitName(unit), let wish = desiredState(of: unit) else { return [] }
+        let name = desiredStates[unit] == nil ? own.template ?? own : own
+        guard let record = rollouts[name.description], ![.done, .reverted].contains(record.phase),
+            record.hash == Hash64.of(Array(wish.text.utf8))
+        else { return [] }
+        var state = record.note.summary
+        if record.phase == .spreading,
+            let unhealthy = RolloutProgress(of: name, record.hash, self).unhealthy
+        {
+            state = "waiting for '\(unhealthy)' to pass its health check"
+        }
+        return ["  rolling update of '\(name)': \(state)"]
+    }
+}
+
 package struct UnitUpdateVerb: Verb {
     package static let examples = [
         Example(

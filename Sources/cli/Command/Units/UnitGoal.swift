@@ -157,15 +157,28 @@ struct UnitGoal {
     private func job(_ book: SchedulerState) -> Progress {
         guard spec.schedule == nil else { return .reached("\(name) scheduled") }
         switch book.jobState(of: name.description) {
-        case .failed?: return .failed("the job '\(name)' failed. See 'martlet unit status \(name)'")
+        case .failed?:
+            let summary = book.jobSummary(of: name.description) ?? "failed"
+            return jobFailure("the job '\(name)' \(summary)")
         case .succeeded?: return .reached("\(name) succeeded")
         case .scheduled?, nil: break
         }
         for unit in units {
             let progress = arrival(of: unit, book)
+            // The machine reports the last attempt before the leader records it.
+            let isFinal = book.currentLocations(unit).compactMap(\.report).contains {
+                $0.hopeless && isCurrent($0)
+            }
+            if isFinal, case .failed(let message) = progress { return jobFailure(message) }
             guard case .waiting = progress else { return progress }
         }
         return .waiting(done: 0, next: name.description)
+    }
+
+    private func jobFailure(_ message: String) -> Progress {
+        .failed(
+            "\(message). See 'martlet unit status \(name)'. "
+                + JobResult.retryAdvice(name.description))
     }
 }
 

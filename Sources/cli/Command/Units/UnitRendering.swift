@@ -68,6 +68,8 @@ extension Rendering {
     {
         let log = lines.map { [("log", JSON.array($0.map { .string($0) }))] } ?? []
         let job = book.jobState(of: unit).map { [("job", JSON.string($0.rawValue))] } ?? []
+        let results = book.jobResults(of: unit).map(\.json)
+        let finished = results.isEmpty ? [] : [("results", JSON.array(results))]
         return object(
             [
                 ("unit", .string(unit)), ("waits", .string(book.pendingReasons[unit] ?? "")),
@@ -83,7 +85,7 @@ extension Rendering {
                             ])
                         })
                 ),
-            ] + job + log)
+            ] + job + finished + log)
     }
 
     static func plainText(_ units: [String], _ book: SchedulerState) -> String {
@@ -102,7 +104,12 @@ extension Rendering {
                 ])
             }
             if places.isEmpty, let job = book.jobState(of: unit) {
-                table.add([unit, "-", job.activeState, job.rawValue])
+                let result = book.jobResults(of: unit).first
+                let reason = TerminalText.escape(result?.reason ?? "")
+                table.add([
+                    unit, result?.machine ?? "-", job.activeState,
+                    job.rawValue + (reason.isEmpty ? "" : " (\(reason))"),
+                ])
             } else if places.isEmpty {
                 table.add([unit, "-", "pending", book.pendingReasons[unit] ?? "-"])
             }
@@ -123,7 +130,8 @@ extension Rendering {
             if report?.health == .unproven { lines.append("  its health check does not pass yet") }
         }
         if let reason = book.pendingReasons[unit] { lines.append("  pending: \(reason)") }
-        if let job = book.jobState(of: unit) { lines.append("  job \(job.rawValue)") }
+        if let summary = book.jobSummary(of: unit) { lines.append("  job \(summary)") }
+        lines += book.jobDetails(of: unit)
         if lines.count == 1 { lines.append("  not assigned to a machine") }
         return escapedLines(lines)
     }
@@ -138,8 +146,9 @@ extension Rendering {
                     + "To stop it, run 'martlet unit destroy \(unit)'"
         }
         if wish.target == .inactive { return "'\(unit)' is submitted but not started" }
-        if places.isEmpty, let job = book.jobState(of: unit) {
-            return "'\(unit)' is a job that \(job == .scheduled ? "is" : "has") \(job.rawValue)"
+        if places.isEmpty, let summary = book.jobSummary(of: unit) {
+            let verb = book.jobState(of: unit) == .scheduled ? "is" : "has"
+            return "'\(unit)' is a job that \(verb) \(summary)"
         }
         if let name = try? UnitName(unit), name.isTemplate {
             return "'\(unit)' is a template: specify an instance, such as '\(name.instance(1))'"

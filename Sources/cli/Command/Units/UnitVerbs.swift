@@ -545,7 +545,8 @@ package struct UnitListVerb: Verb {
                 (machine ?? $0.machine) == $0.machine
             }
             if places.isEmpty, let job = book.jobState(of: name) {
-                return machine == nil && [nil, job.activeState, job.rawValue].contains(state)
+                return [nil, book.jobResults(of: name).first?.machine].contains(machine)
+                    && [nil, job.activeState, job.rawValue].contains(state)
             }
             if places.isEmpty { return machine == nil && wantsPending }
             return state == nil || places.contains { $0.report?.active == state }
@@ -598,7 +599,8 @@ extension CommandContext {
     func resolveUnit(_ unit: String, _ book: SchedulerState) throws(CommandError) -> UnitName {
         let name = try unitName(unit)
         let all = Set(book.units).union(book.desiredStates.keys).sorted()
-        guard all.contains(name.description) else {
+        guard all.contains(name.description) || !book.jobResults(of: name.description).isEmpty
+        else {
             let near = Suggestion.nearest(to: name.description, among: all)
             throw .failed(
                 "unit '\(name)' not found. "
@@ -647,9 +649,10 @@ package struct UnitWhyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.snapshotWithJobs()
+        let book = try session.snapshotWithJobs(andRollouts: true)
         let name = try session.resolveUnit(unit, book).description
-        let reasons = [Rendering.reason(name, book)] + PlacementExplainer(book).lines(unit: name)
+        var reasons = [Rendering.reason(name, book)] + book.jobDetails(of: name)
+        reasons += book.rolloutDetails(of: name) + PlacementExplainer(book).lines(unit: name)
         let words = Rendering.escapedLines(reasons)
         session.print(
             Rendering.object([("unit", .string(name)), ("reason", .string(words))]), or: words)

@@ -273,6 +273,9 @@ package struct JobRecord: WireMessage {
     package var failed: [Int64]
     /// Nanoseconds since 1970; 0 while the job is running.
     package var ended: UInt64
+    /// For the first few instances that failed, and the latest that succeeded. Older schedulers
+    /// write none.
+    package var attempts: [JobAttempt]
 
     package init() { self.init(run: 0) }
 
@@ -282,7 +285,8 @@ package struct JobRecord: WireMessage {
         through: UInt32 = 0,
         beyond: [Int64] = [],
         failed: [Int64] = [],
-        ended: UInt64 = 0
+        ended: UInt64 = 0,
+        attempts: [JobAttempt] = []
     ) {
         self.run = run
         self.version = version
@@ -290,6 +294,7 @@ package struct JobRecord: WireMessage {
         self.beyond = beyond
         self.failed = failed
         self.ended = ended
+        self.attempts = attempts
     }
 }
 
@@ -317,6 +322,7 @@ extension JobRecord: @unsafe Packed {
         beyond = unsafe Array(unpacking: raw.beyond, raw.n_beyond)
         failed = unsafe Array(unpacking: raw.failed, raw.n_failed)
         ended = unsafe raw.ended
+        attempts = unsafe Array(unpacking: raw.attempts, raw.n_attempts)
     }
 
     func pack(into raw: inout Martlet__Scheduler__JobRecord, _ arena: Arena) {
@@ -328,6 +334,55 @@ extension JobRecord: @unsafe Packed {
         unsafe raw.n_failed = failed.count
         unsafe raw.failed = arena.copy(failed)
         unsafe raw.ended = ended
+        unsafe raw.n_attempts = attempts.count
+        unsafe raw.attempts = arena.copy(attempts)
+    }
+}
+
+/// The last attempt of a finished instance of a job.
+package struct JobAttempt: WireMessage {
+    /// 1 for a job that is not a template.
+    package var instance: Int64
+    package var machine: String
+    /// Why it failed; human-readable, and truncated if long. Empty if it succeeded.
+    package var reason: String
+
+    package init() { self.init(instance: 0) }
+
+    package init(instance: Int64 = 0, machine: String = "", reason: String = "") {
+        self.instance = instance
+        self.machine = machine
+        self.reason = reason
+    }
+}
+
+extension JobAttempt {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JobAttempt: @unsafe Packed {
+    static var name: StaticString { "JobAttempt" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__JobAttempt>) {
+        unsafe martlet__scheduler__job_attempt__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__JobAttempt) {
+        self.init()
+        instance = unsafe raw.instance
+        machine = unsafe String(unpacking: raw.machine)
+        reason = unsafe String(unpacking: raw.reason)
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__JobAttempt, _ arena: Arena) {
+        unsafe raw.instance = instance
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.reason = arena.copy(reason)
     }
 }
 

@@ -85,7 +85,9 @@ struct ClusterState {
 
     private mutating func setReport(_ key: [UInt8], _ report: UnitReport?) {
         guard let (machine, unit) = SystemKeys.pair(key, under: SystemKeys.reports) else { return }
-        controller.heard(unit, on: machine, report?.condition, version: report?.version ?? 0)
+        controller.heard(
+            unit, on: machine, report?.condition, version: report?.version ?? 0,
+            reason: report?.trouble ?? "")
     }
 
     private mutating func setUnit(
