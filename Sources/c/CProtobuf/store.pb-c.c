@@ -4642,12 +4642,12 @@ static const ProtobufCFieldDescriptor martlet__store__status_response__field_des
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
-    "plaintext_addresses",
+    "unencrypted",
     48,
     PROTOBUF_C_LABEL_REPEATED,
     PROTOBUF_C_TYPE_STRING,
-    offsetof(Martlet__Store__StatusResponse, n_plaintext_addresses),
-    offsetof(Martlet__Store__StatusResponse, plaintext_addresses),
+    offsetof(Martlet__Store__StatusResponse, n_unencrypted),
+    offsetof(Martlet__Store__StatusResponse, unencrypted),
     NULL,
     &protobuf_c_empty_string,
     0,             /* flags */
@@ -4669,13 +4669,13 @@ static const unsigned martlet__store__status_response__field_indices_by_name[] =
   4,   /* field[4] = leader_id */
   10,   /* field[10] = leases */
   2,   /* field[2] = name */
-  24,   /* field[24] = plaintext_addresses */
   14,   /* field[14] = proposals */
   17,   /* field[17] = quota_bytes */
   13,   /* field[13] = resident_bytes */
   3,   /* field[3] = role */
   18,   /* field[18] = space_bytes */
   22,   /* field[22] = supported_version */
+  24,   /* field[24] = unencrypted */
   16,   /* field[16] = uptime_seconds */
   1,   /* field[1] = version */
   11,   /* field[11] = watchers */

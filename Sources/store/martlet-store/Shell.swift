@@ -370,7 +370,7 @@ final class Shell {
                 client.send(.response, stream: frame.stream, method: method) {
                     // Concatenated messages decode as one.
                     $0.append(body)
-                    StatusResponse(plaintextAddresses: plaintextAddresses).encode(into: &$0)
+                    StatusResponse(unencrypted: plaintextAddresses).encode(into: &$0)
                 }
             } else {
                 client.send(frame.type, stream: frame.stream, method: method, body: body)

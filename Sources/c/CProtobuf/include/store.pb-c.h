@@ -847,8 +847,8 @@ struct  Martlet__Store__StatusResponse
   /*
    * The member's client and peer listeners that other machines can reach without TLS.
    */
-  size_t n_plaintext_addresses;
-  char **plaintext_addresses;
+  size_t n_unencrypted;
+  char **unencrypted;
 };
 #define MARTLET__STORE__STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__store__status_response__descriptor) \

@@ -130,8 +130,8 @@ extension ClusterReport {
     }
 
     private var plaintextWarnings: [String] {
-        let addresses = statuses.filter { !$0.plaintextAddresses.isEmpty }.map {
-            "'\(ClusterReport.name($0))' on \($0.plaintextAddresses.joined(separator: ", "))"
+        let addresses = statuses.filter { !$0.unencrypted.isEmpty }.map {
+            "'\(ClusterReport.name($0))' on \($0.unencrypted.joined(separator: ", "))"
         }
         guard !addresses.isEmpty else { return [] }
         return [
@@ -302,7 +302,7 @@ extension ClusterReport {
     }
 
     private func plaintextFields(_ status: StatusResponse) -> [(String, JSON)] {
-        guard !status.plaintextAddresses.isEmpty else { return [] }
-        return [("plaintext_addresses", .array(status.plaintextAddresses.map { .string($0) }))]
+        guard !status.unencrypted.isEmpty else { return [] }
+        return [("plaintext_addresses", .array(status.unencrypted.map { .string($0) }))]
     }
 }

@@ -1931,7 +1931,7 @@ package struct StatusResponse: WireMessage {
     /// leader keeps retrying.
     package var withoutRoom: [String]
     /// The member's client and peer listeners that other machines can reach without TLS.
-    package var plaintextAddresses: [String]
+    package var unencrypted: [String]
 
     package init() { self.init(header: nil) }
 
@@ -1960,7 +1960,7 @@ package struct StatusResponse: WireMessage {
         clusterVersion: UInt32 = 0,
         supportedVersion: UInt32 = 0,
         withoutRoom: [String] = [],
-        plaintextAddresses: [String] = []
+        unencrypted: [String] = []
     ) {
         self.header = header
         self.version = version
@@ -1986,7 +1986,7 @@ package struct StatusResponse: WireMessage {
         self.clusterVersion = clusterVersion
         self.supportedVersion = supportedVersion
         self.withoutRoom = withoutRoom
-        self.plaintextAddresses = plaintextAddresses
+        self.unencrypted = unencrypted
     }
 }
 
@@ -2032,7 +2032,7 @@ extension StatusResponse: @unsafe Packed {
         clusterVersion = unsafe raw.cluster_version
         supportedVersion = unsafe raw.supported_version
         withoutRoom = unsafe Array(unpacking: raw.without_room, raw.n_without_room)
-        plaintextAddresses = unsafe Array(unpacking: raw.plaintext_addresses, raw.n_plaintext_addresses)
+        unencrypted = unsafe Array(unpacking: raw.unencrypted, raw.n_unencrypted)
     }
 
     func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: Arena) {
@@ -2061,8 +2061,8 @@ extension StatusResponse: @unsafe Packed {
         unsafe raw.supported_version = supportedVersion
         unsafe raw.n_without_room = withoutRoom.count
         unsafe raw.without_room = arena.copy(withoutRoom)
-        unsafe raw.n_plaintext_addresses = plaintextAddresses.count
-        unsafe raw.plaintext_addresses = arena.copy(plaintextAddresses)
+        unsafe raw.n_unencrypted = unencrypted.count
+        unsafe raw.unencrypted = arena.copy(unencrypted)
     }
 }
 
