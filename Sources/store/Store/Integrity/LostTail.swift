@@ -40,6 +40,8 @@ extension Recovered {
         // A salvaged log is recovered as a whole; see `ElectionEligibility`.
         guard wal.abandoned.isEmpty, furthest.isBeyond(end) else { return }
         precondition(!mark.isBeyond(furthest), "the high-water mark never falls")
+        precondition(
+            cut != nil || !furthest.isBeyond(mark), "only an unreadable group raises the mark")
         lostTail = LostTail(
             readableIndex: end.index, mark: furthest,
             isCorruption: mark.isSynced && mark.isBeyond(end))

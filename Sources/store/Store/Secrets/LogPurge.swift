@@ -19,8 +19,9 @@ extension Store {
     package mutating func beginLogPurge(at now: Instant) {
         precondition(versions.cluster >= .third, "only plain secrets are purged")
         takeUnrecordedInput(at: now)
-        logPurge = LogPurge(
-            segment: wal.newestSegment, index: max(raft.lastIndex.rawValue, wal.lastIndex))
+        let index = max(raft.lastIndex.rawValue, wal.lastIndex)
+        precondition(appliedIndex.rawValue <= index, "the purge covers every applied entry")
+        logPurge = LogPurge(segment: wal.newestSegment, index: index)
         wal.leave(wal.newestSegment)
         checkInvariants()
     }
@@ -29,6 +30,9 @@ extension Store {
     package mutating func continueLogPurge(at now: Instant) -> Bool {
         guard let purge = logPurge else { return true }
         precondition(purge.segment <= wal.newestSegment, "segments are numbered upwards")
+        precondition(
+            !purge.isTrimmed || purge.index <= checkpointing.durable,
+            "only a durable checkpoint trims the log")
         takeUnrecordedInput(at: now)
         if purge.isTrimmed, wal.lastIndex(in: purge.segment) == nil {
             if wal.abandoned.isEmpty { logPurge = nil }

@@ -12,6 +12,7 @@ struct DiskStall {
 
     mutating func observe(applied: LogIndex, isFull: Bool, hasWork: Bool, at now: Instant) {
         precondition(waiting != nil || !isStalled, "a stall has a beginning")
+        precondition(waiting?.applied ?? applied <= applied, "the applied index never falls")
         guard isFull, let waiting, waiting.applied == applied, hasWork || isStalled else {
             waiting = isFull && hasWork ? (applied, now) : nil
             isStalled = false
