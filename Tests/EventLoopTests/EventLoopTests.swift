@@ -49,6 +49,24 @@ struct LoopTests {
         #expect(timer.isClosed && left.isClosed && wakeup.isClosed && listener.isClosed)
     }
 
+    @Test func stopClosesAHandleThatAQueuedCallbackOpens() {
+        let loop = Loop()
+        var late: Timer?
+        var didFire = false
+        Timer(on: loop) { _ in
+            loop.nextTurn {
+                late = Timer(on: loop) { timer in
+                    didFire = true
+                    timer.close()
+                }
+                late?.start(after: .seconds(60))
+            }
+            loop.stop()
+        }.start(after: .milliseconds(0))
+        loop.run()
+        #expect(late?.isClosed == true && !didFire)
+    }
+
     @Test func aClosedHandleLetsGoOfItsOwner() throws {
         final class Owner {}
         try withLoop { loop in

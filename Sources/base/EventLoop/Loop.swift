@@ -120,8 +120,12 @@ internal import Glibc
         flush()
         for hook in stopHooks { hook() }
         writer = nil
-        unsafe uv_walk(raw, { handle, _ in unsafe Handle.closeWalked(handle) }, nil)
+        closeHandles()
         stopIfEmpty()
+    }
+
+    private func closeHandles() {
+        unsafe uv_walk(raw, { handle, _ in unsafe Handle.closeWalked(handle) }, nil)
     }
 
     /// The time of this turn: read once, when it is first asked for.
@@ -181,6 +185,8 @@ internal import Glibc
         flush()
         for hook in sentHooks { hook() }
         watched?()
+        // Callbacks that were already queued when `stop` was called may have opened new handles.
+        if isStopping { closeHandles() }
         clock = 0
     }
 
