@@ -33,6 +33,12 @@ def address(name):
     return f"10.99.0.{name[1:]}"
 
 
+REMOTE = [
+    *("--host", ",".join(f"{address(name)}:2390" for name in NODES), "--user", "root:root-password"),
+    *("--ca", f"{PKI}/ca.crt", "--cert", f"{PKI}/member-n2.crt", "--key", f"{PKI}/member-n2.key"),
+]
+
+
 def install_released(name):
     for program in PROGRAMS:
         node(name, "mv", f"/usr/bin/{program}", f"/usr/bin/{program}.new")
@@ -89,8 +95,10 @@ def upgrade(name, *programs):
 
 
 def lead_store(name):
+    """The CLI sends this request to the leader itself, so it needs the certificates."""
+
     def is_leader():
-        martlet(name, "store", "leader", "move", name, check=False)
+        martlet("n2", "store", "leader", "move", name, *REMOTE, check=False)
         return json.loads(martlet(name, "status", "--json", check=False).stdout or "{}").get("leader_name") == name
 
     until(f"{name} leads the store", is_leader)
@@ -115,9 +123,7 @@ def exercise(label):
         await_secret(machine, unit)
         martlet(client, "unit", "destroy", "--yes", f"{unit}.service")
         until(f"{unit} has stopped", lambda: not is_active(machine, unit))
-    members = ",".join(f"{address(name)}:2390" for name in NODES)
-    tls = ["--ca", f"{PKI}/ca.crt", "--cert", f"{PKI}/member-n2.crt", "--key", f"{PKI}/member-n2.key"]
-    martlet("n2", "store", "digest", "--host", members, "--user", "root:root-password", *tls)
+    martlet("n2", "store", "digest", *REMOTE)
     assert running() == invocations, "a unit was restarted or moved"
 
 
