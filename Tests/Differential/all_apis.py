@@ -12,7 +12,7 @@ import re
 import sys
 
 from api_cases import SUITES, revision, v2_auth, v2_auth_ready
-from servers import Etcd, Martlet, running, until
+from servers import Etcd, Martlet, b64, running, until
 
 # The differences that stay: (pattern for "METHOD TARGET BODY", the parts that may differ, why).
 # docs/migrating.md lists them for users.
@@ -69,7 +69,15 @@ def parse(line, base):
         return re.sub(r"127\.0\.0\.1:\d{4,}", "ADDRESS", line.decode("latin-1"))
 
 
+def await_membership_change(server):
+    """etcd drops a membership change until Raft has marked the last one as applied, which can be after its response.
+    That has happened once a later entry is applied. This one changes nothing, and may be refused."""
+    server.request("POST", "/v3/kv/deleterange", {"key": b64("absent")})
+
+
 def observe(server, request, base):
+    if isinstance(server, Etcd) and "/member" in request.target:
+        await_membership_change(server)
     with server.open(*request[:4]) as response:
         body = b"".join(response.readline() for _ in range(request.lines)) if request.lines else response.read()
         headers = {name.lower(): value for name, value in response.getheaders()}
