@@ -51,8 +51,15 @@ run_stage() {
     "$@" "$file" </dev/null >"$log" 2>&1 || code=$?
     count_stage "$code" "$log" >"$counts"
     verdict=$(printf '%-14s %-44s %s' "$name" "$(sum "$counts")" "$(seconds_since "$start")")
-    stage_passed "$file" || verdict+=$'\n'$(tail -n 40 "$log" | sed 's/^/    /')
+    stage_passed "$file" || verdict+=$'\n'$(failure_lines "$log" | sed 's/^/    /')
     printf '%s\n' "$verdict"
+}
+
+# Prints the lines around the first failures of a log, and its end.
+failure_lines() {
+    grep -E -m 3 -B 25 -A 12 '^FAILED |^([^ ]+ )?failed: ' "$1" | cut -c 1-600 || true
+    echo "..."
+    tail -n 20 "$1"
 }
 
 # Prints the tally of a stage, and a line for what only its exit code $1 tells.
