@@ -86,6 +86,9 @@ let package = Package(
         .systemLibrary(
             name: "CZstd", path: "Sources/c/CZstd", pkgConfig: "libzstd",
             providers: [.apt(["libzstd-dev"])]),
+        .systemLibrary(
+            name: "CExpat", path: "Sources/c/CExpat", pkgConfig: "expat",
+            providers: [.apt(["libexpat1-dev"])]),
         .target(name: "CHTTP", path: "Sources/c/CHTTP", linkerSettings: parser),
         .target(name: "CCurl", path: "Sources/c/CCurl"),
         .target(name: "CChecksum", path: "Sources/c/CChecksum"),
@@ -181,11 +184,21 @@ let package = Package(
         // update
         library("update/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("update/BootSlots", ["Base"]),
+        library("update/Omaha", ["CExpat", "Base"]),
+        library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
+        library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
         program(
             "update/martlet-update",
             [
-                "BootSlots", "ReleaseBundle", "DaemonMain", "Daemon", "Prometheus", "RPC", "TLS",
-                "Fetch", "EventLoop", "CLinux", "Wire", "Roff", "Base", argumentParser,
+                "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain", "Daemon",
+                "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux", "Wire",
+                "Roff", "Base", argumentParser,
+            ]),
+        program(
+            "update/martlet-update-server",
+            [
+                "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "HTTP",
+                "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
@@ -211,7 +224,7 @@ let package = Package(
                 "Client", "EventLoop", "TLS", "Wire", "Base", "Archive", "Disk", "Salvage", "DNS",
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
-                "ReleaseBundle",
+                "ReleaseBundle", "UpdateEngine", "Omaha", "OmahaServer",
                 "CloudConfig", "Provisioner", "Secrets",
                 argumentParser,
             ]),
@@ -224,9 +237,14 @@ let package = Package(
         library(
             "testing/ClusterSimulation",
             ["Simulation", "Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+        library(
+            "testing/UpdateSimulation", ["UpdateEngine", "BootSlots", "Placement", "Wire", "Base"]),
         program(
             "testing/martlet-simulate",
-            ["Simulation", "ClusterSimulation", "Store", "Base", argumentParser]),
+            [
+                "Simulation", "ClusterSimulation", "UpdateSimulation", "Store", "Base",
+                argumentParser,
+            ]),
         // Tests.
         tests("BaseTests", ["Base"]),
         tests("WireTests", ["Wire", "CProtobuf", "Base"]),
@@ -286,7 +304,11 @@ let package = Package(
             resources: ["Mutants"]),
         tests("ClusterSimulationTests", ["ClusterSimulation"]),
         tests("JoinTests", ["Join", "Client", "Daemon", "TLS", "Wire", "Base"]),
-        tests("UpdateTests", ["ReleaseBundle", "BootSlots", "Base"], resources: ["Fixtures"]),
+        tests(
+            "UpdateTests", ["ReleaseBundle", "BootSlots", "UpdateEngine", "Wire", "Base"],
+            resources: ["Fixtures"]),
+        tests("OmahaTests", ["Omaha", "OmahaServer", "Wire"]),
+        tests("UpdateSimulationTests", ["UpdateSimulation"]),
         tests("HouseTests", []),
     ],
     swiftLanguageModes: [.v6]

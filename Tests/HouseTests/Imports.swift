@@ -13,7 +13,8 @@ enum Layers {
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
         "Simulation", "ClusterSimulation", "KeyImport",
-        "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling",
+        "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
+        "UpdateEngine", "UpdateSimulation",
     ]
 
     /// The system modules that all other targets may import.

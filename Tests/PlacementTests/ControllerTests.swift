@@ -465,6 +465,21 @@ struct ControllerHarness {
         #expect(town.reboots["m1"]!.granted != 0)
     }
 
+    @Test func aRebootIsGrantedAtItsDrainDeadline() throws {
+        var town = ControllerHarness()
+        town.add("m1")
+        try town.want("a.service", "v1")
+        try town.settle()
+        let note = RebootLocks.Request(asked: 1, drainSeconds: 60)
+        town.reboots["m1"] = note
+        town.controller.set(reboot: note, of: "m1", at: town.now)
+        try town.settle()
+        #expect(town.reboots["m1"]!.reason == "still running 'a.service'")
+        #expect(town.controller.due <= town.now + .seconds(60))
+        try town.wait(60)
+        #expect(town.reboots["m1"]!.granted != 0 && town.work.map(\.key) == ["m1/a.service"])
+    }
+
     @Test func aRehearsalMovesNothing() throws {
         var town = ControllerHarness()
         town.add("m1", "m2")

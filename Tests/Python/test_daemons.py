@@ -20,7 +20,7 @@ from names_house import free_port
 
 BINARIES = pathlib.Path(sys.argv[1]).resolve()
 LIMIT = 30
-DAEMONS = ["store", "discovery", "scheduler", "update", "provision"]
+DAEMONS = ["store", "discovery", "scheduler", "update", "provision", "update-server"]
 
 
 def run(program, *arguments):

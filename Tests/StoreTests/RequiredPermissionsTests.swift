@@ -44,7 +44,8 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
     private func isElsewhere(_ method: Wire::Method) -> Bool {
         switch method {
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
-            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .joinStatus, .join,
+            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
+            .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .peerSecretsKeys:
             true
         default: false

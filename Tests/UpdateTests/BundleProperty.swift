@@ -12,9 +12,10 @@ func testKey(_ seed: UInt8) -> SigningKey {
 
 /// Everything that a reader yields for `bytes`, fed in blocks, and the error that ended it.
 func readBundle(
-    _ bytes: [UInt8], trust: BundleHeader.Trust = .anySigner, block: Int = .max
+    _ bytes: [UInt8], trust: BundleHeader.Trust = .anySigner, block: Int = .max,
+    base: BundleReader.BaseReader? = nil
 ) -> (items: [BundleReader.Item], error: BundleError?) {
-    var reader = BundleReader(trust: trust)
+    var reader = BundleReader(trust: trust, base: base)
     var items: [BundleReader.Item] = []
     var rest = bytes[...]
     do {
@@ -38,7 +39,10 @@ func bundleViolation(_ bytes: [UInt8]) -> String? {
         BundleHeader.encode(manifest: manifest, keys: [testKey(1)])
         + bytes.dropFirst(manifest.count + 1)
     for bundle in [bytes, signed] {
-        let (whole, pieces) = (readBundle(bundle), readBundle(bundle, block: 7))
+        let base: BundleReader.BaseReader = { _, extents in Array(bytes.prefix(extents[0].count)) }
+        let (whole, pieces) = (
+            readBundle(bundle, base: base), readBundle(bundle, block: 7, base: base)
+        )
         guard whole == pieces else { return "the result depends on the block size" }
         guard case .header(let header) = whole.items.first else { continue }
         guard (try? ReleaseManifest(decoding: header.manifest.encoded)) == header.manifest else {

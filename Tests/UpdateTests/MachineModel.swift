@@ -72,6 +72,7 @@ struct MachineModel {
             cached += [.entry(DiskStep.temporaryEntry, ""), .entry(DiskStep.temporaryEntry, text)]
         case .renameEntry(let old, let new): cached.append(.rename(old, new))
         case .syncEntries: flush(nil)
+        case .replaceLoader, .saveProgress: preconditionFailure("`SlotTable` plans no such step")
         }
         return true
     }

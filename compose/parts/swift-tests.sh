@@ -2,7 +2,7 @@
 # Runs Swift tests for the stages `cores` and `swift`. Needs stage.sh and install.sh.
 
 # The test targets that use no real timer or socket, so that load cannot change their results.
-readonly core_tests='^(ClusterSimulation|House|MVCC|Placement|Raft|Simulation|Store|Templates|WAL)Tests\.'
+readonly core_tests='^(ClusterSimulation|House|MVCC|Placement|Raft|Simulation|Store|Templates|UpdateSimulation|WAL)Tests\.'
 
 # run_swift_tests [OPTION …]: the options go to `swift test`.
 run_swift_tests() {

@@ -74,6 +74,11 @@ package final class Exchange {
 
     package func send(_ bytes: [UInt8]) { send(BodyChunk(bytes)) }
 
+    /// Calls `body` when the client has read most of what was sent, unless it disconnects first.
+    package func whenDrained(_ body: @escaping () -> Void) {
+        if phase == .streaming { connection.whenDrained(body) }
+    }
+
     /// The body is complete.
     package func end() { send(.end) }
 

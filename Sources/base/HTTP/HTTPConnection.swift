@@ -197,6 +197,11 @@ final class HTTPConnection {
         }
     }
 
+    func whenDrained(_ body: @escaping () -> Void) {
+        guard stream.buffered > Limits.unread else { return body() }
+        stream.whenBuffered(atMost: Limits.unread, then: body)
+    }
+
     private func answered(isDelimited: Bool = true) {
         exchange = nil
         guard phase == .handling else { return }

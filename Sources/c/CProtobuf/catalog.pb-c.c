@@ -193,7 +193,7 @@ const ProtobufCMessageDescriptor martlet__catalog__label__descriptor =
   (ProtobufCMessageInit) martlet__catalog__label__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descriptors[14] =
+static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descriptors[15] =
 {
   {
     "service",
@@ -363,12 +363,25 @@ static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descript
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "minimum",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Catalog__Instance, minimum),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__catalog__instance__field_indices_by_name[] = {
   3,   /* field[3] = address */
   6,   /* field[6] = condition */
   11,   /* field[11] = labels */
   1,   /* field[1] = machine */
+  14,   /* field[14] = minimum */
   4,   /* field[4] = port */
   9,   /* field[9] = priority */
   12,   /* field[12] = reason */
@@ -383,7 +396,7 @@ static const unsigned martlet__catalog__instance__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__catalog__instance__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 14 }
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
 {
@@ -393,7 +406,7 @@ const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
   "Martlet__Catalog__Instance",
   "martlet.catalog",
   sizeof(Martlet__Catalog__Instance),
-  14,
+  15,
   martlet__catalog__instance__field_descriptors,
   martlet__catalog__instance__field_indices_by_name,
   1,  martlet__catalog__instance__number_ranges,

@@ -920,7 +920,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__job_attempt__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[5] =
 {
   {
     "asked",
@@ -958,16 +958,42 @@ static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "exclusive",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, exclusive),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "drain_seconds",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, drain_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[] = {
   0,   /* field[0] = asked */
+  4,   /* field[4] = drain_seconds */
+  3,   /* field[3] = exclusive */
   1,   /* field[1] = granted */
   2,   /* field[2] = reason */
 };
 static const ProtobufCIntRange martlet__scheduler__reboot_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
 {
@@ -977,7 +1003,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
   "Martlet__Scheduler__RebootRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__RebootRecord),
-  3,
+  5,
   martlet__scheduler__reboot_record__field_descriptors,
   martlet__scheduler__reboot_record__field_indices_by_name,
   1,  martlet__scheduler__reboot_record__number_ranges,

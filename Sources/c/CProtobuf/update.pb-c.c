@@ -277,6 +277,681 @@ void   martlet__update__update_rollback_request__free_unpacked
   assert(message->base.descriptor == &martlet__update__update_rollback_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__update__update_check_request__init
+                     (Martlet__Update__UpdateCheckRequest         *message)
+{
+  static const Martlet__Update__UpdateCheckRequest init_value = MARTLET__UPDATE__UPDATE_CHECK_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_check_request__get_packed_size
+                     (const Martlet__Update__UpdateCheckRequest *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_check_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_check_request__pack
+                     (const Martlet__Update__UpdateCheckRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_check_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_check_request__pack_to_buffer
+                     (const Martlet__Update__UpdateCheckRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_check_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateCheckRequest *
+       martlet__update__update_check_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateCheckRequest *)
+     protobuf_c_message_unpack (&martlet__update__update_check_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_check_request__free_unpacked
+                     (Martlet__Update__UpdateCheckRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_check_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_hold_request__init
+                     (Martlet__Update__UpdateHoldRequest         *message)
+{
+  static const Martlet__Update__UpdateHoldRequest init_value = MARTLET__UPDATE__UPDATE_HOLD_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_hold_request__get_packed_size
+                     (const Martlet__Update__UpdateHoldRequest *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_hold_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_hold_request__pack
+                     (const Martlet__Update__UpdateHoldRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_hold_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_hold_request__pack_to_buffer
+                     (const Martlet__Update__UpdateHoldRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_hold_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateHoldRequest *
+       martlet__update__update_hold_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateHoldRequest *)
+     protobuf_c_message_unpack (&martlet__update__update_hold_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_hold_request__free_unpacked
+                     (Martlet__Update__UpdateHoldRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_hold_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_fetch_request__init
+                     (Martlet__Update__UpdateFetchRequest         *message)
+{
+  static const Martlet__Update__UpdateFetchRequest init_value = MARTLET__UPDATE__UPDATE_FETCH_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_fetch_request__get_packed_size
+                     (const Martlet__Update__UpdateFetchRequest *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_fetch_request__pack
+                     (const Martlet__Update__UpdateFetchRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_fetch_request__pack_to_buffer
+                     (const Martlet__Update__UpdateFetchRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateFetchRequest *
+       martlet__update__update_fetch_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateFetchRequest *)
+     protobuf_c_message_unpack (&martlet__update__update_fetch_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_fetch_request__free_unpacked
+                     (Martlet__Update__UpdateFetchRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_fetch_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_fetch_response__init
+                     (Martlet__Update__UpdateFetchResponse         *message)
+{
+  static const Martlet__Update__UpdateFetchResponse init_value = MARTLET__UPDATE__UPDATE_FETCH_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_fetch_response__get_packed_size
+                     (const Martlet__Update__UpdateFetchResponse *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_fetch_response__pack
+                     (const Martlet__Update__UpdateFetchResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_fetch_response__pack_to_buffer
+                     (const Martlet__Update__UpdateFetchResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_fetch_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateFetchResponse *
+       martlet__update__update_fetch_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateFetchResponse *)
+     protobuf_c_message_unpack (&martlet__update__update_fetch_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_fetch_response__free_unpacked
+                     (Martlet__Update__UpdateFetchResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_fetch_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_probe_request__init
+                     (Martlet__Update__UpdateProbeRequest         *message)
+{
+  static const Martlet__Update__UpdateProbeRequest init_value = MARTLET__UPDATE__UPDATE_PROBE_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_probe_request__get_packed_size
+                     (const Martlet__Update__UpdateProbeRequest *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_probe_request__pack
+                     (const Martlet__Update__UpdateProbeRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_probe_request__pack_to_buffer
+                     (const Martlet__Update__UpdateProbeRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateProbeRequest *
+       martlet__update__update_probe_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateProbeRequest *)
+     protobuf_c_message_unpack (&martlet__update__update_probe_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_probe_request__free_unpacked
+                     (Martlet__Update__UpdateProbeRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_probe_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__probed_service__init
+                     (Martlet__Update__ProbedService         *message)
+{
+  static const Martlet__Update__ProbedService init_value = MARTLET__UPDATE__PROBED_SERVICE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__probed_service__get_packed_size
+                     (const Martlet__Update__ProbedService *message)
+{
+  assert(message->base.descriptor == &martlet__update__probed_service__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__probed_service__pack
+                     (const Martlet__Update__ProbedService *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__probed_service__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__probed_service__pack_to_buffer
+                     (const Martlet__Update__ProbedService *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__probed_service__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ProbedService *
+       martlet__update__probed_service__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ProbedService *)
+     protobuf_c_message_unpack (&martlet__update__probed_service__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__probed_service__free_unpacked
+                     (Martlet__Update__ProbedService *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__probed_service__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_probe_response__init
+                     (Martlet__Update__UpdateProbeResponse         *message)
+{
+  static const Martlet__Update__UpdateProbeResponse init_value = MARTLET__UPDATE__UPDATE_PROBE_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_probe_response__get_packed_size
+                     (const Martlet__Update__UpdateProbeResponse *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_probe_response__pack
+                     (const Martlet__Update__UpdateProbeResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_probe_response__pack_to_buffer
+                     (const Martlet__Update__UpdateProbeResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_probe_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateProbeResponse *
+       martlet__update__update_probe_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateProbeResponse *)
+     protobuf_c_message_unpack (&martlet__update__update_probe_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_probe_response__free_unpacked
+                     (Martlet__Update__UpdateProbeResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_probe_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__cached_bundle__init
+                     (Martlet__Update__CachedBundle         *message)
+{
+  static const Martlet__Update__CachedBundle init_value = MARTLET__UPDATE__CACHED_BUNDLE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__cached_bundle__get_packed_size
+                     (const Martlet__Update__CachedBundle *message)
+{
+  assert(message->base.descriptor == &martlet__update__cached_bundle__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__cached_bundle__pack
+                     (const Martlet__Update__CachedBundle *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__cached_bundle__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__cached_bundle__pack_to_buffer
+                     (const Martlet__Update__CachedBundle *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__cached_bundle__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__CachedBundle *
+       martlet__update__cached_bundle__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__CachedBundle *)
+     protobuf_c_message_unpack (&martlet__update__cached_bundle__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__cached_bundle__free_unpacked
+                     (Martlet__Update__CachedBundle *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__cached_bundle__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_failure__init
+                     (Martlet__Update__UpdateFailure         *message)
+{
+  static const Martlet__Update__UpdateFailure init_value = MARTLET__UPDATE__UPDATE_FAILURE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_failure__get_packed_size
+                     (const Martlet__Update__UpdateFailure *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_failure__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_failure__pack
+                     (const Martlet__Update__UpdateFailure *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_failure__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_failure__pack_to_buffer
+                     (const Martlet__Update__UpdateFailure *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_failure__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateFailure *
+       martlet__update__update_failure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateFailure *)
+     protobuf_c_message_unpack (&martlet__update__update_failure__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_failure__free_unpacked
+                     (Martlet__Update__UpdateFailure *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_failure__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_record__init
+                     (Martlet__Update__UpdateRecord         *message)
+{
+  static const Martlet__Update__UpdateRecord init_value = MARTLET__UPDATE__UPDATE_RECORD__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_record__get_packed_size
+                     (const Martlet__Update__UpdateRecord *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_record__pack
+                     (const Martlet__Update__UpdateRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_record__pack_to_buffer
+                     (const Martlet__Update__UpdateRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateRecord *
+       martlet__update__update_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateRecord *)
+     protobuf_c_message_unpack (&martlet__update__update_record__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_record__free_unpacked
+                     (Martlet__Update__UpdateRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__rollout_machine__init
+                     (Martlet__Update__RolloutMachine         *message)
+{
+  static const Martlet__Update__RolloutMachine init_value = MARTLET__UPDATE__ROLLOUT_MACHINE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__rollout_machine__get_packed_size
+                     (const Martlet__Update__RolloutMachine *message)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_machine__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__rollout_machine__pack
+                     (const Martlet__Update__RolloutMachine *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_machine__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__rollout_machine__pack_to_buffer
+                     (const Martlet__Update__RolloutMachine *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_machine__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__RolloutMachine *
+       martlet__update__rollout_machine__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__RolloutMachine *)
+     protobuf_c_message_unpack (&martlet__update__rollout_machine__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__rollout_machine__free_unpacked
+                     (Martlet__Update__RolloutMachine *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__rollout_machine__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__release_rollout__init
+                     (Martlet__Update__ReleaseRollout         *message)
+{
+  static const Martlet__Update__ReleaseRollout init_value = MARTLET__UPDATE__RELEASE_ROLLOUT__INIT;
+  *message = init_value;
+}
+size_t martlet__update__release_rollout__get_packed_size
+                     (const Martlet__Update__ReleaseRollout *message)
+{
+  assert(message->base.descriptor == &martlet__update__release_rollout__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__release_rollout__pack
+                     (const Martlet__Update__ReleaseRollout *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__release_rollout__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__release_rollout__pack_to_buffer
+                     (const Martlet__Update__ReleaseRollout *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__release_rollout__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ReleaseRollout *
+       martlet__update__release_rollout__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ReleaseRollout *)
+     protobuf_c_message_unpack (&martlet__update__release_rollout__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__release_rollout__free_unpacked
+                     (Martlet__Update__ReleaseRollout *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__release_rollout__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_event__init
+                     (Martlet__Update__UpdateEvent         *message)
+{
+  static const Martlet__Update__UpdateEvent init_value = MARTLET__UPDATE__UPDATE_EVENT__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_event__get_packed_size
+                     (const Martlet__Update__UpdateEvent *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_event__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_event__pack
+                     (const Martlet__Update__UpdateEvent *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_event__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_event__pack_to_buffer
+                     (const Martlet__Update__UpdateEvent *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_event__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateEvent *
+       martlet__update__update_event__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateEvent *)
+     protobuf_c_message_unpack (&martlet__update__update_event__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_event__free_unpacked
+                     (Martlet__Update__UpdateEvent *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_event__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__pending_update__init
+                     (Martlet__Update__PendingUpdate         *message)
+{
+  static const Martlet__Update__PendingUpdate init_value = MARTLET__UPDATE__PENDING_UPDATE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__pending_update__get_packed_size
+                     (const Martlet__Update__PendingUpdate *message)
+{
+  assert(message->base.descriptor == &martlet__update__pending_update__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__pending_update__pack
+                     (const Martlet__Update__PendingUpdate *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__pending_update__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__pending_update__pack_to_buffer
+                     (const Martlet__Update__PendingUpdate *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__pending_update__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__PendingUpdate *
+       martlet__update__pending_update__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__PendingUpdate *)
+     protobuf_c_message_unpack (&martlet__update__pending_update__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__pending_update__free_unpacked
+                     (Martlet__Update__PendingUpdate *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__pending_update__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__update_journal__init
+                     (Martlet__Update__UpdateJournal         *message)
+{
+  static const Martlet__Update__UpdateJournal init_value = MARTLET__UPDATE__UPDATE_JOURNAL__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_journal__get_packed_size
+                     (const Martlet__Update__UpdateJournal *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_journal__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_journal__pack
+                     (const Martlet__Update__UpdateJournal *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_journal__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_journal__pack_to_buffer
+                     (const Martlet__Update__UpdateJournal *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_journal__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateJournal *
+       martlet__update__update_journal__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateJournal *)
+     protobuf_c_message_unpack (&martlet__update__update_journal__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_journal__free_unpacked
+                     (Martlet__Update__UpdateJournal *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_journal__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 static const ProtobufCFieldDescriptor martlet__update__slot_status__field_descriptors[6] =
 {
   {
@@ -398,7 +1073,7 @@ const ProtobufCMessageDescriptor martlet__update__update_status_request__descrip
   (ProtobufCMessageInit) martlet__update__update_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[12] =
 {
   {
     "machine",
@@ -484,6 +1159,66 @@ static const ProtobufCFieldDescriptor martlet__update__update_status_response__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "failure_log",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateStatusResponse, n_failure_log),
+    offsetof(Martlet__Update__UpdateStatusResponse, failure_log),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "record",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateStatusResponse, record),
+    &martlet__update__update_record__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "history",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateStatusResponse, n_history),
+    offsetof(Martlet__Update__UpdateStatusResponse, history),
+    &martlet__update__update_event__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "source",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateStatusResponse, source),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_check",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateStatusResponse, last_check),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_status_response__field_indices_by_name[] = {
   3,   /* field[3] = activity */
@@ -491,13 +1226,18 @@ static const unsigned martlet__update__update_status_response__field_indices_by_
   4,   /* field[4] = detail */
   5,   /* field[5] = failed_version */
   6,   /* field[6] = failure */
+  7,   /* field[7] = failure_log */
+  9,   /* field[9] = history */
+  11,   /* field[11] = last_check */
   0,   /* field[0] = machine */
+  8,   /* field[8] = record */
   2,   /* field[2] = slots */
+  10,   /* field[10] = source */
 };
 static const ProtobufCIntRange martlet__update__update_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_status_response__descriptor =
 {
@@ -507,14 +1247,14 @@ const ProtobufCMessageDescriptor martlet__update__update_status_response__descri
   "Martlet__Update__UpdateStatusResponse",
   "martlet.update",
   sizeof(Martlet__Update__UpdateStatusResponse),
-  7,
+  12,
   martlet__update__update_status_response__field_descriptors,
   martlet__update__update_status_response__field_indices_by_name,
   1,  martlet__update__update_status_response__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_install_request__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__update__update_install_request__field_descriptors[4] =
 {
   {
     "offset",
@@ -552,8 +1292,21 @@ static const ProtobufCFieldDescriptor martlet__update__update_install_request__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "allow_downgrade",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateInstallRequest, allow_downgrade),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_install_request__field_indices_by_name[] = {
+  3,   /* field[3] = allow_downgrade */
   1,   /* field[1] = bytes */
   0,   /* field[0] = offset */
   2,   /* field[2] = size */
@@ -561,7 +1314,7 @@ static const unsigned martlet__update__update_install_request__field_indices_by_
 static const ProtobufCIntRange martlet__update__update_install_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_install_request__descriptor =
 {
@@ -571,16 +1324,36 @@ const ProtobufCMessageDescriptor martlet__update__update_install_request__descri
   "Martlet__Update__UpdateInstallRequest",
   "martlet.update",
   sizeof(Martlet__Update__UpdateInstallRequest),
-  3,
+  4,
   martlet__update__update_install_request__field_descriptors,
   martlet__update__update_install_request__field_indices_by_name,
   1,  martlet__update__update_install_request__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_install_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-#define martlet__update__update_reboot_request__field_descriptors NULL
-#define martlet__update__update_reboot_request__field_indices_by_name NULL
-#define martlet__update__update_reboot_request__number_ranges NULL
+static const ProtobufCFieldDescriptor martlet__update__update_reboot_request__field_descriptors[1] =
+{
+  {
+    "coordinated",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRebootRequest, coordinated),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_reboot_request__field_indices_by_name[] = {
+  0,   /* field[0] = coordinated */
+};
+static const ProtobufCIntRange martlet__update__update_reboot_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
 const ProtobufCMessageDescriptor martlet__update__update_reboot_request__descriptor =
 {
   PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
@@ -589,10 +1362,10 @@ const ProtobufCMessageDescriptor martlet__update__update_reboot_request__descrip
   "Martlet__Update__UpdateRebootRequest",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRebootRequest),
-  0,
+  1,
   martlet__update__update_reboot_request__field_descriptors,
   martlet__update__update_reboot_request__field_indices_by_name,
-  0,  martlet__update__update_reboot_request__number_ranges,
+  1,  martlet__update__update_reboot_request__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_reboot_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -612,6 +1385,1206 @@ const ProtobufCMessageDescriptor martlet__update__update_rollback_request__descr
   martlet__update__update_rollback_request__field_indices_by_name,
   0,  martlet__update__update_rollback_request__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_rollback_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+#define martlet__update__update_check_request__field_descriptors NULL
+#define martlet__update__update_check_request__field_indices_by_name NULL
+#define martlet__update__update_check_request__number_ranges NULL
+const ProtobufCMessageDescriptor martlet__update__update_check_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateCheckRequest",
+  "UpdateCheckRequest",
+  "Martlet__Update__UpdateCheckRequest",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateCheckRequest),
+  0,
+  martlet__update__update_check_request__field_descriptors,
+  martlet__update__update_check_request__field_indices_by_name,
+  0,  martlet__update__update_check_request__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_check_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_hold_request__field_descriptors[1] =
+{
+  {
+    "reason",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateHoldRequest, reason),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_hold_request__field_indices_by_name[] = {
+  0,   /* field[0] = reason */
+};
+static const ProtobufCIntRange martlet__update__update_hold_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_hold_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateHoldRequest",
+  "UpdateHoldRequest",
+  "Martlet__Update__UpdateHoldRequest",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateHoldRequest),
+  1,
+  martlet__update__update_hold_request__field_descriptors,
+  martlet__update__update_hold_request__field_indices_by_name,
+  1,  martlet__update__update_hold_request__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_hold_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_fetch_request__field_descriptors[3] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFetchRequest, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "base_version",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFetchRequest, base_version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "offset",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFetchRequest, offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_fetch_request__field_indices_by_name[] = {
+  1,   /* field[1] = base_version */
+  2,   /* field[2] = offset */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__update_fetch_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_fetch_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateFetchRequest",
+  "UpdateFetchRequest",
+  "Martlet__Update__UpdateFetchRequest",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateFetchRequest),
+  3,
+  martlet__update__update_fetch_request__field_descriptors,
+  martlet__update__update_fetch_request__field_indices_by_name,
+  1,  martlet__update__update_fetch_request__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_fetch_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_fetch_response__field_descriptors[1] =
+{
+  {
+    "bytes",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFetchResponse, bytes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_fetch_response__field_indices_by_name[] = {
+  0,   /* field[0] = bytes */
+};
+static const ProtobufCIntRange martlet__update__update_fetch_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_fetch_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateFetchResponse",
+  "UpdateFetchResponse",
+  "Martlet__Update__UpdateFetchResponse",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateFetchResponse),
+  1,
+  martlet__update__update_fetch_response__field_descriptors,
+  martlet__update__update_fetch_response__field_indices_by_name,
+  1,  martlet__update__update_fetch_response__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_fetch_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_probe_request__field_descriptors[1] =
+{
+  {
+    "machine",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateProbeRequest, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_probe_request__field_indices_by_name[] = {
+  0,   /* field[0] = machine */
+};
+static const ProtobufCIntRange martlet__update__update_probe_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_probe_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateProbeRequest",
+  "UpdateProbeRequest",
+  "Martlet__Update__UpdateProbeRequest",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateProbeRequest),
+  1,
+  martlet__update__update_probe_request__field_descriptors,
+  martlet__update__update_probe_request__field_indices_by_name,
+  1,  martlet__update__update_probe_request__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_probe_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__probed_service__field_descriptors[4] =
+{
+  {
+    "service",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ProbedService, service),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unit",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ProbedService, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ProbedService, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "scheduled",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ProbedService, scheduled),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__probed_service__field_indices_by_name[] = {
+  2,   /* field[2] = failure */
+  3,   /* field[3] = scheduled */
+  0,   /* field[0] = service */
+  1,   /* field[1] = unit */
+};
+static const ProtobufCIntRange martlet__update__probed_service__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__update__probed_service__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ProbedService",
+  "ProbedService",
+  "Martlet__Update__ProbedService",
+  "martlet.update",
+  sizeof(Martlet__Update__ProbedService),
+  4,
+  martlet__update__probed_service__field_descriptors,
+  martlet__update__probed_service__field_indices_by_name,
+  1,  martlet__update__probed_service__number_ranges,
+  (ProtobufCMessageInit) martlet__update__probed_service__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_probe_response__field_descriptors[1] =
+{
+  {
+    "services",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateProbeResponse, n_services),
+    offsetof(Martlet__Update__UpdateProbeResponse, services),
+    &martlet__update__probed_service__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_probe_response__field_indices_by_name[] = {
+  0,   /* field[0] = services */
+};
+static const ProtobufCIntRange martlet__update__update_probe_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_probe_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateProbeResponse",
+  "UpdateProbeResponse",
+  "Martlet__Update__UpdateProbeResponse",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateProbeResponse),
+  1,
+  martlet__update__update_probe_response__field_descriptors,
+  martlet__update__update_probe_response__field_indices_by_name,
+  1,  martlet__update__update_probe_response__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_probe_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_descriptors[4] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__CachedBundle, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "base_version",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__CachedBundle, base_version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__CachedBundle, content),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "size",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__CachedBundle, size),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__cached_bundle__field_indices_by_name[] = {
+  1,   /* field[1] = base_version */
+  2,   /* field[2] = content */
+  3,   /* field[3] = size */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__cached_bundle__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.CachedBundle",
+  "CachedBundle",
+  "Martlet__Update__CachedBundle",
+  "martlet.update",
+  sizeof(Martlet__Update__CachedBundle),
+  4,
+  martlet__update__cached_bundle__field_descriptors,
+  martlet__update__cached_bundle__field_indices_by_name,
+  1,  martlet__update__cached_bundle__number_ranges,
+  (ProtobufCMessageInit) martlet__update__cached_bundle__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_failure__field_descriptors[4] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFailure, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "attempt",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFailure, attempt),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "booted",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFailure, booted),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFailure, reason),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_failure__field_indices_by_name[] = {
+  1,   /* field[1] = attempt */
+  2,   /* field[2] = booted */
+  3,   /* field[3] = reason */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__update_failure__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateFailure",
+  "UpdateFailure",
+  "Martlet__Update__UpdateFailure",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateFailure),
+  4,
+  martlet__update__update_failure__field_descriptors,
+  martlet__update__update_failure__field_indices_by_name,
+  1,  martlet__update__update_failure__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_failure__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[12] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "confirmed",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, confirmed),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "staged",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, staged),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "floor",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, floor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "address",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, address),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "bundles",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateRecord, n_bundles),
+    offsetof(Martlet__Update__UpdateRecord, bundles),
+    &martlet__update__cached_bundle__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "progress",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, progress),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "hold",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, hold),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, failure),
+    &martlet__update__update_failure__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "alarms",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateRecord, n_alarms),
+    offsetof(Martlet__Update__UpdateRecord, alarms),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "keys",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateRecord, n_keys),
+    offsetof(Martlet__Update__UpdateRecord, keys),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "windows",
+    12,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateRecord, n_windows),
+    offsetof(Martlet__Update__UpdateRecord, windows),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_record__field_indices_by_name[] = {
+  4,   /* field[4] = address */
+  9,   /* field[9] = alarms */
+  5,   /* field[5] = bundles */
+  1,   /* field[1] = confirmed */
+  8,   /* field[8] = failure */
+  3,   /* field[3] = floor */
+  7,   /* field[7] = hold */
+  10,   /* field[10] = keys */
+  6,   /* field[6] = progress */
+  2,   /* field[2] = staged */
+  0,   /* field[0] = version */
+  11,   /* field[11] = windows */
+};
+static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 12 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateRecord",
+  "UpdateRecord",
+  "Martlet__Update__UpdateRecord",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateRecord),
+  12,
+  martlet__update__update_record__field_descriptors,
+  martlet__update__update_record__field_indices_by_name,
+  1,  martlet__update__update_record__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__rollout_machine__field_descriptors[2] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "previous",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, previous),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__rollout_machine__field_indices_by_name[] = {
+  0,   /* field[0] = name */
+  1,   /* field[1] = previous */
+};
+static const ProtobufCIntRange martlet__update__rollout_machine__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.RolloutMachine",
+  "RolloutMachine",
+  "Martlet__Update__RolloutMachine",
+  "martlet.update",
+  sizeof(Martlet__Update__RolloutMachine),
+  2,
+  martlet__update__rollout_machine__field_descriptors,
+  martlet__update__rollout_machine__field_indices_by_name,
+  1,  martlet__update__rollout_machine__number_ranges,
+  (ProtobufCMessageInit) martlet__update__rollout_machine__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_descriptors[14] =
+{
+  {
+    "attempt",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, attempt),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "version",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, content),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machines",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__ReleaseRollout, n_machines),
+    offsetof(Martlet__Update__ReleaseRollout, machines),
+    &martlet__update__rollout_machine__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "phase",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, phase),
+    &martlet__update__release_phase__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rolling_back",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, rolling_back),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "current",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, current),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cause",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, cause),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "halt",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, halt),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "allow_downgrade",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, allow_downgrade),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "ignore_windows",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, ignore_windows),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "drain_seconds",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, drain_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reboot_seconds",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, reboot_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "since",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__release_rollout__field_indices_by_name[] = {
+  9,   /* field[9] = allow_downgrade */
+  0,   /* field[0] = attempt */
+  7,   /* field[7] = cause */
+  2,   /* field[2] = content */
+  6,   /* field[6] = current */
+  11,   /* field[11] = drain_seconds */
+  8,   /* field[8] = halt */
+  10,   /* field[10] = ignore_windows */
+  3,   /* field[3] = machines */
+  4,   /* field[4] = phase */
+  12,   /* field[12] = reboot_seconds */
+  5,   /* field[5] = rolling_back */
+  13,   /* field[13] = since */
+  1,   /* field[1] = version */
+};
+static const ProtobufCIntRange martlet__update__release_rollout__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 14 }
+};
+const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ReleaseRollout",
+  "ReleaseRollout",
+  "Martlet__Update__ReleaseRollout",
+  "martlet.update",
+  sizeof(Martlet__Update__ReleaseRollout),
+  14,
+  martlet__update__release_rollout__field_descriptors,
+  martlet__update__release_rollout__field_indices_by_name,
+  1,  martlet__update__release_rollout__number_ranges,
+  (ProtobufCMessageInit) martlet__update__release_rollout__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_event__field_descriptors[2] =
+{
+  {
+    "time",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateEvent, time),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "text",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateEvent, text),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_event__field_indices_by_name[] = {
+  1,   /* field[1] = text */
+  0,   /* field[0] = time */
+};
+static const ProtobufCIntRange martlet__update__update_event__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_event__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateEvent",
+  "UpdateEvent",
+  "Martlet__Update__UpdateEvent",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateEvent),
+  2,
+  martlet__update__update_event__field_descriptors,
+  martlet__update__update_event__field_indices_by_name,
+  1,  martlet__update__update_event__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_event__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__pending_update__field_descriptors[5] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, content),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "origin",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, origin),
+    &martlet__update__update_origin__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "attempt",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, attempt),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "expires",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, expires),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__pending_update__field_indices_by_name[] = {
+  3,   /* field[3] = attempt */
+  1,   /* field[1] = content */
+  4,   /* field[4] = expires */
+  2,   /* field[2] = origin */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__pending_update__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.PendingUpdate",
+  "PendingUpdate",
+  "Martlet__Update__PendingUpdate",
+  "martlet.update",
+  sizeof(Martlet__Update__PendingUpdate),
+  5,
+  martlet__update__pending_update__field_descriptors,
+  martlet__update__pending_update__field_indices_by_name,
+  1,  martlet__update__pending_update__number_ranges,
+  (ProtobufCMessageInit) martlet__update__pending_update__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[10] =
+{
+  {
+    "pending",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, pending),
+    &martlet__update__pending_update__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "floor",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, floor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rejected",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateJournal, n_rejected),
+    offsetof(Martlet__Update__UpdateJournal, rejected),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "hold",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, hold),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reboot_request",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, reboot_request),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "baseline",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateJournal, n_baseline),
+    offsetof(Martlet__Update__UpdateJournal, baseline),
+    &martlet__update__probed_service__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, failure),
+    &martlet__update__update_failure__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "history",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateJournal, n_history),
+    offsetof(Martlet__Update__UpdateJournal, history),
+    &martlet__update__update_event__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "confirmed",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, confirmed),
+    &martlet__update__pending_update__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rebooted_from",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, rebooted_from),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_journal__field_indices_by_name[] = {
+  5,   /* field[5] = baseline */
+  8,   /* field[8] = confirmed */
+  6,   /* field[6] = failure */
+  1,   /* field[1] = floor */
+  7,   /* field[7] = history */
+  3,   /* field[3] = hold */
+  0,   /* field[0] = pending */
+  4,   /* field[4] = reboot_request */
+  9,   /* field[9] = rebooted_from */
+  2,   /* field[2] = rejected */
+};
+static const ProtobufCIntRange martlet__update__update_journal__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 10 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateJournal",
+  "UpdateJournal",
+  "Martlet__Update__UpdateJournal",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateJournal),
+  10,
+  martlet__update__update_journal__field_descriptors,
+  martlet__update__update_journal__field_indices_by_name,
+  1,  martlet__update__update_journal__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_journal__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCEnumValue martlet__update__slot_state__enum_values_by_number[4] =
@@ -644,5 +2617,69 @@ const ProtobufCEnumDescriptor martlet__update__slot_state__descriptor =
   martlet__update__slot_state__enum_values_by_name,
   1,
   martlet__update__slot_state__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__update__release_phase__enum_values_by_number[5] =
+{
+  { "RELEASE_PHASE_RUNNING", "MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING", 0 },
+  { "RELEASE_PHASE_PAUSED", "MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_PAUSED", 1 },
+  { "RELEASE_PHASE_HALTED", "MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_HALTED", 2 },
+  { "RELEASE_PHASE_FINISHED", "MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_FINISHED", 3 },
+  { "RELEASE_PHASE_ABORTED", "MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_ABORTED", 4 },
+};
+static const ProtobufCIntRange martlet__update__release_phase__value_ranges[] = {
+{0, 0},{0, 5}
+};
+static const ProtobufCEnumValueIndex martlet__update__release_phase__enum_values_by_name[5] =
+{
+  { "RELEASE_PHASE_ABORTED", 4 },
+  { "RELEASE_PHASE_FINISHED", 3 },
+  { "RELEASE_PHASE_HALTED", 2 },
+  { "RELEASE_PHASE_PAUSED", 1 },
+  { "RELEASE_PHASE_RUNNING", 0 },
+};
+const ProtobufCEnumDescriptor martlet__update__release_phase__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.update.ReleasePhase",
+  "ReleasePhase",
+  "Martlet__Update__ReleasePhase",
+  "martlet.update",
+  5,
+  martlet__update__release_phase__enum_values_by_number,
+  5,
+  martlet__update__release_phase__enum_values_by_name,
+  1,
+  martlet__update__release_phase__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__update__update_origin__enum_values_by_number[3] =
+{
+  { "UPDATE_ORIGIN_MANUAL", "MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL", 0 },
+  { "UPDATE_ORIGIN_SOURCE", "MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_SOURCE", 1 },
+  { "UPDATE_ORIGIN_ROLLOUT", "MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_ROLLOUT", 2 },
+};
+static const ProtobufCIntRange martlet__update__update_origin__value_ranges[] = {
+{0, 0},{0, 3}
+};
+static const ProtobufCEnumValueIndex martlet__update__update_origin__enum_values_by_name[3] =
+{
+  { "UPDATE_ORIGIN_MANUAL", 0 },
+  { "UPDATE_ORIGIN_ROLLOUT", 2 },
+  { "UPDATE_ORIGIN_SOURCE", 1 },
+};
+const ProtobufCEnumDescriptor martlet__update__update_origin__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateOrigin",
+  "UpdateOrigin",
+  "Martlet__Update__UpdateOrigin",
+  "martlet.update",
+  3,
+  martlet__update__update_origin__enum_values_by_number,
+  3,
+  martlet__update__update_origin__enum_values_by_name,
+  1,
+  martlet__update__update_origin__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[77] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -698,13 +698,18 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[77]
   { "UPDATE_INSTALL", "MARTLET__WIRE__METHOD__UPDATE_INSTALL", 161 },
   { "UPDATE_REBOOT", "MARTLET__WIRE__METHOD__UPDATE_REBOOT", 162 },
   { "UPDATE_ROLLBACK", "MARTLET__WIRE__METHOD__UPDATE_ROLLBACK", 163 },
+  { "UPDATE_CHECK", "MARTLET__WIRE__METHOD__UPDATE_CHECK", 164 },
+  { "UPDATE_HOLD", "MARTLET__WIRE__METHOD__UPDATE_HOLD", 165 },
+  { "UPDATE_UPLOAD", "MARTLET__WIRE__METHOD__UPDATE_UPLOAD", 166 },
+  { "UPDATE_FETCH", "MARTLET__WIRE__METHOD__UPDATE_FETCH", 167 },
+  { "UPDATE_PROBE", "MARTLET__WIRE__METHOD__UPDATE_PROBE", 168 },
   { "JOIN_STATUS", "MARTLET__WIRE__METHOD__JOIN_STATUS", 176 },
   { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 75},{0, 77}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{0, 82}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[77] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[82] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -719,8 +724,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "DIGEST", 58 },
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
-  { "JOIN", 76 },
-  { "JOIN_STATUS", 75 },
+  { "JOIN", 81 },
+  { "JOIN_STATUS", 80 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
   { "LEASE_KEEP_ALIVE_MANY", 13 },
@@ -770,10 +775,15 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "TREE_WATCH", 36 },
   { "TXN", 4 },
   { "UNLOCK", 18 },
+  { "UPDATE_CHECK", 75 },
+  { "UPDATE_FETCH", 78 },
+  { "UPDATE_HOLD", 76 },
   { "UPDATE_INSTALL", 72 },
+  { "UPDATE_PROBE", 79 },
   { "UPDATE_REBOOT", 73 },
   { "UPDATE_ROLLBACK", 74 },
   { "UPDATE_STATUS", 71 },
+  { "UPDATE_UPLOAD", 77 },
   { "USER_ADD", 42 },
   { "USER_DELETE", 45 },
   { "USER_GET", 43 },
@@ -791,9 +801,9 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  77,
+  82,
   martlet__wire__method__enum_values_by_number,
-  77,
+  82,
   martlet__wire__method__enum_values_by_name,
   10,
   martlet__wire__method__value_ranges,

@@ -246,6 +246,6 @@ package struct LocalServices: Equatable, Sendable {
             condition: goes ? .draining : entry.health.condition, tags: offer.tags,
             weight: offer.weight, priority: offer.priority,
             zone: offer.zone.isEmpty ? host.zone : offer.zone, labels: offer.labels,
-            reason: goes ? "" : entry.health.reason)
+            reason: goes ? "" : entry.health.reason, minimum: offer.minimum)
     }
 }

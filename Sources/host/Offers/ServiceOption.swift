@@ -65,6 +65,11 @@ package struct ServiceOption: Sendable {
             values: "an integer from 0 to 65535", default: "0"
         ) { $0.assign(number($2, 0...65_535), to: \.priority) },
         ServiceOption(
+            "Minimum",
+            "A reboot for an update waits until this many instances on other machines are healthy.",
+            values: "an integer from 0 to 65535", default: "1 if other machines have instances"
+        ) { $0.assign(number($2, 0...65_535), to: \.minimum) },
+        ServiceOption(
             "Zone",
             "The instance's zone, used by 'zone-first' routes and NAME.service.ZONE.martlet.",
             values: nameSyntax, default: "the machine's zone (--zone)"

@@ -11,6 +11,7 @@ package struct ServiceRegistration: Equatable, Sendable {
     package var tags: [String] = []
     package var weight: UInt32 = 100
     package var priority: UInt32 = 0
+    package var minimum: UInt32 = 0
     package var zone = ""
     package var labels: [ServiceLabel] = []
     package var check = Check.tcp

@@ -105,3 +105,20 @@ extension Client {
         return replica
     }
 }
+
+extension Replica.Notice {
+    /// Calls `reset` if the notice replaces all that was known, and then `apply` for each key, with a
+    /// nil value for a deleted one.
+    package func replay(reset: () -> Void, apply: (KeyValue, _ value: [UInt8]?) -> Void) {
+        switch self {
+        case .whole(let pairs, _):
+            reset()
+            for pair in pairs { apply(pair, pair.value) }
+        case .changed(let events, _):
+            for event in events {
+                if let pair = event.kv { apply(pair, event.type == .put ? pair.value : nil) }
+            }
+        case .stale, .fresh: break
+        }
+    }
+}

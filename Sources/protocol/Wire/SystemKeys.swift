@@ -15,6 +15,11 @@ package enum SystemKeys {
     package static let unitLocks = key("claims/")
     package static let secrets = key("secrets/")
     package static let scheduler = key("scheduler")
+    package static let reboots = key("reboots/")
+    /// Of martlet-update; see proto/update.proto.
+    package static let updates = key("updates/")
+    package static let updateRecords = key("updates/machines/")
+    package static let releaseRollout = key("updates/rollout")
     /// Tickets for logs and commands on machines; see proto/machine.proto.
     package static let tickets = key("calls/")
 

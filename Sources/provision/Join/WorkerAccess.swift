@@ -47,7 +47,9 @@ package struct WorkerAccess: Equatable, Sendable {
     }
 
     private mutating func addOwnKeys() {
-        for folder in [SystemKeys.machines, SystemKeys.nodes, SystemKeys.key("reboots/")] {
+        for folder in [
+            SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
+        ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
         for folder in [
@@ -55,6 +57,8 @@ package struct WorkerAccess: Equatable, Sendable {
         ] {
             add(WorkerAccess.prefix(folder + Array("\(machine)/".utf8), .readWrite))
         }
+        // The rollout, and the machines that it can fetch a release from.
+        add(WorkerAccess.prefix(SystemKeys.updates, .read))
         // Never writable: a forged assignment could name any secret.
         add(WorkerAccess.prefix(WorkerAccess.workPrefix(of: machine), .read))
     }

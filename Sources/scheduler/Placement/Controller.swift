@@ -349,10 +349,12 @@ package struct Controller: Equatable, Sendable {
     }
 
     private mutating func grant(at now: Instant, clock: UInt64, _ decisions: inout [Decision]) {
-        for machine in reboots.grantLocks() { tell(of: machine, at: now) }
+        for machine in reboots.grantLocks(at: now) { tell(of: machine, at: now) }
         for machine in reboots.draining {
             let left = placement.units(toMoveFrom: machine)
-            let first = left.first?.description
+            let deadline = reboots.drainDeadline(of: machine)
+            let first = now < deadline ? left.first?.description : nil
+            if first != nil { wake(at: deadline) }
             if let note = reboots.updateDrain(machine, left: first, count: left.count, clock: clock)
             {
                 decisions.append(.noteReboot(machine, note))

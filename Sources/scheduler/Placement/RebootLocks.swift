@@ -1,4 +1,6 @@
-/// Grants reboot locks: one machine at a time in each zone.
+package import Base
+
+/// Grants reboot locks: one machine at a time in each zone, or in the whole cluster if it asks for that.
 ///
 /// A machine requests the lock, is drained once it holds it, and may reboot when it is empty.
 /// Deleting the request releases the lock.
@@ -8,18 +10,29 @@ package struct RebootLocks: Equatable, Sendable {
         package var asked: UInt64
         package var granted: UInt64
         package var reason: String
+        package var isExclusive: Bool
+        /// After draining for this long the lock is granted although units remain; 0: never.
+        package var drainSeconds: UInt32
 
-        package init(asked: UInt64, granted: UInt64 = 0, reason: String = "") {
+        package init(
+            asked: UInt64, granted: UInt64 = 0, reason: String = "", isExclusive: Bool = false,
+            drainSeconds: UInt32 = 0
+        ) {
             self.asked = asked
             self.granted = granted
             self.reason = reason
+            self.isExclusive = isExclusive
+            self.drainSeconds = drainSeconds
         }
     }
 
     private struct Waiter: Equatable {
         var machine: String
         var note: Request
-        var holdsLock = false
+        /// When it got the lock from this leader.
+        var since: Instant?
+
+        var holdsLock: Bool { since != nil }
 
         /// Machines that are already allowed to reboot come first, then the oldest request.
         var rank: (Int, UInt64, String) { (note.granted == 0 ? 1 : 0, note.asked, machine) }
@@ -43,30 +56,42 @@ package struct RebootLocks: Equatable, Sendable {
         let place = queue.firstIndex { $0.machine == machine }
         let old = place.map { queue.remove(at: $0) }
         guard let note else { return old?.holdsLock == true }
-        let waiter = Waiter(machine: machine, note: note, holdsLock: old?.holdsLock == true)
+        let waiter = Waiter(machine: machine, note: note, since: old?.since)
         queue.insert(waiter, at: queue.firstIndex { $0.rank > waiter.rank } ?? queue.count)
         return false
     }
 
     /// Hands out locks and returns the new holders. A machine that is already allowed to reboot
     /// always gets one.
-    package mutating func grantLocks() -> [String] {
+    package mutating func grantLocks(at now: Instant) -> [String] {
         var begun: [String] = []
         for place in queue.indices where !queue[place].holdsLock {
-            guard queue[place].note.granted != 0 || isFree(zones[queue[place].machine]) else {
+            guard queue[place].note.granted != 0 || isFree(for: queue[place]) else {
                 continue
             }
-            queue[place].holdsLock = true
+            queue[place].since = now
             begun.append(queue[place].machine)
         }
         return begun
     }
 
-    /// Nil means that the machine has not been seen yet. A holder that has been down since before
-    /// this leader started may be in any zone.
-    private func isFree(_ zone: String?) -> Bool {
-        guard let zone else { return false }
-        return !queue.contains { $0.holdsLock && (zones[$0.machine] ?? zone) == zone }
+    /// A machine that has not been seen yet waits. A holder that has been down since before this
+    /// leader started may be in any zone.
+    private func isFree(for waiter: Waiter) -> Bool {
+        guard let zone = zones[waiter.machine] else { return false }
+        return !queue.contains { other in
+            other.holdsLock
+                && (waiter.note.isExclusive || other.note.isExclusive
+                    || (zones[other.machine] ?? zone) == zone)
+        }
+    }
+
+    /// When a draining machine may reboot although units remain.
+    package func drainDeadline(of machine: String) -> Instant {
+        guard let waiter = queue.first(where: { $0.machine == machine }), let since = waiter.since,
+            waiter.note.drainSeconds > 0
+        else { return .never }
+        return since + .seconds(UInt64(waiter.note.drainSeconds))
     }
 
     /// The machines that hold the lock but are not drained yet.

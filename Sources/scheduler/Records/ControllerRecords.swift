@@ -5,7 +5,6 @@ package import Wire
 extension SystemKeys {
     package static let rollouts = key("rollouts/")
     package static let jobs = key("jobs/")
-    package static let reboots = key("reboots/")
 }
 
 /// Keys and messages of proto/scheduler.proto in the words of `Controller`.
@@ -94,11 +93,15 @@ extension JobRecord {
 
 extension RebootRecord {
     package var note: RebootLocks.Request {
-        RebootLocks.Request(asked: asked, granted: granted, reason: reason)
+        RebootLocks.Request(
+            asked: asked, granted: granted, reason: reason, isExclusive: exclusive,
+            drainSeconds: drainSeconds)
     }
 
     package init(_ note: RebootLocks.Request) {
-        self.init(asked: note.asked, granted: note.granted, reason: note.reason)
+        self.init(
+            asked: note.asked, granted: note.granted, reason: note.reason,
+            exclusive: note.isExclusive, drainSeconds: note.drainSeconds)
     }
 }
 

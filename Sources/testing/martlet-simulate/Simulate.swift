@@ -1,17 +1,19 @@
 /// The command line of the deterministic simulators.
 ///
-/// It runs one simulation per seed, of the store (`Simulation`) or of the scheduler
-/// (`ClusterSimulation`). A seed gives the same run on any machine, so a failure is reported as the
+/// It runs one simulation per seed, of the store (`Simulation`), the scheduler
+/// (`ClusterSimulation`) or updates (`UpdateSimulation`).
+/// A seed gives the same run on any machine, so a failure is reported as the
 /// command that reproduces it. The program also replays flight recordings and checks client
 /// histories from real clusters.
 ///
-/// Imports: `Simulation`, `ClusterSimulation`, `Store` (to read recordings), `Base`,
+/// Imports: `Simulation`, `ClusterSimulation`, `UpdateSimulation`, `Store` (to read recordings), `Base`,
 /// ArgumentParser, Glibc. Never: sockets, the event loop.
 import ArgumentParser
 internal import Base
 internal import ClusterSimulation
 import Glibc
 internal import Simulation
+internal import UpdateSimulation
 
 @main
 struct Simulate: ParsableCommand {
@@ -35,6 +37,7 @@ struct Simulate: ParsableCommand {
               martlet-simulate --recording ./m1.rec --recording ./m2.rec --trace
               martlet-simulate --history ./history.jsonl
               martlet-simulate --scheduler --seeds 100
+              martlet-simulate --update machine --power-cuts 1000000
               martlet-simulate --large --machines 10000 --units 1000000
             """)
 
@@ -137,6 +140,7 @@ struct Simulate: ParsableCommand {
     var history: [String] = []
 
     @OptionGroup var cluster: SchedulerFlags
+    @OptionGroup var updates: UpdateFlags
 
     @Flag(help: "Print every event.")
     var trace = false
@@ -183,6 +187,7 @@ struct Simulate: ParsableCommand {
     }
 
     func run() throws {
+        if let scenario = updates.update { return try runUpdates(scenario) }
         if cluster.large { return measureLarge() }
         if cluster.scheduler { return try runClusters() }
         guard history.isEmpty else { return try checkHistories() }

@@ -8,11 +8,14 @@ package struct BootFailure: Equatable, Sendable {
     /// Of the boot entry: tells two installations of one release apart.
     package var sequence: Int
     package var reason: String
+    /// The end of that boot's journal.
+    package var log: [String]
 
-    package init(of entry: BootEntry, reason: String) {
+    package init(of entry: BootEntry, reason: String, log: [String] = []) {
         release = entry.release
         sequence = entry.sequence
         self.reason = reason
+        self.log = log
     }
 
     /// `recorded`, unless the other slot ran out of tries without leaving a reason.
@@ -30,6 +33,7 @@ package struct BootFailure: Equatable, Sendable {
         let json = JSON.object([
             .init("format", .integer(Self.formatVersion)), .init("version", .string(release)),
             .init("sequence", .integer(Int64(sequence))), .init("reason", .string(reason)),
+            .init("log", .array(log.map(JSON.string))),
         ])
         return Array((json.line + "\n").utf8)
     }
@@ -42,5 +46,6 @@ package struct BootFailure: Equatable, Sendable {
         self.release = release
         self.sequence = Int(sequence)
         self.reason = reason
+        log = json["log"]?.items?.compactMap(\.text) ?? []
     }
 }

@@ -2,6 +2,7 @@
 /// trial boot is confirmed.
 ///
 /// `SlotTable` reads systemd-boot's entries and plans each change as a list of `DiskStep`s.
+/// `SlotWriter` spreads an installation over the segments of a release, and lets it resume.
 /// `BootGate` turns health checks into a verdict. The daemon only performs what they return.
 ///
 /// Invariants, which hold after a power cut at any step:

@@ -1,9 +1,11 @@
 /// One operation on the disk. A step that fails ends its plan.
 package enum DiskStep: Equatable, Sendable {
-    /// The two files of a release.
+    /// The two files of a release, and the boot loader that its root holds.
     package enum Target: Equatable, Sendable {
         case root(BootSlot)
         case kernel(BootSlot)
+        /// A file beside the installed boot loader, which the firmware ignores.
+        case newLoader
     }
 
     /// Writes the release's content, as it arrives. Nothing is durable yet.
@@ -19,6 +21,11 @@ package enum DiskStep: Equatable, Sendable {
     case renameEntry(from: String, to: String)
     /// Makes the entries directory and its files durable.
     case syncEntries
+
+    /// Renames `newLoader` over the installed boot loader, and makes that durable.
+    case replaceLoader
+    /// Durably replaces the record of progress; nil removes it. Its failure does not end the plan.
+    case saveProgress(InstallProgress?)
 
     package static let temporaryEntry = "martlet.tmp"
 }

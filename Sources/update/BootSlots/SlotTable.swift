@@ -22,24 +22,29 @@ package struct SlotTable: Equatable, Sendable {
     package let running: BootSlot
     package let runningRelease: String
     private let files: [EntryFile]
+    /// In the boot loader's order: those without tries last, otherwise the highest sequence first.
+    private let bootOrder: [NamedEntry]
+
+    private struct NamedEntry: Equatable {
+        var file: String
+        var entry: BootEntry
+    }
 
     package init(running: BootSlot, runningRelease: String, files: [EntryFile]) {
         self.running = running
         self.runningRelease = runningRelease
         self.files = files
+        let rank = { (entry: BootEntry) in (entry.isOutOfTries ? 0 : 1, entry.sequence) }
+        bootOrder = files.compactMap { file in
+            file.entry.map { NamedEntry(file: file.name, entry: $0) }
+        }
+        .sorted { rank($0.entry) > rank($1.entry) }
     }
 
     package var passive: BootSlot { running.other }
 
-    /// In the boot loader's order: those without tries last, otherwise the highest sequence first.
-    private var bootOrder: [(file: String, entry: BootEntry)] {
-        let rank = { (entry: BootEntry) in (entry.isOutOfTries ? 0 : 1, entry.sequence) }
-        return files.compactMap { file in file.entry.map { (file.name, $0) } }
-            .sorted { rank($0.entry) > rank($1.entry) }
-    }
-
     private func find(_ slot: BootSlot) -> (file: String, entry: BootEntry)? {
-        bootOrder.first { $0.entry.slot == slot }
+        bootOrder.first { $0.entry.slot == slot }.map { ($0.file, $0.entry) }
     }
 
     package func entry(of slot: BootSlot) -> BootEntry? { find(slot)?.entry }

@@ -10,6 +10,8 @@ package enum BundleError: Error, Equatable, Sendable {
     case badManifest(String)
     case damagedSegment(part: String, number: Int)
     case wrongContent(part: String)
+    /// The old release does not hold what a delta refers to.
+    case damagedBase(version: String, part: String)
     /// `expected` is nil if the file ends within the header.
     case truncated(size: Int, expected: Int?)
     case trailingData
@@ -31,6 +33,8 @@ extension BundleError: CustomStringConvertible {
         case .damagedSegment(let part, let number):
             "segment \(number) of '\(part)' is damaged; fetch the file again"
         case .wrongContent(let part): "'\(part)' does not have the hash that the manifest gives"
+        case .damagedBase(let version, let part):
+            "'\(part)' of version \(version) is damaged, or is not the build that this delta was made for; use the full bundle"
         case .truncated(let size, nil): "it is truncated: it ends in its header, at \(size) bytes"
         case .truncated(let size, let expected?):
             "it is truncated: it has \(size) of \(expected) bytes; fetch the file again"

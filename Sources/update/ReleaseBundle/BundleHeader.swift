@@ -34,6 +34,22 @@ package struct BundleHeader: Equatable, Sendable {
         return header
     }
 
+    /// `bundle`, which begins with this header, with a signature of `key`.
+    package func signing(_ bundle: [UInt8], with key: SigningKey) throws(BundleError) -> (
+        header: BundleHeader, pieces: [[UInt8]]
+    ) {
+        guard !signers.contains(key.publicKey) else { return (self, [bundle]) }
+        let end = Self.manifestEnd(in: bundle)
+        let signed = Array(bundle[..<end])
+        var bytes = signed
+        bytes.append(little: bundle.span.little(UInt32.self, at: end) + 1)
+        bytes += bundle[(end + 4)..<size] + key.publicKey.raw + key.sign(signed)
+        _ = try Self.size(startingWith: bytes)
+        return (
+            try BundleHeader(verifying: bytes, trust: .anySigner), [bytes, Array(bundle[size...])]
+        )
+    }
+
     /// The size of the header that begins with `bytes`, or a lower bound above `bytes.count`.
     static func size(startingWith bytes: [UInt8]) throws(BundleError) -> Int {
         guard zip(bytes, ReleaseBundle.magic).allSatisfy(==) else { throw .notABundle }

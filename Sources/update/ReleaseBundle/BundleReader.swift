@@ -7,8 +7,22 @@ package struct BundleReader {
         case segment(part: String, offset: Int, content: [UInt8])
     }
 
+    /// How much of each segment is verified. Its stored bytes always are.
+    package enum Depth: Sendable {
+        /// Nothing is decompressed, and no segment is yielded.
+        case stored
+        /// For an installer, which hashes what it reads back. A delta's content is always hashed.
+        case decompressed
+        /// Also the hashes of the decompressed segments and parts.
+        case content
+    }
+
+    /// Joins ranges of a part of the release that a delta applies to; nil if it cannot.
+    package typealias BaseReader = (_ part: String, _ extents: [Range<Int>]) -> [UInt8]?
+
     private let trust: BundleHeader.Trust
-    private let hashesContent: Bool
+    private var depth: Depth
+    private let base: BaseReader?
     package private(set) var header: BundleHeader?
     /// How many bytes were taken from the input.
     package private(set) var consumed = 0
@@ -19,21 +33,23 @@ package struct BundleReader {
     private var offset = 0
     private var partHash = SHA256()
 
-    /// The stored bytes of every segment are always verified. `hashesContent` also verifies the hashes
-    /// of the decompressed segments and parts; an installer hashes what it reads back instead.
-    package init(trust: BundleHeader.Trust, hashesContent: Bool = true) {
+    /// Without `base`, a delta is read as with `Depth.stored`.
+    package init(trust: BundleHeader.Trust, depth: Depth = .content, base: BaseReader? = nil) {
         self.trust = trust
-        self.hashesContent = hashesContent
+        self.depth = depth
+        self.base = base
     }
 
     /// Takes bytes from the front of `input` until an item is complete; nil when `input` is used up.
     package mutating func next(from input: inout ArraySlice<UInt8>) throws(BundleError) -> Item? {
-        guard let header else { return try readHeader(from: &input) }
-        guard partIndex < header.manifest.parts.count else {
-            guard input.isEmpty else { throw .trailingData }
-            return nil
+        guard let manifest = header?.manifest else { return try readHeader(from: &input) }
+        while !input.isEmpty {
+            guard partIndex < manifest.parts.count else { throw .trailingData }
+            if let item = try readSegment(of: manifest.parts[partIndex], from: &input) {
+                return item
+            }
         }
-        return try readSegment(of: header.manifest.parts[partIndex], from: &input)
+        return nil
     }
 
     /// Call at the end of the input.
@@ -63,6 +79,7 @@ package struct BundleReader {
         let verified = try BundleHeader(verifying: buffer, trust: trust)
         header = verified
         buffer = []
+        if verified.manifest.baseVersion != nil, base == nil { depth = .stored }
         return .header(verified)
     }
 
@@ -72,12 +89,12 @@ package struct BundleReader {
         let segment = part.segments[segmentIndex]
         fill(to: segment.storedSize, from: &input)
         guard buffer.count == segment.storedSize else { return nil }
-        guard SHA256.of(buffer) == segment.storedSHA256,
-            let content = Zstd.decompress(buffer, size: segment.size),
-            !hashesContent || SHA256.of(content) == segment.sha256
-        else { throw .damagedSegment(part: part.name, number: segmentIndex + 1) }
-        if hashesContent { partHash.update(content) }
-        let item = Item.segment(part: part.name, offset: offset, content: content)
+        guard SHA256.of(buffer) == segment.storedSHA256 else {
+            throw .damagedSegment(part: part.name, number: segmentIndex + 1)
+        }
+        let content = depth == .stored ? nil : try decode(segment, of: part.name)
+        if depth == .content, let content { partHash.update(content) }
+        let item = content.map { Item.segment(part: part.name, offset: offset, content: $0) }
         buffer.removeAll(keepingCapacity: true)
         segmentIndex += 1
         offset += segment.size
@@ -85,8 +102,22 @@ package struct BundleReader {
         return item
     }
 
+    private func decode(
+        _ segment: ReleaseManifest.Segment, of part: String
+    ) throws(BundleError) -> [UInt8] {
+        let isDelta = !segment.extents.isEmpty
+        if let prefix = isDelta ? base?(part, segment.extents) : [],
+            let content = Zstd.decompress(buffer, size: segment.size, prefix: prefix),
+            (depth != .content && !isDelta) || SHA256.of(content) == segment.sha256
+        {
+            return content
+        }
+        guard isDelta else { throw .damagedSegment(part: part, number: segmentIndex + 1) }
+        throw .damagedBase(version: header?.manifest.baseVersion ?? "", part: part)
+    }
+
     private mutating func finishPart(_ part: ReleaseManifest.Part) throws(BundleError) {
-        guard !hashesContent || partHash.finish() == part.sha256 else {
+        guard depth != .content || partHash.finish() == part.sha256 else {
             throw .wrongContent(part: part.name)
         }
         partHash = SHA256()

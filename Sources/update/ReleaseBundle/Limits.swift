@@ -7,11 +7,14 @@ package enum BundleLimits {
     package static let segmentSize = 8 << 20
     /// Of a segment as it is stored: zstd expands incompressible data by less than 1/256.
     package static let storedSegmentSize = segmentSize + segmentSize / 128
+    /// Of the old release's content that one segment of a delta refers to.
+    package static let referenceSize = 4 << 20
     package static let partSize = 16 << 30
     /// Of a version, product, architecture or part name.
     package static let nameLength = 64
 
     package static let defaultSegmentSize = 4 << 20
+    package static let deltaSegmentSize = 1 << 20
     package static let defaultLevel = 19
     package static let levels = 1...19
 }

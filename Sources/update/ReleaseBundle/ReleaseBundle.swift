@@ -3,6 +3,8 @@
 ///
 /// - The format is frozen: a machine must be able to install every later release. New manifest fields
 ///   and new parts are ignored by this reader; any other change needs a new format version.
+/// - A delta is a bundle whose segments are compressed against ranges of an older release. Each one
+///   is hashed on its own, so a damaged old release is noticed before anything is written from it.
 /// - `BundleReader` parses no manifest before its signature is verified, and decompresses no segment
 ///   before its hash is verified. It holds one segment at a time.
 ///

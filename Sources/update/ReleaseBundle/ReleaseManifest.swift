@@ -23,6 +23,8 @@ package struct ReleaseManifest: Equatable, Sendable {
         package var sha256: String
         package var storedSize: Int
         package var storedSHA256: String
+        /// In a delta: the ranges of the old release's part that, joined, are the frame's prefix.
+        package var extents: [Range<Int>] = []
     }
 
     package var product: String
@@ -30,6 +32,15 @@ package struct ReleaseManifest: Equatable, Sendable {
     package var version: String
     /// In the order of their segments in the bundle: `root`, `uki`, then any others.
     package var parts: [Part]
+    /// The version that a delta applies to; nil in a full bundle.
+    package var baseVersion: String?
+    /// When a machine should have had a newer release, in seconds since 1970.
+    package var expires: UInt64?
+
+    /// Identifies what is installed. A delta has that of its full bundle.
+    package var content: String {
+        String(SHA256.of(Array((root.sha256 + uki.sha256).utf8)).prefix(32))
+    }
 
     package var root: Part { parts[0] }
     package var uki: Part { parts[1] }
@@ -52,11 +63,14 @@ package struct ReleaseManifest: Equatable, Sendable {
 
 extension ReleaseManifest {
     var encoded: [UInt8] {
-        let json = JSON.object([
+        var members: [JSON.Member] = [
             .init("product", .string(product)), .init("architecture", .string(architecture)),
-            .init("version", .string(version)), .init("parts", .array(parts.map(Self.json))),
-        ])
-        return Array(json.line.utf8)
+            .init("version", .string(version)),
+        ]
+        if let baseVersion { members.append(.init("base_version", .string(baseVersion))) }
+        if let expires { members.append(.init("expires", .integer(Int64(expires)))) }
+        members.append(.init("parts", .array(parts.map(Self.json))))
+        return Array(JSON.object(members).line.utf8)
     }
 
     private static func json(_ part: Part) -> JSON {
@@ -68,12 +82,16 @@ extension ReleaseManifest {
     }
 
     private static func json(_ segment: Segment) -> JSON {
-        .object([
+        let members: [JSON.Member] = [
             .init("size", .integer(Int64(segment.size))), .init("sha256", .string(segment.sha256)),
-            .init("encoding", .string("zstd")),
+            .init("encoding", .string(segment.extents.isEmpty ? "zstd" : "zstd-delta")),
             .init("stored_size", .integer(Int64(segment.storedSize))),
             .init("stored_sha256", .string(segment.storedSHA256)),
-        ])
+        ]
+        let extents = segment.extents.map {
+            JSON.array([.integer(Int64($0.lowerBound)), .integer(Int64($0.count))])
+        }
+        return .object(members + (extents.isEmpty ? [] : [.init("extents", .array(extents))]))
     }
 }
 
@@ -86,6 +104,11 @@ extension ReleaseManifest {
         architecture = try json.name("architecture")
         version = try json.name("version")
         parts = try json.list("parts").map(Self.part)
+        if json["base_version"] != nil { baseVersion = try json.name("base_version") }
+        if json["expires"] != nil { expires = UInt64(try json.size("expires", limit: 1 << 37)) }
+        guard baseVersion != nil || parts.flatMap(\.segments).allSatisfy(\.extents.isEmpty) else {
+            throw .badManifest("a delta must name its 'base_version'")
+        }
         guard parts.count <= BundleLimits.parts else {
             throw .badManifest("it has more than \(BundleLimits.parts) parts")
         }
@@ -107,14 +130,30 @@ extension ReleaseManifest {
 
     private static func segment(_ json: JSON) throws(BundleError) -> Segment {
         let encoding = try json.name("encoding")
-        guard encoding == "zstd" else {
+        guard encoding == "zstd" || encoding == "zstd-delta" else {
             throw .badManifest("this program does not know the encoding '\(encoding)'")
         }
         return Segment(
             size: try json.size("size", limit: BundleLimits.segmentSize),
             sha256: try json.digest("sha256"),
             storedSize: try json.size("stored_size", limit: BundleLimits.storedSegmentSize),
-            storedSHA256: try json.digest("stored_sha256"))
+            storedSHA256: try json.digest("stored_sha256"),
+            extents: encoding == "zstd" ? [] : try extents(json))
+    }
+
+    private static func extents(_ segment: JSON) throws(BundleError) -> [Range<Int>] {
+        let extents = try segment.list("extents").map { json throws(BundleError) in
+            guard let pair = json.items, pair.count == 2, case .integer(let offset) = pair[0],
+                case .integer(let size) = pair[1],
+                (0...Int64(BundleLimits.partSize)).contains(offset),
+                (1...Int64(BundleLimits.referenceSize)).contains(size)
+            else { throw .badManifest("an extent must be an offset and a size") }
+            return Int(offset)..<Int(offset + size)
+        }
+        guard extents.reduce(0, { $0 + $1.count }) <= BundleLimits.referenceSize else {
+            throw .badManifest("a segment refers to more than \(BundleLimits.referenceSize) bytes")
+        }
+        return extents
     }
 }
 

@@ -2,7 +2,7 @@ import Base
 
 enum Limits {
     static let port: UInt16 = 2387
-    static let connections = 64
+    static let connections = 512
     /// Requests that wait for the disk; more are refused. It bounds the memory of an upload.
     static let queuedRequests = 8
     /// An installation that receives nothing for this long is abandoned.
@@ -13,9 +13,30 @@ enum Limits {
     static let reasonLength = 300
     /// Between attempts to fall back, if systemd refuses the reboot.
     static let rebootRetry = Instant.Span.seconds(10)
-    /// Of boot entries, keys, os-release and the failure record.
+    /// Of boot entries, keys and os-release.
     static let smallFile = 64 << 10
-    static let readBackBlock = 1 << 20
+    static let stateFile = 1 << 20
+    static let loader = 4 << 20
+    /// Bytes that are read or written at a time; fewer from the cache, because a delta expands them.
+    static let block = 1 << 20
+    static let cacheBlock = 64 << 10
+    /// Bytes of a slot after which an installation saves its progress.
+    static let checkpoint = 16 << 20
+    /// Free space that the cache leaves to the store and the applications.
+    static let stateReserve = 128 << 20
+    static let lowestRate = 16 << 10
+    static let longestSetting = Instant.Span.seconds(30 * 86_400)
+    /// Machines that are asked for one bundle or one probe.
+    static let peerAttempts = 5
+    static let peerTimeout = Instant.Span.seconds(30)
+    static let probedInstances = 256
+    static let probeTimeout = Instant.Span.seconds(3)
+    /// Between two writes of one key.
+    static let writeInterval = Instant.Span.milliseconds(100)
+    /// Of a failed boot's journal.
+    static let logLines = 64
+    /// Events that one step of the agent can add to its history.
+    static let loggedEvents = 4
     /// O_DIRECT needs buffers and sizes aligned to the device's sectors.
     static let sectorAlignment = 4096
 }
@@ -30,6 +51,12 @@ enum Paths {
     static let slotPrefix = "/dev/disk/by-partlabel/martlet-root-"
     static let workerMarker = "/etc/martlet/worker"
     static let failure = "/var/lib/martlet/update/failure.json"
+    static let journal = "/var/lib/martlet/update/journal"
+    static let progress = "/var/lib/martlet/update/progress"
+    static let cache = "/var/lib/martlet/update/bundles"
+    static let loader = esp + "/EFI/BOOT/BOOTX64.EFI"
+    static let newLoader = esp + "/EFI/BOOT/BOOTX64.NEW"
+    static let shippedLoader = "/usr/lib/systemd/boot/efi/systemd-bootx64.efi"
     static let socket = "/run/martlet-update/update.sock"
     static let trialStart = "/run/martlet-update/trial-start"
 }

@@ -17,7 +17,8 @@ enum ManPage {
         "Trial boots",
         [
             "A new release has three tries. Its boot is confirmed when the Martlet daemons of this "
-                + "machine pass three rounds of health checks in a row. If one is unhealthy at the "
+                + "machine, the units of --health-unit and, after a coordinated reboot, its services "
+                + "as another machine sees them pass three rounds of health checks in a row. If one is unhealthy at the "
                 + "boot deadline, the release is marked bad and the machine reboots into the other "
                 + "slot, provided that slot is good.",
             "If martlet-update fails or does not start in a trial boot, "
@@ -27,8 +28,8 @@ enum ManPage {
     private static let access = ManPageSection(
         "Access",
         [
-            "On port \(Limits.port), any certificate of the cluster's CA may read the status. "
-                + "Installing, rebooting and rolling back need the common name 'root'."
+            "On port \(Limits.port), any certificate of the cluster's CA may read the status and "
+                + "fetch cached releases. All changes need the common name 'root'."
         ])
 
     private static let files = ManPageSection(
@@ -40,6 +41,8 @@ enum ManPage {
                 "The trusted release keys. Without one, nothing installs."
             ),
             (Paths.entries + "/martlet-*.conf", "The boot entries of the slots."),
+            (Paths.journal, "The pending update, the version floor, a hold, and the history."),
+            (Paths.cache, "The bundles of the last two versions, for this machine and its peers."),
             (Paths.failure, "Why the last trial boot failed."),
         ])
 }

@@ -1,10 +1,23 @@
 import Glibc
+import ReleaseBundle
 import Wire
 
 /// Why a request failed, for the operator. It follows "cannot install …: " or the like.
 struct UpdateError: Error, CustomStringConvertible {
     var code: ErrorCode
     var description: String
+    /// Another copy of the same bundle may be intact.
+    var isDamagedBundle = false
+
+    static func refused(_ error: BundleError) -> UpdateError {
+        var refusal = refused(error.description)
+        switch error {
+        case .damagedSegment, .truncated, .trailingData, .badSignature, .badHeader, .notABundle:
+            refusal.isDamagedBundle = true
+        default: break
+        }
+        return refusal
+    }
 
     static func refused(_ reason: some CustomStringConvertible) -> UpdateError {
         UpdateError(code: .invalidArgument, description: reason.description)
@@ -19,5 +32,12 @@ struct UpdateError: Error, CustomStringConvertible {
         let reason = unsafe String(cString: strerror(errno))
         return failed(
             "cannot \(verb) '\(path)': \(reason.prefix(1).lowercased() + reason.dropFirst())")
+    }
+}
+
+extension Result {
+    var failure: Failure? {
+        guard case .failure(let error) = self else { return nil }
+        return error
     }
 }

@@ -2,8 +2,11 @@ import Base
 import Daemon
 import DaemonMain
 import EventLoop
+import Prometheus
 import RPC
+import Synchronization
 import TLS
+import UpdateEngine
 import Wire
 
 /// Serves proto/update.proto on the unix socket and, with certificates, on the TCP port.
@@ -29,36 +32,93 @@ final class UpdateServer: Service {
         try server.listen(on: .unix(socket), access: .init(mode: 0o600))
     }
 
-    /// A failure is not fatal: the health gate and the unix socket must work without the port.
-    func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) {
+    /// A failure is not fatal: the health gate and the unix socket must work without the port and the
+    /// store. Returns how to reach the store, unless that is what failed.
+    func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) -> (
+        settings: StoreSettings, keyring: Keyring?
+    )? {
         do {
-            let use = TLSFiles.Use.clients(wantsCertificate: true)
-            guard let keyring = try context.keyring(try store.settings(), for: use) else { return }
-            server.security = Security(keyring, expecting: .user)
-            try server.listen(on: address)
+            let settings = try store.settings()
+            let keyring = try context.keyring(settings, for: .clients(wantsCertificate: true))
+            if let keyring {
+                server.security = Security(keyring, expecting: .user)
+                try server.listen(on: address)
+            }
+            return (settings, keyring)
         } catch {
             let failure = "martlet-update cannot listen on \(address) (\(error))"
             context.log.error(failure)
             healthFailure = failure
+            return nil
         }
     }
 
-    func stop(then done: @escaping () -> Void) { server.drain(within: .seconds(1), then: done) }
+    func collectMetrics(into page: inout Exposition) {
+        guard let record = updater?.runner.record else { return }
+        page.family(
+            "martlet_update_info", .gauge,
+            "The running release, and the one that boots next if it is another.")
+        page.sample(.init(1), ("version", record.version), ("staged", record.staged))
+        page.gauge(
+            "martlet_update_alarms", .init(record.alarms.count),
+            "Alarms about expired metadata or a wrong clock.")
+        page.gauge(
+            "martlet_update_failed", .init(record.failure != nil), "1 if the last update failed.")
+    }
+
+    func stop(then done: @escaping () -> Void) {
+        updater?.runner.transfers.control.isStopping.store(true, ordering: .relaxed)
+        server.drain(within: .seconds(1), then: done)
+    }
 
     private func receive(_ header: FrameHeader, _ body: Bytes, from connection: Connection) {
         let reply: Updater.Completion = { [self] in respond(to: header, on: connection, error: $0) }
-        switch header.method {
-        case .updateStatus: updater?.refresh(then: reply) ?? reply(nil)
-        case .updateInstall:
-            guard let part = try? UpdateInstallRequest(decoding: body) else {
-                return reply(
-                    UpdateError(code: .badMessage, description: "the request is malformed"))
+        do {
+            switch header.method {
+            case .updateStatus: updater?.refresh(then: reply) ?? reply(nil)
+            case .updateInstall, .updateUpload:
+                let part = try UpdateInstallRequest(decoding: body)
+                authorize(connection, reply)?.receive(
+                    part, installs: header.method == .updateInstall, from: connection, then: reply)
+            case .updateReboot:
+                let request = try UpdateRebootRequest(decoding: body)
+                authorize(connection, reply)?.reboot(request, then: reply)
+            case .updateRollback: authorize(connection, reply)?.rollback(then: reply)
+            case .updateCheck: authorize(connection, reply)?.check(then: reply)
+            case .updateHold:
+                let request = try UpdateHoldRequest(decoding: body)
+                authorize(connection, reply)?.hold(request.reason, then: reply)
+            case .updateFetch:
+                fetch(try UpdateFetchRequest(decoding: body)) {
+                    Self.send($0, for: header, on: connection)
+                }
+            case .updateProbe:
+                let request = try UpdateProbeRequest(decoding: body)
+                guard let link = updater?.runner.link else {
+                    return reply(.refused(Self.notTheImage))
+                }
+                link.probe(request.machine) { Self.send($0, for: header, on: connection) }
+            default: reply(UpdateError(code: .unknownMethod, description: "this is martlet-update"))
             }
-            authorize(connection, reply)?.install(part, from: connection, then: reply)
-        case .updateReboot: authorize(connection, reply)?.reboot(then: reply)
-        case .updateRollback: authorize(connection, reply)?.rollback(then: reply)
-        default: reply(UpdateError(code: .unknownMethod, description: "this is martlet-update"))
+        } catch {
+            reply(UpdateError(code: .badMessage, description: "the request is malformed"))
         }
+    }
+
+    /// Downloads may fill only half of the disk's queue, so that an operator is still served.
+    private func fetch(
+        _ request: UpdateFetchRequest,
+        then done: @escaping (Result<UpdateFetchResponse, UpdateError>) -> Void
+    ) {
+        guard let updater else { return done(.failure(.refused(Self.notTheImage))) }
+        guard updater.disk.pending < Limits.queuedRequests / 2 else {
+            return done(
+                .failure(
+                    UpdateError(code: .overloaded, description: "it is serving other machines")))
+        }
+        updater.disk.run(
+            { _ throws(UpdateError) in UpdateFetchResponse(bytes: try BundleCache.read(request)) },
+            then: done)
     }
 
     /// The updater, if this caller may change the slots; otherwise `refuse` is called.
@@ -78,16 +138,30 @@ final class UpdateServer: Service {
 
     private func respond(to header: FrameHeader, on connection: Connection, error: UpdateError?) {
         if let error {
-            let answer = WireError(code: error.code, message: error.description)
-            connection.fail(header.stream, header.method, answer)
-            return
+            return Self.send(
+                Result<UpdateStatusResponse, _>.failure(error), for: header, on: connection)
         }
         var status = UpdateStatusResponse(
             machine: ThisMachine.name, boot: ThisMachine.boot, activity: "idle",
             detail: Self.notTheImage)
-        updater?.describe(into: &status)
-        connection.send(.response, stream: header.stream, method: header.method) {
-            status.encode(into: &$0)
+        updater?.describe(
+            into: &status, inDetail: [.updateStatus, .updateCheck].contains(header.method))
+        Self.send(.success(status), for: header, on: connection)
+    }
+
+    private static func send(
+        _ result: Result<some WireMessage, UpdateError>, for header: FrameHeader,
+        on connection: Connection
+    ) {
+        switch result {
+        case .failure(let error):
+            connection.fail(
+                header.stream, header.method,
+                WireError(code: error.code, message: error.description))
+        case .success(let message):
+            connection.send(.response, stream: header.stream, method: header.method) {
+                message.encode(into: &$0)
+            }
         }
     }
 }

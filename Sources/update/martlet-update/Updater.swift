@@ -4,52 +4,88 @@ import Daemon
 import DaemonMain
 import EventLoop
 import RPC
+import ReleaseBundle
+import UpdateEngine
 import Wire
 
-/// The slots of this machine: admits one change at a time, and reports their state.
+/// The slots of this machine: admits one change at a time, by an operator or by the agent.
 final class Updater {
     typealias Completion = (UpdateError?) -> Void
 
+    let disk: DiskThread
+    let runner: AgentRunner
+    private(set) var trial: TrialBoot?
+    private(set) var isRebooting = false
     private let context: DaemonContext
-    private let disk: DiskThread
-    private var trial: TrialBoot?
     private var upload: Upload?
-    private var isRebooting = false
     private var rebootRetry: Timer?
 
-    init(_ disk: BootDisk, _ settings: TrialBoot.Settings, _ context: DaemonContext) throws {
+    init(
+        _ disk: DiskThread, _ runner: AgentRunner, _ health: HealthRound, deadline: Instant.Span,
+        _ context: DaemonContext
+    ) {
         self.context = context
-        self.disk = try DiskThread(disk, on: context.loop)
-        if let failure = self.disk.snapshot.failure {
-            context.log.warning("an earlier boot of \(failure.release) failed: \(failure.reason)")
-            // A failure that only the boot counter shows would be lost with the entry.
-            self.disk.run { state throws(UpdateError) in
-                try state.disk.record(failure)
-            } then: { _ in
-            }
+        self.disk = disk
+        self.runner = runner
+        runner.isSuspended = { [unowned self] in
+            isRebooting || activeUpload?.purpose.installs == true
         }
-        if table.isTrialBoot { beginTrial(settings) }
+        runner.reboot = { [unowned self] in beginReboot(then: $0) }
+        if let failure = disk.snapshot.failure { keep(failure) }
+        if table.isTrialBoot { beginTrial(health, deadline) } else { updateLoader() }
     }
 
-    private var table: SlotTable { disk.snapshot.table }
-    private var activeUpload: Upload? { upload?.isOver == false ? upload : nil }
+    var table: SlotTable { disk.snapshot.table }
+    var activeUpload: Upload? { upload?.isOver == false ? upload : nil }
 
     var summary: String {
         "running version \(table.runningRelease) from slot \(table.running)"
             + (table.isTrialBoot ? ", on trial" : "")
     }
 
-    // MARK: The trial boot
+    // MARK: The boot
 
-    private func beginTrial(_ settings: TrialBoot.Settings) {
-        trial = TrialBoot(settings, disk, on: context.loop, context.log)
+    /// A failure that only the boot counter shows would be lost with the entry.
+    private func keep(_ failure: BootFailure) {
+        context.log.warning("an earlier boot of \(failure.release) failed: \(failure.reason)")
+        guard disk.disk.recordedFailure != failure else { return }
+        BootLog.read(previous: true, on: context.loop) { [disk] log in
+            disk.run { state throws(UpdateError) in
+                var failure = failure
+                failure.log = log
+                try state.disk.record(failure)
+            } then: { _ in
+            }
+        }
+    }
+
+    private func beginTrial(_ health: HealthRound, _ deadline: Instant.Span) {
+        let baseline = runner.agent.journal.baseline
+        trial = TrialBoot(deadline: deadline, disk, on: context.loop, context.log) {
+            health.run(baseline: baseline, then: $0)
+        }
         trial?.onConfirmed = { [unowned self] in
             trial = nil
-            context.log.notice("confirmed version \(table.runningRelease)")
             context.report(summary)
+            runner.wake()
+            updateLoader()
         }
         trial?.onFailed = { [unowned self] in rebootUntilAccepted() }
     }
+
+    private func updateLoader() {
+        disk.run { state throws(UpdateError) in
+            try state.disk.updateLoader()
+        } then: { [self] result in
+            switch result {
+            case .success(nil): break
+            case .success(let version?): note("updated the boot loader to systemd-boot \(version)")
+            case .failure(let error): note("cannot update the boot loader: \(error)")
+            }
+        }
+    }
+
+    private func note(_ text: String) { runner.change { $0.note(text, at: $1.time) } }
 
     private func rebootUntilAccepted() {
         isRebooting = true
@@ -72,8 +108,10 @@ final class Updater {
         }
     }
 
-    func install(
-        _ part: UpdateInstallRequest, from connection: Connection, then done: @escaping Completion
+    /// A part of a bundle for the passive slot or, without `installs`, for the cache.
+    func receive(
+        _ part: UpdateInstallRequest, installs: Bool, from connection: Connection,
+        then done: @escaping Completion
     ) {
         if let upload = activeUpload, upload.connection === connection {
             if let error = overload { return done(error) }
@@ -81,7 +119,17 @@ final class Updater {
         }
         if let error = conflict { return done(error) }
         guard part.offset == 0 else { return done(.refused("the installation has ended")) }
-        upload = Upload(size: part.size, from: connection, to: disk, on: context.loop, context.log)
+        let floor = part.allowDowngrade ? nil : runner.agent.floor(runner.view)
+        upload = Upload(
+            installs ? .install(floor: floor) : .cache, size: part.size, from: connection, to: disk,
+            on: context.loop
+        ) { [unowned self] in
+            switch $0 {
+            case .success(let manifest) where installs: runner.installed(manifest, byOperator: true)
+            case .success(let manifest): note("received version \(manifest.version) for a rollout")
+            case .failure(let error): note(error.description)
+            }
+        }
         upload?.receive(part, then: done)
     }
 
@@ -92,25 +140,44 @@ final class Updater {
 
     func rollback(then done: @escaping Completion) {
         if let error = conflict { return done(error) }
-        disk.run { state throws(UpdateError) in
-            let table = try state.disk.table()
-            let plan = Result { () throws(SlotTable.Refusal) in try table.planRollback() }
-            try state.disk.perform(try plan.mapError { UpdateError.refused($0) }.get())
-        } then: { [self] result in
-            if result.failure == nil, let next = table.next {
-                context.log.notice("rolled back: slot \(next) boots next")
-            }
-            done(result.failure)
-        }
+        runner.rollBack(then: done)
     }
 
-    func reboot(then done: @escaping Completion) {
+    func check(then done: @escaping Completion) {
+        guard runner.transfers.source != nil else {
+            return done(
+                .refused(
+                    "it has no source of updates. Set 'server' or 'source' in /etc/martlet/update.conf"
+                ))
+        }
+        guard !table.isTrialBoot else { return done(.refused("its boot is not confirmed yet")) }
+        if let error = conflict { return done(error) }
+        if case .download? = runner.action { return done(nil) }
+        runner.checkNow { [runner] in done(runner.agent.checkFailure.map(UpdateError.failed)) }
+    }
+
+    func hold(_ reason: String, then done: @escaping Completion) {
+        runner.change({ $0.hold(reason, at: $1.time) }, then: done)
+    }
+
+    func reboot(_ request: UpdateRebootRequest, then done: @escaping Completion) {
         if isRebooting { return done(nil) }
         if let error = conflict { return done(error) }
+        guard request.coordinated else {
+            note("rebooting on request")
+            return beginReboot(then: done)
+        }
+        guard runner.link != nil else {
+            return done(.refused("it cannot use the store; see its log"))
+        }
+        runner.change({ $0.requestReboot($1) }, then: done)
+    }
+
+    /// The job lets the journal be written first. Unreadable entries do not prevent the reboot.
+    private func beginReboot(then done: @escaping Completion) {
         isRebooting = true
-        context.log.notice("rebooting on request")
-        // The answer names the slot that boots next. Unreadable entries do not prevent the reboot.
-        refresh { [self] _ in
+        disk.run { _ throws(UpdateError) in
+        } then: { [self] _ in
             Systemctl.reboot(on: context.loop) { [self] error in
                 if error != nil { isRebooting = false }
                 done(error)
@@ -120,56 +187,22 @@ final class Updater {
 
     /// Why no change can begin now.
     private var conflict: UpdateError? {
-        if isRebooting { return UpdateError(code: .shuttingDown, description: "it is rebooting") }
-        guard let upload = activeUpload else { return overload }
-        return UpdateError(
-            code: .overloaded, description: "an installation is in progress (\(upload.progress))")
+        let running: String?
+        switch runner.action {
+        case _ where isRebooting, .reboot?:
+            return UpdateError(code: .shuttingDown, description: "it is rebooting")
+        case .install?, .rollBack?: running = runner.agent.progress
+        default: running = activeUpload?.progress
+        }
+        return running.map {
+            UpdateError(code: .overloaded, description: "an installation is in progress (\($0))")
+        } ?? overload
     }
 
-    private var overload: UpdateError? {
+    var overload: UpdateError? {
         guard disk.pending >= Limits.queuedRequests else { return nil }
         return UpdateError(
             code: .overloaded,
             description: "\(disk.pending) requests are already waiting for the disk")
-    }
-
-    // MARK: Status
-
-    func describe(into status: inout UpdateStatusResponse) {
-        status.slots = BootSlot.allCases.map(describe)
-        (status.activity, status.detail) = activity
-        status.failedVersion = disk.snapshot.failure?.release ?? ""
-        status.failure = disk.snapshot.failure?.reason ?? ""
-    }
-
-    private var activity: (name: String, detail: String) {
-        if isRebooting { return ("rebooting", "") }
-        if let upload = activeUpload { return ("installing", upload.progress) }
-        guard let trial else { return ("idle", "") }
-        let failures = trial.failures.joined(separator: "; ")
-        guard trial.isOverdue, !table.hasFallback else { return ("verifying-boot", failures) }
-        return ("idle", "this boot is unconfirmed, with no good slot to return to: \(failures)")
-    }
-
-    private func describe(_ slot: BootSlot) -> SlotStatus {
-        var status = SlotStatus(name: slot.rawValue)
-        status.running = slot == table.running
-        status.next = slot == table.next
-        status.version =
-            status.running ? table.runningRelease : table.entry(of: slot)?.release ?? ""
-        switch table.state(of: slot) {
-        case .empty: status.state = .slotEmpty
-        case .trial(let left): (status.state, status.triesLeft) = (.slotTrial, UInt32(left))
-        case .good: status.state = .slotGood
-        case .bad: status.state = .slotBad
-        }
-        return status
-    }
-}
-
-extension Result {
-    fileprivate var failure: Failure? {
-        guard case .failure(let error) = self else { return nil }
-        return error
     }
 }

@@ -1,33 +1,50 @@
 import Base
-import BootSlots
-import Daemon
 import EventLoop
 import RPC
+import ReleaseBundle
 import Wire
 
-/// The event loop's side of an installation: takes the parts of one connection in order.
+/// The event loop's side of a bundle from an operator: takes the parts of one connection in order.
 final class Upload {
+    enum Purpose: Sendable {
+        case install(floor: String?)
+        case cache
+
+        var installs: Bool { if case .install = self { true } else { false } }
+
+        func open(on disk: BootDisk, size: Int) throws(UpdateError) -> any BundleSink {
+            guard case .install(let floor) = self else {
+                return try CacheWriter(expecting: nil, on: disk)
+            }
+            return try Installation(on: disk, size: size, floor: floor)
+        }
+    }
+
+    let purpose: Purpose
     let connection: Connection
     private let disk: DiskThread
-    private let log: Log
     private let size: UInt64
+    private let onEnd: (Result<ReleaseManifest, UpdateError>) -> Void
     private var received: UInt64 = 0
     private var release: String?
     private var stall: Timer?
     private(set) var isOver = false
 
-    init(size: UInt64, from connection: Connection, to disk: DiskThread, on loop: Loop, _ log: Log)
-    {
+    init(
+        _ purpose: Purpose, size: UInt64, from connection: Connection, to disk: DiskThread,
+        on loop: Loop,
+        onEnd: @escaping (Result<ReleaseManifest, UpdateError>) -> Void
+    ) {
+        self.purpose = purpose
         self.size = size
         self.connection = connection
         self.disk = disk
-        self.log = log
+        self.onEnd = onEnd
         stall = Timer(on: loop) { [weak self] _ in self?.abandon("the client stopped sending") }
     }
 
-    var progress: String {
-        "\(release.map { "version \($0)" } ?? "a release"), \(received) of \(size) bytes"
-    }
+    private var title: String { release.map { "version \($0)" } ?? "a release" }
+    var progress: String { "\(title), \(received) of \(size) bytes" }
 
     func receive(_ part: UpdateInstallRequest, then done: @escaping (UpdateError?) -> Void) {
         guard part.offset == received, part.size == size, let total = Int(exactly: size),
@@ -40,47 +57,46 @@ final class Upload {
         received += UInt64(part.bytes.count)
         stall?.stop()
         let (bytes, isFirst, isLast) = (part.bytes, part.offset == 0, received == size)
-        disk.run { state throws(UpdateError) -> String? in
-            let taken = state.installation.take()
-            guard let installation = isFirst ? try Installation(on: state.disk, size: total) : taken
+        disk.run { [purpose] state throws(UpdateError) -> ReleaseManifest? in
+            let taken = state.sink.take()
+            guard let sink = isFirst ? try purpose.open(on: state.disk, size: total) : taken
             else { throw .refused("the installation has ended") }
-            try installation.receive(bytes)
-            if !isLast { state.installation = installation }
-            return installation.release
+            try sink.receive(bytes)
+            if isLast { try sink.finish() } else { state.sink = sink }
+            return sink.header?.manifest
         } then: { [self] result in
-            done(conclude(result, isLast: isLast))
+            conclude(result, isLast: isLast)
+            done(result.failure)
         }
     }
 
-    private func conclude(_ result: Result<String?, UpdateError>, isLast: Bool) -> UpdateError? {
+    private func conclude(_ result: Result<ReleaseManifest?, UpdateError>, isLast: Bool) {
         switch result {
-        case .failure(let error):
-            abandon(error.description)
-            return error
-        case .success(let version) where isLast:
-            log.notice("installed version \(version ?? "") in slot \(disk.snapshot.table.passive)")
-            end()
-        case .success(let version):
-            if release == nil, let version { log.info("installing version \(version)") }
-            release = version
+        case .failure(let error): abandon(error.description)
+        case .success(let manifest?) where isLast: end(.success(manifest))
+        case .success(let manifest):
+            release = manifest?.version
             if !isOver { stall?.start(after: Limits.uploadStall) }
         }
-        return nil
     }
 
     func abandon(_ reason: String) {
         guard !isOver else { return }
-        log.warning("the installation failed: \(reason)")
         disk.run { state throws(UpdateError) in
-            state.installation = nil
+            state.sink = nil
         } then: { _ in
         }
-        end()
+        end(
+            .failure(
+                .failed(
+                    "cannot \(purpose.installs ? "install" : "receive") \(title) from an operator: \(reason)"
+                )))
     }
 
-    private func end() {
+    private func end(_ result: Result<ReleaseManifest, UpdateError>) {
         isOver = true
         stall?.close()
         stall = nil
+        onEnd(result)
     }
 }

@@ -10,7 +10,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-enum { block_size = 4096, sector_size = 512, superblock_salt_offset = 88 };
+enum { block_size = 4096, sector_size = 512, superblock_uuid_offset = 16, uuid_size = 16 };
 
 struct request {
     struct dm_ioctl header;
@@ -30,18 +30,18 @@ struct verity verity_argument(void) {
     return verity;
 }
 
-// The salt is the hash of the file system, so it names the release. It only selects the slot:
+// The superblock's UUID is the start of the root hash, so it names the release. It only selects the slot:
 // the kernel checks every block against the root hash.
 bool holds_hash_tree(const char *device, const struct verity *verity) {
-    unsigned char salt[digest_size];
+    unsigned char uuid[uuid_size];
     int file = open(device, O_RDONLY | O_CLOEXEC);
     if (file < 0) return false;
-    ssize_t count = pread(file, salt, sizeof salt, verity->data_size + superblock_salt_offset);
+    ssize_t count = pread(file, uuid, sizeof uuid, verity->data_size + superblock_uuid_offset);
     close(file);
-    if (count != sizeof salt) return false;
-    char text[sizeof verity->salt];
-    for (size_t i = 0; i < sizeof salt; i++) sprintf(text + 2 * i, "%02x", salt[i]);
-    return strcmp(text, verity->salt) == 0;
+    if (count != sizeof uuid) return false;
+    char text[2 * uuid_size + 1];
+    for (size_t i = 0; i < sizeof uuid; i++) sprintf(text + 2 * i, "%02x", uuid[i]);
+    return strncmp(text, verity->root_hash, 2 * uuid_size) == 0;
 }
 
 static struct request new_request(unsigned flags) {

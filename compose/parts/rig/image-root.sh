@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # The root of a node in mode image, mounted as compose/os/initrd does it, but without dm-verity.
 
-# As the initrd does: the salt of the slot's hash tree must be the one on the UKI's command line.
+# As the initrd does: the UUID of the slot's hash tree must begin the root hash on the UKI's command line.
 require_matching_slot() {
-    local argument size salt
+    local argument size hash
     argument=$(LC_ALL=C grep -aoE -m 1 'martlet\.verity=[0-9]+,[0-9a-f]+,[0-9a-f]+' "$uki") ||
         fail "the kernel command line of '$uki' has no valid 'martlet.verity'"
-    IFS=, read -r size _ salt <<<"${argument#*=}"
-    [[ $(od -An -v -tx1 -j $((size + 88)) -N 32 "$node/slot-$slot" | tr -d ' \n') == "$salt" ]] ||
+    IFS=, read -r size hash _ <<<"${argument#*=}"
+    [[ $(od -An -v -tx1 -j $((size + 16)) -N 16 "$node/slot-$slot" | tr -d ' \n') == "${hash:0:32}" ]] ||
         fail "slot $slot does not hold the file system of '$uki'"
 }
 

@@ -32,7 +32,7 @@ run_qemu() (
         -drive "if=pflash,format=raw,readonly=on,file=$firmware" -drive if=pflash,format=raw,file=firmware-variables \
         -drive if=none,id=disk,format=qcow2,file=disk.qcow2 -device virtio-blk-pci,drive=disk,bootindex=0 \
         -chardev file,id=console,path=console.log,append=on -serial chardev:console \
-        -device virtio-rng-pci "${@:3}" </dev/null >qemu.log 2>&1 &
+        -device virtio-rng-pci -device i6300esb "${@:3}" </dev/null >qemu.log 2>&1 &
     record_process pid $!
 )
 

@@ -7,6 +7,7 @@
 #define CCURL_H
 
 #include <curl/curl.h>
+#include <stdbool.h>
 #include <sys/epoll.h>
 
 // `wake` hears how many milliseconds may pass until `ccurl_run`, or -1 for none. NULL without libcurl.
@@ -33,6 +34,11 @@ void ccurl_session_close(CURL *easy);
 
 // Sets one of the CURLOPT_*_BLOB options. With CURLOPT_CAINFO_BLOB, only those CAs are trusted.
 void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t size);
+
+// Makes a session follow redirects, use proxies and fail on an HTTP error. Strings may be empty.
+// `seconds` limits the whole request; 0 for no limit.
+void ccurl_session_download(CURL *easy, const char *ca_file, const char *proxy, bool is_https,
+                            long offset, long seconds);
 
 // A POST of `body`, or a GET if that is empty. `header` may be empty. `error` has CURL_ERROR_SIZE bytes.
 CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,

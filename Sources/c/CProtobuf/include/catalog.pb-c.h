@@ -94,10 +94,14 @@ struct  Martlet__Catalog__Instance
    * When it entered its condition, in nanoseconds since 1970.
    */
   uint64_t since;
+  /*
+   * A coordinated reboot leaves at least this many instances of the service healthy.
+   */
+  uint32_t minimum;
 };
 #define MARTLET__CATALOG__INSTANCE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__catalog__instance__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, MARTLET__CATALOG__SERVICE_TRANSPORT__TCP, MARTLET__CATALOG__SERVICE_CONDITION__HEALTHY, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, MARTLET__CATALOG__SERVICE_TRANSPORT__TCP, MARTLET__CATALOG__SERVICE_CONDITION__HEALTHY, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 struct  Martlet__Catalog__Node

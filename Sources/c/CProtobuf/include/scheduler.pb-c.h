@@ -229,10 +229,18 @@ struct  Martlet__Scheduler__RebootRecord
    * Why it has not been granted yet; human-readable.
    */
   char *reason;
+  /*
+   * No other machine holds a lock at the same time, in any zone. martlet-update sets it.
+   */
+  protobuf_c_boolean exclusive;
+  /*
+   * Grant the lock after draining for this long, even if units remain; 0 to wait for all of them.
+   */
+  uint32_t drain_seconds;
 };
 #define MARTLET__SCHEDULER__REBOOT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__reboot_record__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string }
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 struct  Martlet__Scheduler__MachineLabel

@@ -21,6 +21,21 @@ typedef struct Martlet__Update__UpdateStatusResponse Martlet__Update__UpdateStat
 typedef struct Martlet__Update__UpdateInstallRequest Martlet__Update__UpdateInstallRequest;
 typedef struct Martlet__Update__UpdateRebootRequest Martlet__Update__UpdateRebootRequest;
 typedef struct Martlet__Update__UpdateRollbackRequest Martlet__Update__UpdateRollbackRequest;
+typedef struct Martlet__Update__UpdateCheckRequest Martlet__Update__UpdateCheckRequest;
+typedef struct Martlet__Update__UpdateHoldRequest Martlet__Update__UpdateHoldRequest;
+typedef struct Martlet__Update__UpdateFetchRequest Martlet__Update__UpdateFetchRequest;
+typedef struct Martlet__Update__UpdateFetchResponse Martlet__Update__UpdateFetchResponse;
+typedef struct Martlet__Update__UpdateProbeRequest Martlet__Update__UpdateProbeRequest;
+typedef struct Martlet__Update__ProbedService Martlet__Update__ProbedService;
+typedef struct Martlet__Update__UpdateProbeResponse Martlet__Update__UpdateProbeResponse;
+typedef struct Martlet__Update__CachedBundle Martlet__Update__CachedBundle;
+typedef struct Martlet__Update__UpdateFailure Martlet__Update__UpdateFailure;
+typedef struct Martlet__Update__UpdateRecord Martlet__Update__UpdateRecord;
+typedef struct Martlet__Update__RolloutMachine Martlet__Update__RolloutMachine;
+typedef struct Martlet__Update__ReleaseRollout Martlet__Update__ReleaseRollout;
+typedef struct Martlet__Update__UpdateEvent Martlet__Update__UpdateEvent;
+typedef struct Martlet__Update__PendingUpdate Martlet__Update__PendingUpdate;
+typedef struct Martlet__Update__UpdateJournal Martlet__Update__UpdateJournal;
 
 
 /* --- enums --- */
@@ -44,6 +59,26 @@ typedef enum _Martlet__Update__SlotState {
   MARTLET__UPDATE__SLOT_STATE__SLOT_BAD = 3
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPDATE__SLOT_STATE)
 } Martlet__Update__SlotState;
+typedef enum _Martlet__Update__ReleasePhase {
+  MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING = 0,
+  MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_PAUSED = 1,
+  /*
+   * Something failed that an operator must repair, before resuming or aborting.
+   */
+  MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_HALTED = 2,
+  /*
+   * Every machine runs the version or, with `rolling_back`, its previous one.
+   */
+  MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_FINISHED = 3,
+  MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_ABORTED = 4
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPDATE__RELEASE_PHASE)
+} Martlet__Update__ReleasePhase;
+typedef enum _Martlet__Update__UpdateOrigin {
+  MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL = 0,
+  MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_SOURCE = 1,
+  MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_ROLLOUT = 2
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPDATE__UPDATE_ORIGIN)
+} Martlet__Update__UpdateOrigin;
 
 /* --- messages --- */
 
@@ -115,16 +150,33 @@ struct  Martlet__Update__UpdateStatusResponse
    */
   char *failed_version;
   char *failure;
+  /*
+   * The rest is set only in the response to UPDATE_STATUS and UPDATE_CHECK.
+   * The last log lines of the failed boot.
+   */
+  size_t n_failure_log;
+  char **failure_log;
+  Martlet__Update__UpdateRecord *record;
+  /*
+   * Oldest first.
+   */
+  size_t n_history;
+  Martlet__Update__UpdateEvent **history;
+  /*
+   * The configured source, and the result of its last check; human-readable.
+   */
+  char *source;
+  char *last_check;
 };
 #define MARTLET__UPDATE__UPDATE_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
  * One part of a release bundle. The parts are sent in order on one connection, from offset 0. The
  * response to the last part is sent when the slot is bootable. If the connection closes earlier, the
- * installation is abandoned.
+ * installation is abandoned. UPDATE_UPLOAD takes the same parts, and only keeps the file for a rollout.
  */
 struct  Martlet__Update__UpdateInstallRequest
 {
@@ -135,19 +187,27 @@ struct  Martlet__Update__UpdateInstallRequest
    * The size of the whole bundle.
    */
   uint64_t size;
+  /*
+   * Accept a version below the machine's floor.
+   */
+  protobuf_c_boolean allow_downgrade;
 };
 #define MARTLET__UPDATE__UPDATE_INSTALL_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_install_request__descriptor) \
-    , 0, {0,NULL}, 0 }
+    , 0, {0,NULL}, 0, 0 }
 
 
 struct  Martlet__Update__UpdateRebootRequest
 {
   ProtobufCMessage base;
+  /*
+   * Take the reboot lock first. The response does not wait for it.
+   */
+  protobuf_c_boolean coordinated;
 };
 #define MARTLET__UPDATE__UPDATE_REBOOT_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_reboot_request__descriptor) \
-     }
+    , 0 }
 
 
 /*
@@ -160,6 +220,346 @@ struct  Martlet__Update__UpdateRollbackRequest
 #define MARTLET__UPDATE__UPDATE_ROLLBACK_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_rollback_request__descriptor) \
      }
+
+
+/*
+ * Asks the configured source now. The response waits for its answer, but not for a download.
+ */
+struct  Martlet__Update__UpdateCheckRequest
+{
+  ProtobufCMessage base;
+};
+#define MARTLET__UPDATE__UPDATE_CHECK_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_check_request__descriptor) \
+     }
+
+
+/*
+ * Keeps automatic updates and rollouts off the machine.
+ */
+struct  Martlet__Update__UpdateHoldRequest
+{
+  ProtobufCMessage base;
+  /*
+   * Empty to release the hold.
+   */
+  char *reason;
+};
+#define MARTLET__UPDATE__UPDATE_HOLD_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_hold_request__descriptor) \
+    , (char *)protobuf_c_empty_string }
+
+
+/*
+ * Reads up to 1 MiB of a cached bundle. No bytes mean the end of the file.
+ */
+struct  Martlet__Update__UpdateFetchRequest
+{
+  ProtobufCMessage base;
+  /*
+   * Of a CachedBundle.
+   */
+  char *version;
+  char *base_version;
+  uint64_t offset;
+};
+#define MARTLET__UPDATE__UPDATE_FETCH_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_fetch_request__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+struct  Martlet__Update__UpdateFetchResponse
+{
+  ProtobufCMessage base;
+  ProtobufCBinaryData bytes;
+};
+#define MARTLET__UPDATE__UPDATE_FETCH_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_fetch_response__descriptor) \
+    , {0,NULL} }
+
+
+/*
+ * Asks this machine whether it can reach another machine and the services that it registers.
+ */
+struct  Martlet__Update__UpdateProbeRequest
+{
+  ProtobufCMessage base;
+  char *machine;
+};
+#define MARTLET__UPDATE__UPDATE_PROBE_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_probe_request__descriptor) \
+    , (char *)protobuf_c_empty_string }
+
+
+struct  Martlet__Update__ProbedService
+{
+  ProtobufCMessage base;
+  char *service;
+  /*
+   * Empty for the machine's martlet-update itself.
+   */
+  char *unit;
+  /*
+   * Empty if the instance passes its checks and accepts a connection.
+   */
+  char *failure;
+  /*
+   * In the journal: the scheduler had assigned the unit, so it may move away.
+   */
+  protobuf_c_boolean scheduled;
+};
+#define MARTLET__UPDATE__PROBED_SERVICE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__probed_service__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+struct  Martlet__Update__UpdateProbeResponse
+{
+  ProtobufCMessage base;
+  size_t n_services;
+  Martlet__Update__ProbedService **services;
+};
+#define MARTLET__UPDATE__UPDATE_PROBE_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_probe_response__descriptor) \
+    , 0,NULL }
+
+
+/*
+ * A complete and verified bundle that a machine offers to the others.
+ */
+struct  Martlet__Update__CachedBundle
+{
+  ProtobufCMessage base;
+  char *version;
+  /*
+   * The version that a delta applies to; empty for a full bundle.
+   */
+  char *base_version;
+  /*
+   * Identifies the release's root and kernel image. A delta has that of its full bundle.
+   */
+  char *content;
+  uint64_t size;
+};
+#define MARTLET__UPDATE__CACHED_BUNDLE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cached_bundle__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * Why a machine did not reach the version that it was told to.
+ */
+struct  Martlet__Update__UpdateFailure
+{
+  ProtobufCMessage base;
+  char *version;
+  /*
+   * Of the ReleaseRollout; 0 outside a rollout.
+   */
+  uint64_t attempt;
+  /*
+   * The release was booted, and the machine fell back.
+   */
+  protobuf_c_boolean booted;
+  char *reason;
+};
+#define MARTLET__UPDATE__UPDATE_FAILURE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_failure__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string }
+
+
+struct  Martlet__Update__UpdateRecord
+{
+  ProtobufCMessage base;
+  /*
+   * The running version, and whether its boot is confirmed.
+   */
+  char *version;
+  protobuf_c_boolean confirmed;
+  /*
+   * The version that the other slot boots next; empty if the running slot is next.
+   */
+  char *staged;
+  /*
+   * Lower versions are downgrades.
+   */
+  char *floor;
+  /*
+   * Where this daemon listens, such as "10.0.0.1:2387".
+   */
+  char *address;
+  size_t n_bundles;
+  Martlet__Update__CachedBundle **bundles;
+  /*
+   * What the machine does or waits for; human-readable.
+   */
+  char *progress;
+  /*
+   * The reason of a hold; empty if there is none.
+   */
+  char *hold;
+  Martlet__Update__UpdateFailure *failure;
+  /*
+   * Expired metadata or a wrong clock; human-readable.
+   */
+  size_t n_alarms;
+  char **alarms;
+  /*
+   * The fingerprints of the trusted release keys.
+   */
+  size_t n_keys;
+  char **keys;
+  /*
+   * The maintenance windows, as configured.
+   */
+  size_t n_windows;
+  char **windows;
+};
+#define MARTLET__UPDATE__UPDATE_RECORD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL }
+
+
+struct  Martlet__Update__RolloutMachine
+{
+  ProtobufCMessage base;
+  char *name;
+  /*
+   * Its version before the rollout.
+   */
+  char *previous;
+};
+#define MARTLET__UPDATE__ROLLOUT_MACHINE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__rollout_machine__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
+/*
+ * The rollout of one release through the cluster, one machine at a time.
+ */
+struct  Martlet__Update__ReleaseRollout
+{
+  ProtobufCMessage base;
+  /*
+   * Changes when a rollout is started or resumed, so that earlier failures do not count.
+   */
+  uint64_t attempt;
+  char *version;
+  /*
+   * As in CachedBundle.
+   */
+  char *content;
+  /*
+   * In the order of their reboots.
+   */
+  size_t n_machines;
+  Martlet__Update__RolloutMachine **machines;
+  Martlet__Update__ReleasePhase phase;
+  protobuf_c_boolean rolling_back;
+  /*
+   * The machine that is updating or rolling back; empty between two machines.
+   */
+  char *current;
+  /*
+   * Why it is rolling back, and why it has halted; human-readable.
+   */
+  char *cause;
+  char *halt;
+  protobuf_c_boolean allow_downgrade;
+  protobuf_c_boolean ignore_windows;
+  /*
+   * As in RebootRecord.
+   */
+  uint32_t drain_seconds;
+  /*
+   * The rollout halts if a machine is not healthy this long after it was allowed to reboot.
+   */
+  uint32_t reboot_seconds;
+  /*
+   * When it was last started or resumed, in seconds since 1970.
+   */
+  uint64_t since;
+};
+#define MARTLET__UPDATE__RELEASE_ROLLOUT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__release_rollout__descriptor) \
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0 }
+
+
+struct  Martlet__Update__UpdateEvent
+{
+  ProtobufCMessage base;
+  /*
+   * Seconds since 1970.
+   */
+  uint64_t time;
+  char *text;
+};
+#define MARTLET__UPDATE__UPDATE_EVENT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_event__descriptor) \
+    , 0, (char *)protobuf_c_empty_string }
+
+
+/*
+ * A release on its way to a confirmed boot.
+ */
+struct  Martlet__Update__PendingUpdate
+{
+  ProtobufCMessage base;
+  char *version;
+  char *content;
+  Martlet__Update__UpdateOrigin origin;
+  /*
+   * Of the ReleaseRollout.
+   */
+  uint64_t attempt;
+  /*
+   * Of its manifest, in seconds since 1970; 0 for never.
+   */
+  uint64_t expires;
+};
+#define MARTLET__UPDATE__PENDING_UPDATE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__pending_update__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL, 0, 0 }
+
+
+/*
+ * What martlet-update keeps on the state partition; see docs/updates.md.
+ */
+struct  Martlet__Update__UpdateJournal
+{
+  ProtobufCMessage base;
+  Martlet__Update__PendingUpdate *pending;
+  char *floor;
+  /*
+   * Versions that failed or were rolled back. The source's offer of one is ignored.
+   */
+  size_t n_rejected;
+  char **rejected;
+  char *hold;
+  /*
+   * The boot in which an operator asked for a coordinated reboot.
+   */
+  char *reboot_request;
+  /*
+   * What a peer could reach before the last coordinated reboot.
+   */
+  size_t n_baseline;
+  Martlet__Update__ProbedService **baseline;
+  Martlet__Update__UpdateFailure *failure;
+  size_t n_history;
+  Martlet__Update__UpdateEvent **history;
+  /*
+   * The last release that was confirmed.
+   */
+  Martlet__Update__PendingUpdate *confirmed;
+  /*
+   * The boot that the daemon ended in order to start the other slot.
+   */
+  char *rebooted_from;
+};
+#define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \
+    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string }
 
 
 /* Martlet__Update__SlotStatus methods */
@@ -276,6 +676,291 @@ Martlet__Update__UpdateRollbackRequest *
 void   martlet__update__update_rollback_request__free_unpacked
                      (Martlet__Update__UpdateRollbackRequest *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateCheckRequest methods */
+void   martlet__update__update_check_request__init
+                     (Martlet__Update__UpdateCheckRequest         *message);
+size_t martlet__update__update_check_request__get_packed_size
+                     (const Martlet__Update__UpdateCheckRequest   *message);
+size_t martlet__update__update_check_request__pack
+                     (const Martlet__Update__UpdateCheckRequest   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_check_request__pack_to_buffer
+                     (const Martlet__Update__UpdateCheckRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateCheckRequest *
+       martlet__update__update_check_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_check_request__free_unpacked
+                     (Martlet__Update__UpdateCheckRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateHoldRequest methods */
+void   martlet__update__update_hold_request__init
+                     (Martlet__Update__UpdateHoldRequest         *message);
+size_t martlet__update__update_hold_request__get_packed_size
+                     (const Martlet__Update__UpdateHoldRequest   *message);
+size_t martlet__update__update_hold_request__pack
+                     (const Martlet__Update__UpdateHoldRequest   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_hold_request__pack_to_buffer
+                     (const Martlet__Update__UpdateHoldRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateHoldRequest *
+       martlet__update__update_hold_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_hold_request__free_unpacked
+                     (Martlet__Update__UpdateHoldRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateFetchRequest methods */
+void   martlet__update__update_fetch_request__init
+                     (Martlet__Update__UpdateFetchRequest         *message);
+size_t martlet__update__update_fetch_request__get_packed_size
+                     (const Martlet__Update__UpdateFetchRequest   *message);
+size_t martlet__update__update_fetch_request__pack
+                     (const Martlet__Update__UpdateFetchRequest   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_fetch_request__pack_to_buffer
+                     (const Martlet__Update__UpdateFetchRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateFetchRequest *
+       martlet__update__update_fetch_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_fetch_request__free_unpacked
+                     (Martlet__Update__UpdateFetchRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateFetchResponse methods */
+void   martlet__update__update_fetch_response__init
+                     (Martlet__Update__UpdateFetchResponse         *message);
+size_t martlet__update__update_fetch_response__get_packed_size
+                     (const Martlet__Update__UpdateFetchResponse   *message);
+size_t martlet__update__update_fetch_response__pack
+                     (const Martlet__Update__UpdateFetchResponse   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_fetch_response__pack_to_buffer
+                     (const Martlet__Update__UpdateFetchResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateFetchResponse *
+       martlet__update__update_fetch_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_fetch_response__free_unpacked
+                     (Martlet__Update__UpdateFetchResponse *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateProbeRequest methods */
+void   martlet__update__update_probe_request__init
+                     (Martlet__Update__UpdateProbeRequest         *message);
+size_t martlet__update__update_probe_request__get_packed_size
+                     (const Martlet__Update__UpdateProbeRequest   *message);
+size_t martlet__update__update_probe_request__pack
+                     (const Martlet__Update__UpdateProbeRequest   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_probe_request__pack_to_buffer
+                     (const Martlet__Update__UpdateProbeRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateProbeRequest *
+       martlet__update__update_probe_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_probe_request__free_unpacked
+                     (Martlet__Update__UpdateProbeRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__ProbedService methods */
+void   martlet__update__probed_service__init
+                     (Martlet__Update__ProbedService         *message);
+size_t martlet__update__probed_service__get_packed_size
+                     (const Martlet__Update__ProbedService   *message);
+size_t martlet__update__probed_service__pack
+                     (const Martlet__Update__ProbedService   *message,
+                      uint8_t             *out);
+size_t martlet__update__probed_service__pack_to_buffer
+                     (const Martlet__Update__ProbedService   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ProbedService *
+       martlet__update__probed_service__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__probed_service__free_unpacked
+                     (Martlet__Update__ProbedService *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateProbeResponse methods */
+void   martlet__update__update_probe_response__init
+                     (Martlet__Update__UpdateProbeResponse         *message);
+size_t martlet__update__update_probe_response__get_packed_size
+                     (const Martlet__Update__UpdateProbeResponse   *message);
+size_t martlet__update__update_probe_response__pack
+                     (const Martlet__Update__UpdateProbeResponse   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_probe_response__pack_to_buffer
+                     (const Martlet__Update__UpdateProbeResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateProbeResponse *
+       martlet__update__update_probe_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_probe_response__free_unpacked
+                     (Martlet__Update__UpdateProbeResponse *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__CachedBundle methods */
+void   martlet__update__cached_bundle__init
+                     (Martlet__Update__CachedBundle         *message);
+size_t martlet__update__cached_bundle__get_packed_size
+                     (const Martlet__Update__CachedBundle   *message);
+size_t martlet__update__cached_bundle__pack
+                     (const Martlet__Update__CachedBundle   *message,
+                      uint8_t             *out);
+size_t martlet__update__cached_bundle__pack_to_buffer
+                     (const Martlet__Update__CachedBundle   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__CachedBundle *
+       martlet__update__cached_bundle__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__cached_bundle__free_unpacked
+                     (Martlet__Update__CachedBundle *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateFailure methods */
+void   martlet__update__update_failure__init
+                     (Martlet__Update__UpdateFailure         *message);
+size_t martlet__update__update_failure__get_packed_size
+                     (const Martlet__Update__UpdateFailure   *message);
+size_t martlet__update__update_failure__pack
+                     (const Martlet__Update__UpdateFailure   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_failure__pack_to_buffer
+                     (const Martlet__Update__UpdateFailure   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateFailure *
+       martlet__update__update_failure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_failure__free_unpacked
+                     (Martlet__Update__UpdateFailure *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateRecord methods */
+void   martlet__update__update_record__init
+                     (Martlet__Update__UpdateRecord         *message);
+size_t martlet__update__update_record__get_packed_size
+                     (const Martlet__Update__UpdateRecord   *message);
+size_t martlet__update__update_record__pack
+                     (const Martlet__Update__UpdateRecord   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_record__pack_to_buffer
+                     (const Martlet__Update__UpdateRecord   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateRecord *
+       martlet__update__update_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_record__free_unpacked
+                     (Martlet__Update__UpdateRecord *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__RolloutMachine methods */
+void   martlet__update__rollout_machine__init
+                     (Martlet__Update__RolloutMachine         *message);
+size_t martlet__update__rollout_machine__get_packed_size
+                     (const Martlet__Update__RolloutMachine   *message);
+size_t martlet__update__rollout_machine__pack
+                     (const Martlet__Update__RolloutMachine   *message,
+                      uint8_t             *out);
+size_t martlet__update__rollout_machine__pack_to_buffer
+                     (const Martlet__Update__RolloutMachine   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__RolloutMachine *
+       martlet__update__rollout_machine__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__rollout_machine__free_unpacked
+                     (Martlet__Update__RolloutMachine *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__ReleaseRollout methods */
+void   martlet__update__release_rollout__init
+                     (Martlet__Update__ReleaseRollout         *message);
+size_t martlet__update__release_rollout__get_packed_size
+                     (const Martlet__Update__ReleaseRollout   *message);
+size_t martlet__update__release_rollout__pack
+                     (const Martlet__Update__ReleaseRollout   *message,
+                      uint8_t             *out);
+size_t martlet__update__release_rollout__pack_to_buffer
+                     (const Martlet__Update__ReleaseRollout   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ReleaseRollout *
+       martlet__update__release_rollout__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__release_rollout__free_unpacked
+                     (Martlet__Update__ReleaseRollout *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateEvent methods */
+void   martlet__update__update_event__init
+                     (Martlet__Update__UpdateEvent         *message);
+size_t martlet__update__update_event__get_packed_size
+                     (const Martlet__Update__UpdateEvent   *message);
+size_t martlet__update__update_event__pack
+                     (const Martlet__Update__UpdateEvent   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_event__pack_to_buffer
+                     (const Martlet__Update__UpdateEvent   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateEvent *
+       martlet__update__update_event__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_event__free_unpacked
+                     (Martlet__Update__UpdateEvent *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__PendingUpdate methods */
+void   martlet__update__pending_update__init
+                     (Martlet__Update__PendingUpdate         *message);
+size_t martlet__update__pending_update__get_packed_size
+                     (const Martlet__Update__PendingUpdate   *message);
+size_t martlet__update__pending_update__pack
+                     (const Martlet__Update__PendingUpdate   *message,
+                      uint8_t             *out);
+size_t martlet__update__pending_update__pack_to_buffer
+                     (const Martlet__Update__PendingUpdate   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__PendingUpdate *
+       martlet__update__pending_update__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__pending_update__free_unpacked
+                     (Martlet__Update__PendingUpdate *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateJournal methods */
+void   martlet__update__update_journal__init
+                     (Martlet__Update__UpdateJournal         *message);
+size_t martlet__update__update_journal__get_packed_size
+                     (const Martlet__Update__UpdateJournal   *message);
+size_t martlet__update__update_journal__pack
+                     (const Martlet__Update__UpdateJournal   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_journal__pack_to_buffer
+                     (const Martlet__Update__UpdateJournal   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateJournal *
+       martlet__update__update_journal__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_journal__free_unpacked
+                     (Martlet__Update__UpdateJournal *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Update__SlotStatus_Closure)
@@ -296,6 +981,51 @@ typedef void (*Martlet__Update__UpdateRebootRequest_Closure)
 typedef void (*Martlet__Update__UpdateRollbackRequest_Closure)
                  (const Martlet__Update__UpdateRollbackRequest *message,
                   void *closure_data);
+typedef void (*Martlet__Update__UpdateCheckRequest_Closure)
+                 (const Martlet__Update__UpdateCheckRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateHoldRequest_Closure)
+                 (const Martlet__Update__UpdateHoldRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateFetchRequest_Closure)
+                 (const Martlet__Update__UpdateFetchRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateFetchResponse_Closure)
+                 (const Martlet__Update__UpdateFetchResponse *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateProbeRequest_Closure)
+                 (const Martlet__Update__UpdateProbeRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__ProbedService_Closure)
+                 (const Martlet__Update__ProbedService *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateProbeResponse_Closure)
+                 (const Martlet__Update__UpdateProbeResponse *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__CachedBundle_Closure)
+                 (const Martlet__Update__CachedBundle *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateFailure_Closure)
+                 (const Martlet__Update__UpdateFailure *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateRecord_Closure)
+                 (const Martlet__Update__UpdateRecord *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__RolloutMachine_Closure)
+                 (const Martlet__Update__RolloutMachine *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__ReleaseRollout_Closure)
+                 (const Martlet__Update__ReleaseRollout *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateEvent_Closure)
+                 (const Martlet__Update__UpdateEvent *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__PendingUpdate_Closure)
+                 (const Martlet__Update__PendingUpdate *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__UpdateJournal_Closure)
+                 (const Martlet__Update__UpdateJournal *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -303,12 +1033,29 @@ typedef void (*Martlet__Update__UpdateRollbackRequest_Closure)
 /* --- descriptors --- */
 
 extern const ProtobufCEnumDescriptor    martlet__update__slot_state__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__update__release_phase__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__update__update_origin__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__slot_status__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_status_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_install_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_reboot_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_rollback_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_check_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_hold_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_fetch_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_fetch_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_probe_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__probed_service__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_probe_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_event__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor;
 
 PROTOBUF_C__END_DECLS
 

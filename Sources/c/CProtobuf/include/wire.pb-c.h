@@ -408,6 +408,26 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__UPDATE_ROLLBACK = 163,
   /*
+   * UpdateCheckRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_CHECK = 164,
+  /*
+   * UpdateHoldRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_HOLD = 165,
+  /*
+   * UpdateInstallRequest → UpdateStatusResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_UPLOAD = 166,
+  /*
+   * UpdateFetchRequest → UpdateFetchResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_FETCH = 167,
+  /*
+   * UpdateProbeRequest → UpdateProbeResponse
+   */
+  MARTLET__WIRE__METHOD__UPDATE_PROBE = 168,
+  /*
    * Served by martlet-provision (join.proto)
    */
   /*

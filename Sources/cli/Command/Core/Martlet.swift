@@ -41,7 +41,7 @@ package struct Martlet: ParsableCommand {
                 name: "Setup and update",
                 subcommands: [
                     ProvisionNoun.self, CertNoun.self, TokenNoun.self, UpdateNoun.self,
-                    ReleaseNoun.self,
+                    UpdateServerNoun.self, ReleaseNoun.self,
                 ]),
         ]
     }

@@ -123,7 +123,7 @@ package struct MachineDrainVerb: Verb {
 
 extension SchedulerState {
     /// The units that `MachineID=` pins to the machine, except jobs, which end on their own.
-    fileprivate func pinnedUnits(on machine: String) -> Set<String> {
+    func pinnedUnits(on machine: String) -> Set<String> {
         var specs = SpecCache(self)
         let id = machines[machine]?.id ?? machine
         return Set(

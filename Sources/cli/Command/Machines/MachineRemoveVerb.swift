@@ -12,7 +12,7 @@ package struct MachineRemoveVerb: Verb {
         entry(
             "remove", "Remove an offline machine from the list of machines.",
             more: """
-                Deletes the machine's labels, cordon, reboot lock and unit assignments. If it comes \
+                Deletes the machine's labels, cordon, reboot lock, version and unit assignments. If it comes \
                 online again, it joins as a new machine. To remove its store member as well, use \
                 'martlet store member remove'.
                 """)
@@ -24,7 +24,7 @@ package struct MachineRemoveVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachine(machine, book)
+        let machine = try session.resolveMachineOrRecord(machine, book)
         let online = CommandError.failed(
             "cannot remove '\(machine)': it is online. Drain it and stop its martlet-scheduler first"
         )
@@ -34,7 +34,11 @@ package struct MachineRemoveVerb: Verb {
             book.locations[unit]?.contains { $0.machine == machine } == true
         }.map { SystemKeys.assignments + name + Array("/\($0)".utf8) }
         try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'")
-        let keys = assignments + [SystemKeys.machineMarks + name, SystemKeys.reboots + name]
+        let keys =
+            assignments + [
+                SystemKeys.machineMarks + name, SystemKeys.reboots + name,
+                SystemKeys.updateRecords + name,
+            ]
         let writes =
             [GuardedWrite(key: SystemKeys.machines + name, revision: 0)]
             + keys.map { GuardedWrite(key: $0, operation: .delete($0)) }

@@ -3,6 +3,7 @@ internal import Base
 internal import Client
 internal import Fleet
 internal import Records
+internal import UpdateEngine
 internal import Wire
 
 package struct MachineNoun: ParsableCommand {
@@ -23,7 +24,9 @@ package struct MachineNoun: ParsableCommand {
 package struct MachineListVerb: Verb {
     package static let examples = [Example("List all machines", "martlet machine list")]
     package static var configuration: CommandConfiguration {
-        entry("list", "List machines with their state, unit count and labels.", aliases: ["ls"])
+        entry(
+            "list", "List machines with their state, version, unit count and labels.",
+            aliases: ["ls"])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -31,9 +34,15 @@ package struct MachineListVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot(allNamespaces: true)
         let names = book.machineNames
+        let versions = (try? session.updateCluster())?.records.mapValues(\.version) ?? [:]
         session.print(
-            .array(names.map { Rendering.json(machine: $0, book) }),
-            or: Rendering.plainText(machinesOf: book))
+            .array(
+                names.map {
+                    Rendering.json(machine: $0, book).adding([
+                        .init("version", .string(versions[$0] ?? ""))
+                    ])
+                }),
+            or: Rendering.plainText(machinesOf: book, versions: versions))
     }
 }
 

@@ -3,6 +3,7 @@ internal import Base
 internal import Client
 internal import EventLoop
 internal import Fleet
+internal import UpdateEngine
 internal import Wire
 
 package struct StatusVerb: Verb {
@@ -24,8 +25,8 @@ package struct StatusVerb: Verb {
                 index.
 
                 Exits with 0 if the cluster is healthy and 1 otherwise. Pending and failed units \
-                are counted, but do not affect the exit code. Nor does the warning about members \
-                that listen on the network without TLS.
+                are counted, but do not affect the exit code. Nor do the lines about updates, or the \
+                warning about members that listen on the network without TLS.
                 """)
     }
 
@@ -40,11 +41,14 @@ package struct StatusVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let report = try wait ? waited(session) : look(session)
         let counts = report.leader == nil ? nil : UnitCounts(session)
+        let updates = counts == nil ? nil : try? session.updateCluster()
         if session.isJSON {
-            session.print(counts.map { report.json.adding($0.json) } ?? report.json)
+            session.print(report.json.adding((counts?.json ?? []) + (updates?.statusJSON ?? [])))
         } else {
             session.terminal.print(report.text(session.terminal.paint))
             if let counts { session.terminal.print(counts.summary(session)) }
+            if let versions = updates?.versionsLine { session.terminal.print(versions) }
+            for line in updates?.notices ?? [] { session.terminal.print(line) }
             if report.condition == .unreachable, try session.hosts() == [.unix(Command.socket)] {
                 session.note(
                     "if this machine should be part of a cluster, see 'martlet provision "
@@ -144,7 +148,7 @@ private struct UnitCounts {
 }
 
 extension JSON {
-    fileprivate func adding(_ more: [Member]) -> JSON {
+    func adding(_ more: [Member]) -> JSON {
         guard case .object(let members) = self else { return self }
         return .object(members + more)
     }

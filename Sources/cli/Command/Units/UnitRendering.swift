@@ -197,15 +197,16 @@ extension Rendering {
         return mark?.draining == true ? "drained" : mark?.cordoned == true ? "cordoned" : "there"
     }
 
-    static func plainText(machinesOf book: SchedulerState) -> String {
+    static func plainText(machinesOf book: SchedulerState, versions: [String: String]) -> String {
         guard !book.machineNames.isEmpty else { return "no machines have joined yet" }
-        var table = Table(["MACHINE", "ADDRESS", "STATE", "UNITS", "LABELS"], right: [3])
+        var table = Table(
+            ["MACHINE", "ADDRESS", "STATE", "UNITS", "VERSION", "LABELS"], right: [3])
         for name in book.machineNames {
             let record = book.machines[name]
             let labels = (record ?? MachineRecord()).labels(marked: book.marks[name])
             table.add([
                 name, record?.address ?? "-", stateLabel(name, book),
-                Formatting.count(book.units(on: name).count),
+                Formatting.count(book.units(on: name).count), versions[name] ?? "-",
                 labels.isEmpty
                     ? "-"
                     : labels.map { TerminalText.escape("\($0.name)=\($0.value)") }.joined(

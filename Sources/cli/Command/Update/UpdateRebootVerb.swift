@@ -14,7 +14,8 @@ package struct UpdateRebootVerb: Verb {
         entry(
             "reboot", "Reboot a machine into the slot that is set to boot next.",
             more: """
-                With --wait it returns when the machine is back and its boot is confirmed. If the \
+                It reboots at once, unless --coordinated or --all is given: then each machine waits \
+                for the reboot lock and is drained first. With --wait it returns when the machine is back and its boot is confirmed. If the \
                 machine fell back to the old release, it prints the reason and exits with 1. \
                 --timeout limits the wait, and defaults to 20m.
                 """)
@@ -22,28 +23,44 @@ package struct UpdateRebootVerb: Verb {
 
     @Flag(help: "Wait until the machine is back and its boot is confirmed.") package var wait =
         false
+    @Flag(help: "Take the cluster's reboot lock, keep the quorum, and move the units away first.")
+    package var coordinated = false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var target: UpdateTargetFlags
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let target = try target.resolve(session)
-        guard !wait || !target.isLocal else {
+        let targets = try target.resolveAll(session)
+        guard !wait || !targets.contains(where: \.isLocal) else {
             throw .usage("--wait must run on another machine, with --machine or --address")
         }
-        try session.confirm(yes, "reboot \(target.name)")
-        let before = try session.callUpdate(target, "reboot \(target.name)") { $0.reboot }
-        guard wait else {
-            let slot = before.nextSlot.map { " into \($0.title)" } ?? ""
-            return session.print(before.json, or: "\(target.name) is rebooting\(slot)")
+        try session.confirm(
+            yes, "reboot \(target.all ? "all machines, one at a time" : targets[0].name)")
+        let request = UpdateRebootRequest(coordinated: coordinated || target.all)
+        var answers = try target.ask(targets, session) { $0.reboot(request, within: $1, then: $2) }
+        for index in answers.indices where wait {
+            guard case .success(let before) = answers[index].result else { continue }
+            answers[index].result = .success(
+                try follow(answers[index].target, from: before, session))
         }
-        try follow(target, from: before, session)
+        try target.report(answers, "reboot", session) {
+            $0.text { machine, status in
+                guard !wait else {
+                    return "\(machine.name) runs \(status.runningSlot?.title ?? "no slot")"
+                }
+                let slot = status.nextSlot.map { " into \($0.title)" } ?? ""
+                return request.coordinated
+                    ? "\(machine.name) reboots\(slot) when it has the reboot lock"
+                    : "\(machine.name) is rebooting\(slot)"
+            }
+        }
     }
 
+    /// Returns the status of the confirmed boot.
     private func follow(
         _ target: UpdateTarget, from before: UpdateStatusResponse, _ session: CommandContext
-    ) throws(CommandError) {
+    ) throws(CommandError) -> UpdateStatusResponse {
         let deadline = session.loop.now + (globalOptions.timeout?.span ?? UpdateLimits.reboot)
         while true {
             let line = try target.connect(session)
@@ -53,9 +70,9 @@ package struct UpdateRebootVerb: Verb {
             line.close()
             let status = try? result.get()
             switch RebootOutcome(before: before, now: status) {
-            case .confirmed(let slot):
+            case .confirmed:
                 session.terminal.eraseBar()
-                return session.print(status?.json ?? .null, or: "\(target.name) runs \(slot)")
+                return status!
             case .failed(let reason):
                 if session.isJSON, let status { session.print(status.json) }
                 throw .failed("\(target.name) \(reason)")
@@ -84,7 +101,9 @@ enum RebootOutcome: Equatable {
             return
         }
         guard now.boot != before.boot else {
-            self = .pending("shutting down")
+            self = .pending(
+                now.activity == "idle" && !now.detail.isEmpty
+                    ? now.detail.printable : "shutting down")
             return
         }
         guard now.activity != "verifying-boot", now.activity != "rebooting" else {

@@ -43,10 +43,29 @@ extension UpdateStatusResponse {
             ("version", .string(runningSlot?.version ?? "")), ("activity", .string(activity)),
             ("detail", .string(detail)), ("slots", .array(slots.map(\.json))),
             ("failed_version", .string(failedVersion)), ("failure", .string(failure)),
+            ("hold", .string(record?.hold ?? "")),
+            ("alarms", .array((record?.alarms ?? []).map(JSON.string))),
+            ("source", .string(source)), ("last_check", .string(lastCheck)),
         ])
     }
 
-    var activityText: String { (detail.isEmpty ? activity : "\(activity): \(detail)").printable }
+    /// An idle daemon's detail says what it waits for.
+    var activityText: String {
+        (detail.isEmpty
+            ? activity
+            : activity == "idle" || detail.hasPrefix("installing")
+                || detail.hasPrefix("downloading") ? detail : "\(activity): \(detail)").printable
+    }
+
+    /// A hold, alarms and failures, a line each.
+    var problems: [String] {
+        var lines = (record?.hold ?? "").isEmpty ? [] : ["on hold: \(record!.hold)"]
+        lines += (record?.alarms ?? []).map { "alarm: \($0)" }
+        if let last = record?.failure, !last.booted {
+            lines.append("cannot change to version \(last.version): \(last.reason)")
+        }
+        return lines + (failure.isEmpty ? [] : ["version \(failedVersion) failed: \(failure)"])
+    }
 
     var text: String {
         guard !slots.isEmpty else { return "\(machine): \(detail)".printable }
@@ -56,10 +75,9 @@ extension UpdateStatusResponse {
             let cells = [slot.name, slot.version, slot.stateText, roles.joined(separator: ", ")]
             table.add(cells.map { $0.isEmpty ? "-" : $0.printable })
         }
-        let failed =
-            failure.isEmpty ? [] : ["version \(failedVersion) failed: \(failure)".printable]
-        return (["\(machine.printable): \(activityText)", table.text] + failed).joined(
-            separator: "\n")
+        return (["\(machine.printable): \(activityText)", table.text] + problems.map(\.printable))
+            .joined(
+                separator: "\n")
     }
 
     static let columns = ["MACHINE", "RUNNING", "STATE", "OTHER-SLOT", "NEXT-BOOT", "ACTIVITY"]
@@ -71,7 +89,7 @@ extension UpdateStatusResponse {
         return [
             running.version, running.stateText,
             other.map { "\($0.version), \($0.stateText)" } ?? "empty",
-            nextSlot?.version ?? "-", activity,
-        ].map(\.printable)
+            nextSlot?.version ?? "-",
+        ].map(\.printable) + [String(activityText.prefix(Limits.columns))]
     }
 }

@@ -4,6 +4,7 @@ internal import Client
 internal import Daemon
 internal import EventLoop
 internal import Fleet
+internal import UpdateEngine
 internal import Wire
 
 enum UpdateLimits {
@@ -13,6 +14,8 @@ enum UpdateLimits {
     static let part = 1 << 20
     /// Defaults of --timeout. They leave room for an emulated machine.
     static let request = Instant.Span.seconds(30)
+    /// Longer than a source may stay silent.
+    static let check = Instant.Span.seconds(90)
     /// For one part; the answer to some waits until the whole slot is read back.
     static let installPart = Instant.Span.seconds(600)
     /// For `reboot --wait`: three tries and the fallback.
@@ -22,7 +25,7 @@ enum UpdateLimits {
     static let pollTimeout = Instant.Span.seconds(10)
 }
 
-/// The flags that choose a machine.
+/// The flags that choose a machine, or all.
 package struct UpdateTargetFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -36,11 +39,14 @@ package struct UpdateTargetFlags: ParsableArguments {
                 + "store: 'host', 'host:port' or 'unix:/path'.", valueName: "address"))
     package var address: String?
 
+    @Flag(help: "Every machine of the cluster.") package var all = false
+
     package init() {}
 
     /// The same flags for a suggested command, after a space.
     var arguments: String {
-        machine.map { " --machine \($0)" } ?? address.map { " --address \($0)" } ?? ""
+        machine.map { " --machine \($0)" } ?? address.map { " --address \($0)" }
+            ?? (all ? " --all" : "")
     }
 
     func resolve(_ session: CommandContext) throws(CommandError) -> UpdateTarget {
@@ -57,7 +63,7 @@ package struct UpdateTargetFlags: ParsableArguments {
             }
         case (let name?, nil):
             let book = try session.clusterSnapshot(allNamespaces: true)
-            let known = try session.resolveMachine(name, book)
+            let known = try session.resolveMachineOrRecord(name, book)
             guard let record = book.machines[known] else {
                 throw .failed(
                     "machine '\(known)' is offline. To connect to it directly, use --address")
@@ -71,28 +77,27 @@ package struct UpdateTargetFlags: ParsableArguments {
 struct UpdateTarget {
     /// For messages: "this machine", or a name in quotes.
     var name: String
-    var address: Address
+    /// Nil for a machine that is offline.
+    var address: Address?
+    /// Its name in the cluster, if it was found there.
+    var machine = ""
 
-    var isLocal: Bool { if case .unix = address { true } else { false } }
+    var isLocal: Bool { if case .unix? = address { true } else { false } }
 
     /// The unix socket needs no certificates, so it works even if they cannot be loaded.
     func connect(_ session: CommandContext) throws(CommandError) -> MachineConnection {
+        guard let address else { throw .failed("the machine is offline") }
         guard isLocal else { return try session.client().machine(at: address) }
         let client = Client(on: session.loop, [address], software: "martlet/\(Command.version)")
         defer { client.close() }
         return client.machine(at: address)
     }
 
-    /// `what` follows "cannot".
-    func commandError(_ what: String, _ failure: ClientFailure) -> CommandError {
-        .failed("cannot \(what): \(reason(failure))")
-    }
-
     func reason(_ failure: ClientFailure) -> String {
         switch failure {
         case .refused(let error, _): error.message.printable
         case .unreachable(let tried) where isLocal && tried.contains(where: \.isPermissionDenied):
-            "permission denied on \(address). Run this command as root"
+            "permission denied on \(address!). Run this command as root"
         case .unreachable where isLocal:
             "\(failure.message). Check that martlet-update is running on this machine, "
                 + "or choose another with --machine"
@@ -106,16 +111,13 @@ struct UpdateTarget {
 extension UpdateTarget {
     /// Uses the address that the machine's scheduler gives to others. A machine without certificates
     /// gives its loopback address, and can only be reached from itself.
-    init(_ machine: String, _ record: MachineRecord) {
-        name = "'\(machine.printable)'"
-        let listen = try? Address(record.listen)
-        if listen?.isLoopback == true, record.id == ThisMachine.id {
-            address = .unix(UpdateLimits.socket)
-        } else if case .host(let host, _) = listen, listen?.isLoopback == false {
-            address = .host(host, port: UpdateLimits.port)
-        } else {
-            address = .host(record.address, port: UpdateLimits.port)
-        }
+    init(_ machine: String, _ record: MachineRecord?) {
+        self.init(name: "'\(machine.printable)'", machine: machine)
+        guard let record else { return }
+        let isOwn = (try? Address(record.listen))?.isLoopback == true && record.id == ThisMachine.id
+        address =
+            isOwn
+            ? .unix(UpdateLimits.socket) : .host(record.reachableHost, port: UpdateLimits.port)
     }
 }
 
@@ -128,6 +130,14 @@ extension ClientFailure.Unreached {
 typealias UpdateResult = Result<UpdateStatusResponse, ClientFailure>
 
 extension CommandContext {
+    /// Also finds an offline machine of which only its update record is left.
+    func resolveMachineOrRecord(_ name: String, _ book: SchedulerState) throws(CommandError)
+        -> String
+    {
+        let record = try? readKey(SystemKeys.updateRecords + Array(name.utf8), "read '\(name)'")
+        return record == nil ? try resolveMachine(name, book) : name
+    }
+
     /// Runs the loop until the call, which has a timeout of its own, has ended.
     func awaitUpdate(_ call: (@escaping (UpdateResult) -> Void) -> Void) -> UpdateResult {
         var result: UpdateResult?
@@ -136,19 +146,5 @@ extension CommandContext {
             _ = loop.run(for: .seconds(3_600)) { result != nil }
         }
         return result ?? .failure(.cancelled)
-    }
-
-    /// One call on a connection of its own.
-    func callUpdate(
-        _ target: UpdateTarget, _ what: String,
-        _ call: (MachineConnection) -> (Instant.Span, @escaping (UpdateResult) -> Void) -> Void
-    ) throws(CommandError) -> UpdateStatusResponse {
-        let line = try target.connect(self)
-        defer { line.close() }
-        let timeout = globalOptions.timeout?.span ?? UpdateLimits.request
-        return try awaitUpdate { call(line)(timeout, $0) }.mapError {
-            target.commandError(what, $0)
-        }
-        .get()
     }
 }

@@ -119,6 +119,8 @@ package struct Instance: WireMessage {
     package var reason: String
     /// When it entered its condition, in nanoseconds since 1970.
     package var since: UInt64
+    /// A coordinated reboot leaves at least this many instances of the service healthy.
+    package var minimum: UInt32
 
     package init() { self.init(service: "") }
 
@@ -136,7 +138,8 @@ package struct Instance: WireMessage {
         zone: String = "",
         labels: [ServiceLabel] = [],
         reason: String = "",
-        since: UInt64 = 0
+        since: UInt64 = 0,
+        minimum: UInt32 = 0
     ) {
         self.service = service
         self.machine = machine
@@ -152,6 +155,7 @@ package struct Instance: WireMessage {
         self.labels = labels
         self.reason = reason
         self.since = since
+        self.minimum = minimum
     }
 }
 
@@ -187,6 +191,7 @@ extension Instance: @unsafe Packed {
         labels = unsafe Array(unpacking: raw.labels, raw.n_labels)
         reason = unsafe String(unpacking: raw.reason)
         since = unsafe raw.since
+        minimum = unsafe raw.minimum
     }
 
     func pack(into raw: inout Martlet__Catalog__Instance, _ arena: Arena) {
@@ -206,6 +211,7 @@ extension Instance: @unsafe Packed {
         unsafe raw.labels = arena.copy(labels)
         unsafe raw.reason = arena.copy(reason)
         unsafe raw.since = since
+        unsafe raw.minimum = minimum
     }
 }
 

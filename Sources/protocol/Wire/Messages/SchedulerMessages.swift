@@ -396,13 +396,26 @@ package struct RebootRecord: WireMessage {
     package var granted: UInt64
     /// Why it has not been granted yet; human-readable.
     package var reason: String
+    /// No other machine holds a lock at the same time, in any zone. martlet-update sets it.
+    package var exclusive: Bool
+    /// Grant the lock after draining for this long, even if units remain; 0 to wait for all of
+    /// them.
+    package var drainSeconds: UInt32
 
     package init() { self.init(asked: 0) }
 
-    package init(asked: UInt64 = 0, granted: UInt64 = 0, reason: String = "") {
+    package init(
+        asked: UInt64 = 0,
+        granted: UInt64 = 0,
+        reason: String = "",
+        exclusive: Bool = false,
+        drainSeconds: UInt32 = 0
+    ) {
         self.asked = asked
         self.granted = granted
         self.reason = reason
+        self.exclusive = exclusive
+        self.drainSeconds = drainSeconds
     }
 }
 
@@ -427,12 +440,16 @@ extension RebootRecord: @unsafe Packed {
         asked = unsafe raw.asked
         granted = unsafe raw.granted
         reason = unsafe String(unpacking: raw.reason)
+        exclusive = unsafe raw.exclusive != 0
+        drainSeconds = unsafe raw.drain_seconds
     }
 
     func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: Arena) {
         unsafe raw.asked = asked
         unsafe raw.granted = granted
         unsafe raw.reason = arena.copy(reason)
+        unsafe raw.exclusive = exclusive ? 1 : 0
+        unsafe raw.drain_seconds = drainSeconds
     }
 }
 

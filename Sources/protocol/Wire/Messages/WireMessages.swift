@@ -187,6 +187,16 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case updateReboot
     /// UpdateRollbackRequest → UpdateStatusResponse
     case updateRollback
+    /// UpdateCheckRequest → UpdateStatusResponse
+    case updateCheck
+    /// UpdateHoldRequest → UpdateStatusResponse
+    case updateHold
+    /// UpdateInstallRequest → UpdateStatusResponse
+    case updateUpload
+    /// UpdateFetchRequest → UpdateFetchResponse
+    case updateFetch
+    /// UpdateProbeRequest → UpdateProbeResponse
+    case updateProbe
     /// Served by martlet-provision (join.proto)
     case joinStatus
     /// JoinRequest → JoinResponse
@@ -271,6 +281,11 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 161: self = .updateInstall
         case 162: self = .updateReboot
         case 163: self = .updateRollback
+        case 164: self = .updateCheck
+        case 165: self = .updateHold
+        case 166: self = .updateUpload
+        case 167: self = .updateFetch
+        case 168: self = .updateProbe
         case 176: self = .joinStatus
         case 177: self = .join
         default: self = .unrecognized(rawValue)
@@ -354,6 +369,11 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .updateInstall: 161
         case .updateReboot: 162
         case .updateRollback: 163
+        case .updateCheck: 164
+        case .updateHold: 165
+        case .updateUpload: 166
+        case .updateFetch: 167
+        case .updateProbe: 168
         case .joinStatus: 176
         case .join: 177
         case .unrecognized(let number): number

@@ -90,6 +90,7 @@ enum Audit {
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
             .machineCall,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
+            .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
             .joinStatus, .join, .none, .peer, .peerSecretsKeys, .unrecognized:
             .looking
         }

@@ -76,7 +76,8 @@ enum RequiredPermissions {
             [.root]
         // Served on the peer port, or by other daemons.
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
-            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .joinStatus, .join,
+            .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
+            .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .peerSecretsKeys, .unrecognized:
             throw .unknownMethod(method)
         }

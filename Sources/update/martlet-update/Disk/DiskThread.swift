@@ -4,14 +4,17 @@ import EventLoop
 final class DiskThread {
     struct State {
         let disk: BootDisk
-        var installation: Installation?
+        /// Of the upload in progress.
+        var sink: (any BundleSink)?
     }
 
+    let disk: BootDisk
     private let worker: Worker<State>
     /// As of the last job.
     private(set) var snapshot: BootDisk.Snapshot
 
     init(_ disk: BootDisk, on loop: Loop) throws(UpdateError) {
+        self.disk = disk
         snapshot = try disk.snapshot()
         worker = Worker(on: loop, name: "disk") { State(disk: disk) }
     }

@@ -2,22 +2,15 @@ import Base
 import BootSlots
 import Daemon
 import EventLoop
-import Fetch
 
 /// Runs the health checks of an unconfirmed boot, and performs the verdicts of `BootGate`.
 final class TrialBoot {
-    struct Settings {
-        var deadline: Instant.Span
-        var checks: [HealthCheck]
-        /// Why this daemon itself is unhealthy. A release that cannot be updated must not be kept.
-        var ownFailure: String?
-    }
+    /// Runs one round of checks, and passes on a line for each failure.
+    typealias Round = (@escaping ([String]) -> Void) -> Void
 
     private let loop: Loop
     private let log: Log
     private let disk: DiskThread
-    private let settings: Settings
-    private let fetcher: Fetcher
     private var gate: BootGate
     private var timer: Timer?
     private(set) var failures: [String] = []
@@ -25,14 +18,15 @@ final class TrialBoot {
     /// The entry is marked bad, if the disk allowed it; the machine must reboot.
     var onFailed: () -> Void = {}
 
-    init(_ settings: Settings, _ disk: DiskThread, on loop: Loop, _ log: Log) {
-        self.settings = settings
+    init(
+        deadline: Instant.Span, _ disk: DiskThread, on loop: Loop, _ log: Log,
+        round: @escaping Round
+    ) {
         self.disk = disk
         self.loop = loop
         self.log = log
-        fetcher = Fetcher(on: loop, agent: "martlet-update")
-        gate = BootGate(deadline: Self.firstStart(now: loop.now) + settings.deadline)
-        timer = Timer(on: loop) { [weak self] _ in self?.check() }
+        gate = BootGate(deadline: Self.firstStart(now: loop.now) + deadline)
+        timer = Timer(on: loop) { [weak self] _ in round { self?.decide($0) } }
         timer?.start(after: .milliseconds(0))
     }
 
@@ -48,25 +42,15 @@ final class TrialBoot {
         return now
     }
 
-    private func check() {
-        var results = [String?](repeating: nil, count: settings.checks.count)
-        var missing = results.count
-        for (index, check) in settings.checks.enumerated() {
-            check.run(with: fetcher) { [weak self] failure in
-                results[index] = failure
-                missing -= 1
-                if missing == 0 { self?.decide(results) }
-            }
-        }
-    }
-
-    private func decide(_ results: [String?]) {
-        failures = (results + [settings.ownFailure]).compactMap { $0 }
+    private func decide(_ failures: [String]) {
+        self.failures = failures
         let hasFallback = disk.snapshot.table.hasFallback
         switch gate.step(failures: failures, hasFallback: hasFallback, at: loop.now) {
         case .wait: timer?.start(after: Limits.healthInterval)
         case .confirm: confirm()
-        case .fallBack(let reason): fallBack(reason)
+        case .fallBack(let reason):
+            log.error("\(reason); falling back to the other slot")
+            BootLog.read(previous: false, on: loop) { self.fallBack(reason, lines: $0) }
         case .stay(let reason):
             log.error("\(reason); not rebooting, because the other slot has no good release")
             timer?.start(after: Limits.healthInterval)
@@ -88,13 +72,12 @@ final class TrialBoot {
     }
 
     /// If the entry cannot be renamed, the reboot still uses up a try.
-    private func fallBack(_ reason: String) {
-        log.error("\(reason); falling back to the other slot")
+    private func fallBack(_ reason: String, lines: [String]) {
         disk.run { state throws(UpdateError) in
             let table = try state.disk.table()
             // The reason is optional: a full state partition must not prevent the fallback.
             try? state.disk.record(
-                table.entry(of: table.running).map { .init(of: $0, reason: reason) })
+                table.entry(of: table.running).map { .init(of: $0, reason: reason, log: lines) })
             try state.disk.perform(table.planMarkBad())
         } then: { [self] result in
             if case .failure(let error) = result {

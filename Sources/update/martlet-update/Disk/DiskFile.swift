@@ -42,8 +42,39 @@ final class DiskFile {
         posix_fadvise(descriptor, offset, bytes.count, POSIX_FADV_DONTNEED)
     }
 
+    /// Fewer bytes only at the end of the file. Like `write`, it leaves nothing in the page cache.
+    func read(_ size: Int, at offset: Int) throws(UpdateError) -> [UInt8] {
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM)
+        var result = 0
+        let bytes = unsafe [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
+            result = unsafe pread(descriptor, buffer.baseAddress, size, offset)
+            count = max(0, result)
+        }
+        guard result >= 0 else { throw .system("read", path) }
+        posix_fadvise(descriptor, offset, size, POSIX_FADV_DONTNEED)
+        return bytes
+    }
+
+    func truncate() throws(UpdateError) {
+        guard ftruncate(descriptor, 0) == 0 else { throw .system("truncate", path) }
+    }
+
     func sync() throws(UpdateError) {
         guard fsync(descriptor) == 0 else { throw .system("sync", path) }
+    }
+
+    static func syncDirectory(of path: String) throws(UpdateError) {
+        try DiskFile(String(path[..<path.lastIndex(of: "/")!]), O_RDONLY | O_DIRECTORY).sync()
+    }
+
+    static func rename(_ old: String, to new: String) throws(UpdateError) {
+        guard unsafe Glibc.rename(old, new) == 0 else { throw .system("rename", old) }
+    }
+
+    static func freeSpace(in directory: String) throws(UpdateError) -> Int {
+        var space = statvfs()
+        guard unsafe statvfs(directory, &space) == 0 else { throw .system("measure", directory) }
+        return Int(clamping: space.f_bavail * space.f_frsize)
     }
 
     /// The hash of the first `size` bytes, read with O_DIRECT where the file system has it.
@@ -51,7 +82,7 @@ final class DiskFile {
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
         martlet_pass_cache(descriptor, true)
         let buffer = UnsafeMutableRawBufferPointer.allocate(
-            byteCount: Limits.readBackBlock, alignment: Limits.sectorAlignment)
+            byteCount: Limits.block, alignment: Limits.sectorAlignment)
         defer { unsafe buffer.deallocate() }
         let hash = SHA256()
         var offset = 0

@@ -2,17 +2,21 @@ import BootSlots
 import Daemon
 import Glibc
 import ReleaseBundle
+import Wire
 
-/// The slots, the boot entries and the failure record of a machine that was booted from the image.
+/// The slots and the boot entries of a machine that was booted from the image.
 /// Every method blocks.
 struct BootDisk: Sendable {
     struct Snapshot: Sendable {
         var table: SlotTable
         var failure: BootFailure?
+        var bundles: [CachedBundle]
     }
 
     private let running: BootSlot
-    private let runningRelease: String
+    let runningRelease: String
+    /// Of the running image, in seconds since 1970.
+    let buildTime: UInt64
 
     /// Nil if this machine was not booted from the image.
     init?() {
@@ -22,9 +26,13 @@ struct BootDisk: Sendable {
         let line = Self.text(of: Paths.osRelease).split(whereSeparator: \.isNewline)
             .last { $0.hasPrefix("IMAGE_VERSION=") }
         runningRelease = line?.trimmingPrefix("IMAGE_VERSION=").filter { !"\"'".contains($0) } ?? ""
+        var status = stat()
+        buildTime =
+            unsafe stat(Paths.osRelease, &status) == 0 ? UInt64(clamping: status.st_mtim.tv_sec) : 0
     }
 
-    private static func text(of path: String) -> String {
+    /// Empty if the file cannot be read.
+    static func text(of path: String) -> String {
         String(decoding: (try? SmallFile.read(path, limit: Limits.smallFile)) ?? [], as: UTF8.self)
     }
 
@@ -32,15 +40,17 @@ struct BootDisk: Sendable {
 
     func snapshot() throws(UpdateError) -> Snapshot {
         let table = try table()
-        let recorded = BootFailure(decoding: Array(Self.text(of: Paths.failure).utf8))
-        return Snapshot(table: table, failure: BootFailure.latest(recorded: recorded, in: table))
+        return Snapshot(
+            table: table, failure: BootFailure.latest(recorded: recordedFailure, in: table),
+            bundles: BundleCache.bundles)
     }
 
     func table() throws(UpdateError) -> SlotTable {
         let files = try entryNames().filter { EntryFile(name: $0, text: "").slot != nil }
             .map { name throws(UpdateError) in
-                let bytes = try read("\(Paths.entries)/\(name)")
-                return EntryFile(name: name, text: String(decoding: bytes, as: UTF8.self))
+                EntryFile(
+                    name: name,
+                    text: String(decoding: try read("\(Paths.entries)/\(name)"), as: UTF8.self))
             }
         return SlotTable(running: running, runningRelease: runningRelease, files: files)
     }
@@ -64,25 +74,14 @@ struct BootDisk: Sendable {
         }
     }
 
+    /// A file that another thread has just removed is empty.
     private func read(_ path: String) throws(UpdateError) -> [UInt8] {
         do {
             return try SmallFile.read(path, limit: Limits.smallFile)
         } catch {
+            if error.isMissing { return [] }
             throw .failed("cannot read '\(path)': \(error)")
         }
-    }
-
-    // MARK: The failure record
-
-    /// Nil removes the record.
-    func record(_ failure: BootFailure?) throws(UpdateError) {
-        do throws(SmallFile.Fault) {
-            guard let failure else { return try SmallFile.remove(Paths.failure) }
-            try SmallFile.replace(Paths.failure, failure.encoded)
-        } catch {
-            throw .failed("cannot write '\(Paths.failure)': \(error)")
-        }
-        try syncDirectory(of: Paths.failure)
     }
 
     // MARK: Slots
@@ -91,6 +90,34 @@ struct BootDisk: Sendable {
         switch target {
         case .root(let slot): Paths.slotPrefix + slot.rawValue
         case .kernel(let slot): Paths.esp + slot.kernelPath
+        case .newLoader: Paths.newLoader
+        }
+    }
+
+    /// What a delta refers to; see `BundleReader.BaseReader`.
+    func readRunning(_ part: String, _ extents: [Range<Int>]) -> [UInt8]? {
+        let target: DiskStep.Target =
+            part == ReleaseManifest.Part.uki ? .kernel(running) : .root(running)
+        guard let file = try? DiskFile(path(of: target), O_RDONLY) else { return nil }
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(extents.reduce(0) { $0 + $1.count })
+        for extent in extents {
+            bytes += (try? file.read(extent.count, at: extent.lowerBound)) ?? []
+        }
+        return bytes
+    }
+
+    func sync(_ file: DiskFile, of target: DiskStep.Target) throws(UpdateError) {
+        try file.sync()
+        if case .root = target { return }
+        try DiskFile.syncDirectory(of: path(of: target))
+    }
+
+    func verify(_ target: DiskStep.Target, size: Int, sha256: String) throws(UpdateError) {
+        guard try DiskFile(path(of: target), O_RDONLY).uncachedSHA256(size: size) == sha256 else {
+            throw .failed(
+                "'\(path(of: target))' does not hold what was written to it; the disk may be failing"
+            )
         }
     }
 
@@ -122,10 +149,8 @@ struct BootDisk: Sendable {
         guard manifest.root.size <= capacity else {
             throw .refused("its root has \(manifest.root.size) bytes, and a slot holds \(capacity)")
         }
-        var space = statvfs()
-        guard unsafe statvfs(Paths.esp, &space) == 0 else { throw .system("measure", Paths.esp) }
         let replaced = (try? DiskFile(path(of: .kernel(running.other)), O_RDONLY).size()) ?? 0
-        let available = Int(clamping: space.f_bavail * space.f_frsize) + replaced
+        let available = try DiskFile.freeSpace(in: Paths.esp) + replaced
         guard manifest.uki.size + Limits.smallFile <= available else {
             throw .refused(
                 "its kernel image has \(manifest.uki.size) bytes, and \(Paths.esp) has room for "
@@ -133,13 +158,9 @@ struct BootDisk: Sendable {
         }
     }
 
-    func syncDirectory(of path: String) throws(UpdateError) {
-        try DiskFile(String(path[..<path.lastIndex(of: "/")!]), O_RDONLY | O_DIRECTORY).sync()
-    }
-
     // MARK: Boot entries
 
-    /// Performs steps that change boot entries only.
+    /// Performs steps that need no content.
     func perform(_ steps: [DiskStep]) throws(UpdateError) {
         let path = { (name: String) in "\(Paths.entries)/\(name)" }
         for step in steps {
@@ -149,10 +170,11 @@ struct BootDisk: Sendable {
             case .writeTemporaryEntry(let text):
                 try DiskFile(path(DiskStep.temporaryEntry), O_WRONLY | O_CREAT | O_TRUNC)
                     .write(Array(text.utf8), at: 0)
-            case .renameEntry(let old, let new):
-                guard unsafe rename(path(old), path(new)) == 0 else {
-                    throw .system("rename", path(old))
-                }
+            case .renameEntry(let old, let new): try DiskFile.rename(path(old), to: path(new))
+            case .replaceLoader:
+                try DiskFile.rename(Paths.newLoader, to: Paths.loader)
+                try sync(try DiskFile(Paths.loader, O_RDONLY), of: .newLoader)
+            case .saveProgress(let progress): try? save(progress)
             case .syncEntries:
                 // FAT keeps a file's size in its directory entry, so a renamed file needs a sync too.
                 for name in try entryNames() { try DiskFile(path(name), O_RDONLY).sync() }

@@ -1,0 +1,109 @@
+package import Base
+internal import CCurl
+
+/// Streams responses from servers outside the cluster. It verifies TLS, follows redirects, and uses
+/// proxies. Its calls block, so it belongs on a worker thread.
+@safe package final class Downloader {
+    package struct Settings: Sendable {
+        package var agent: String
+        /// How long connecting may take, and how long the server may be silent.
+        package var timeout: Instant.Span
+        /// A PEM file of the only CAs to trust; nil for the system's.
+        package var caFile: String?
+        /// Nil for the one that `https_proxy` and its like name.
+        package var proxy: String?
+
+        package init(agent: String, timeout: Instant.Span, caFile: String?, proxy: String?) {
+            self.agent = agent
+            self.timeout = timeout
+            self.caFile = caFile
+            self.proxy = proxy
+        }
+    }
+
+    package enum Failure: Error, Equatable, Sendable, CustomStringConvertible {
+        /// The receiver returned false.
+        case stopped
+        /// The server cannot continue at the offset; it may answer from offset 0.
+        case rangeRefused
+        case failed(String)
+
+        package var description: String {
+            switch self {
+            case .stopped: "the transfer was stopped"
+            case .rangeRefused: "the server does not support ranges"
+            case .failed(let reason): reason
+            }
+        }
+    }
+
+    private let settings: Settings
+    private var receiver: (([UInt8]) -> Bool)?
+
+    package init(_ settings: Settings) { self.settings = settings }
+
+    /// Passes the body to `receive` from `offset` on. `url` is http, https or file.
+    package func get(
+        _ url: String, from offset: Int = 0, receive: ([UInt8]) -> Bool
+    ) throws(Failure) {
+        try withoutActuallyEscaping(receive) { perform(url, xml: "", from: offset, $0) }.get()
+    }
+
+    /// Posts an XML document, and returns a response of at most `limit` bytes.
+    package func post(_ url: String, xml: String, limit: Int) throws(Failure) -> [UInt8] {
+        var body: [UInt8] = []
+        let result = perform(url, xml: xml, from: 0) { bytes in
+            body += bytes
+            return body.count <= limit
+        }
+        guard body.count <= limit else { throw .failed("the response is over \(limit) bytes") }
+        try result.get()
+        return body
+    }
+
+    private func perform(
+        _ url: String, xml: String, from offset: Int, _ receive: @escaping ([UInt8]) -> Bool
+    ) -> Result<Void, Failure> {
+        let seconds = max(1, Int(settings.timeout.nanoseconds / 1_000_000_000))
+        guard let easy = unsafe ccurl_session(settings.agent, seconds) else {
+            return .failure(.failed("cannot load libcurl; check that 'libcurl4' is installed"))
+        }
+        receiver = receive
+        defer {
+            receiver = nil
+            unsafe ccurl_session_close(easy)
+        }
+        unsafe ccurl_session_download(
+            easy, settings.caFile ?? "", settings.proxy ?? "", url.hasPrefix("https:"), offset,
+            xml.isEmpty ? 0 : 2 * seconds)
+        var status = 0
+        var error = [UInt8](repeating: 0, count: Int(CURL_ERROR_SIZE))
+        let code = unsafe ccurl_session_perform(
+            easy, url, xml, xml.isEmpty ? "" : "Content-Type: text/xml",
+            { bytes, size, count, downloader in
+                let piece = unsafe Array(UnsafeRawBufferPointer(start: bytes, count: size * count))
+                let owner = unsafe Unmanaged<Downloader>.fromOpaque(downloader!)
+                    .takeUnretainedValue()
+                return owner.receiver!(piece) ? piece.count : 0
+            }, Unmanaged.passUnretained(self).toOpaque(), &status, &error)
+        let detail = String(decoding: error.prefix { $0 != 0 }, as: UTF8.self)
+        return Self.result(code, status: status, detail: detail, timeout: seconds)
+    }
+
+    private static func result(
+        _ code: CURLcode, status: Int, detail: String, timeout: Int
+    ) -> Result<Void, Failure> {
+        if status == 416 { return .failure(.rangeRefused) }
+        switch code {
+        case CURLE_OK: return .success(())
+        case CURLE_WRITE_ERROR: return .failure(.stopped)
+        case CURLE_RANGE_ERROR, CURLE_BAD_DOWNLOAD_RESUME: return .failure(.rangeRefused)
+        case CURLE_HTTP_RETURNED_ERROR: return .failure(.failed("HTTP status \(status)"))
+        case CURLE_OPERATION_TIMEDOUT:
+            return .failure(.failed("timed out: the server stalled for \(timeout) s"))
+        default:
+            let message = detail.isEmpty ? unsafe String(cString: ccurl_words(code)) : detail
+            return .failure(.failed(message))
+        }
+    }
+}

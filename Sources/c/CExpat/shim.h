@@ -1,0 +1,2 @@
+// Expat, the XML parser for Omaha's messages.
+#include <expat.h>

@@ -1,0 +1,109 @@
+internal import Base
+internal import BootSlots
+internal import UpdateEngine
+internal import Wire
+
+/// Performs the agent's actions on the models.
+extension SimulatedMachine {
+    private static let actionsPerTick = 6
+
+    private var view: MachineView {
+        var view = MachineView(
+            name: name, boot: "\(boots)", table: table, now: world.now, time: world.time)
+        (view.bundles, view.bootFailure) = (
+            bundles, BootFailure.latest(recorded: failure, in: table)
+        )
+        (view.cluster, view.isWorker) = (
+            world.hasStore ? world.cluster : nil, !world.members.contains(name)
+        )
+        return view
+    }
+
+    func runAgent() throws(Interruption) {
+        for _ in 0..<Self.actionsPerTick where agent != nil {
+            let before = view
+            let action = agent!.next(before)
+            if agent!.journal != journal {
+                try world.mayCutPower()
+                journal = agent!.journal
+            }
+            if world.hasStore {
+                var record = agent!.record(before)
+                record.address = name
+                world.cluster.records[name] = record
+            }
+            guard let action else { return }
+            let outcome = try perform(action)
+            agent?.finish(action, outcome, view)
+        }
+    }
+
+    private func perform(_ action: UpdateAgent.Action) throws(Interruption) -> UpdateAgent.Outcome {
+        try world.mayCutPower()
+        switch action {
+        case .check:
+            return .offered(
+                ["\(release)", ""].map {
+                    Candidate(version: "\(world.offered)", baseVersion: $0, urls: ["source"])
+                })
+        case .report: break
+        case .download(let candidate, let peers):
+            let isServed =
+                !candidate.urls.isEmpty
+                || world.machines.contains { peers.contains($0.name) && $0.agent != nil }
+            guard isServed, !world.happens(perMillion: 100_000) else {
+                return .unavailable("connection refused")
+            }
+            bundles.append(
+                CachedBundle(
+                    version: candidate.version, baseVersion: candidate.baseVersion,
+                    content: candidate.version))
+        case .install(let bundle, _):
+            do { try install(bundle) } catch {
+                guard case .failed(let reason) = error else { throw error }
+                return .failed(reason)
+            }
+        case .rollBack:
+            let before = view
+            guard let plan = try? table.planRollback() else { return .failed("refused") }
+            try perform(plan)
+            agent!.rolledBack(from: before)
+        case .survey: return .surveyed(world.survey(for: name))
+        case .requestLock(let record):
+            world.cluster.locks[name] = world.cluster.locks[name] ?? record
+        case .releaseLock: world.cluster.locks[name] = nil
+        case .checkHealth: return isHealthy ? .done : .failed("broken")
+        case .reboot:
+            world.checkReboot(of: name)
+            powerOff()
+        }
+        return .done
+    }
+
+    private func install(_ bundle: CachedBundle) throws(Interruption) {
+        let release = Int(bundle.version)!
+        if fallenBack.contains(release), world.scenario == .machine {
+            world.fail("\(name) installs the failed release \(release) again")
+        }
+        guard
+            var writer = try? SlotWriter(
+                table, release: bundle.version, content: bundle.content, saved: progress,
+                checkpoint: 2)
+        else { throw .failed("refused") }
+        if writer.durableSize > 0 { world.report.resumedInstallations += 1 }
+        for (part, blocks) in [
+            (SlotWriter.Part.root, SimulatedDisk.rootBlocks), (.kernel, SimulatedDisk.kernelBlocks),
+        ] {
+            for block in 0..<blocks {
+                if !bundle.baseVersion.isEmpty, world.happens(perMillion: 20_000) {
+                    throw .failed("the running slot is damaged")
+                }
+                try perform(writer.receive(part, block..<block + 1), of: release, block: block)
+            }
+        }
+        try perform(writer.finish(), of: release)
+        agent!.installed(
+            PendingUpdate(version: bundle.version, content: bundle.content), byOperator: false,
+            at: world.time)
+    }
+}

@@ -1,0 +1,92 @@
+internal import Base
+internal import BootSlots
+internal import Omaha
+internal import ReleaseBundle
+package import Wire
+
+/// Brings the journal up to date with what the slots show, and reports both.
+extension UpdateAgent {
+    mutating func settle(_ view: MachineView) {
+        let table = view.table
+        guard !table.isTrialBoot else { return }
+        if let pending = journal.pending { settle(pending, view) }
+        if table.state(of: table.passive) == .bad, let entry = table.entry(of: table.passive) {
+            journal.reject(entry.release)
+        }
+        journal.floor = floor(view)
+        if let cluster = view.cluster, cluster.locks[view.name] == nil { journal.baseline = [] }
+        guard !journal.rebootedFrom.isEmpty, journal.rebootedFrom != view.boot else { return }
+        journal.rebootedFrom = ""
+        // Another reboot would end in the same way.
+        guard let staged = view.staged else { return }
+        fail(
+            staged, "the boot loader did not start slot \(table.passive)",
+            attempt: view.cluster?.activeRollout?.attempt ?? journal.pending?.attempt ?? 0, view)
+        if journal.pending?.origin == .source { journal.pending?.origin = .manual }
+    }
+
+    private mutating func settle(_ pending: PendingUpdate, _ view: MachineView) {
+        guard view.staged != pending.version else { return }
+        journal.pending = nil
+        if view.table.runningRelease == pending.version {
+            (journal.confirmed, journal.floor, journal.failure) = (pending, pending.version, nil)
+            journal.rejected.removeAll { $0 == pending.version }
+            journal.note("confirmed version \(pending.version)", at: view.time)
+            report(.rebooted, for: pending.origin)
+        } else if view.table.state(of: view.table.passive) == .bad, let failure = view.bootFailure,
+            failure.release == pending.version
+        {
+            fail(pending.version, failure.reason, attempt: pending.attempt, booted: true, view)
+            report(.fellBack, for: pending.origin)
+        }
+    }
+
+    mutating func fail(
+        _ version: String, _ reason: String, attempt: UInt64, booted: Bool = false,
+        _ view: MachineView
+    ) {
+        let reason = String(reason.prefix(Limits.reason))
+        journal.failure = UpdateFailure(
+            version: version, attempt: attempt, booted: booted, reason: reason)
+        journal.note(
+            "\(booted ? "fell back from" : "cannot change to") version \(version): \(reason)",
+            at: view.time)
+    }
+
+    mutating func report(_ event: OmahaEvent, for origin: UpdateOrigin) {
+        if origin == .source, policy.hasSource { reports.append(event) }
+    }
+
+    /// The highest version that was confirmed since the last downgrade.
+    package func floor(_ view: MachineView) -> String {
+        let running = view.table.runningRelease
+        return ReleaseVersion(journal.floor) > ReleaseVersion(running) ? journal.floor : running
+    }
+
+    /// For the store, without the address and the keys.
+    package func record(_ view: MachineView) -> UpdateRecord {
+        UpdateRecord(
+            version: view.table.runningRelease, confirmed: !view.table.isTrialBoot,
+            staged: view.staged ?? "", floor: floor(view), bundles: view.bundles,
+            progress: progress,
+            hold: journal.hold, failure: journal.failure, alarms: alarms(view),
+            windows: policy.windows.map(\.text))
+    }
+
+    /// Time only raises alarms. If it could block updates, a wrong clock would block them for good.
+    private func alarms(_ view: MachineView) -> [String] {
+        guard view.time + Limits.clockSlack >= view.buildTime else {
+            return [
+                "the clock is wrong: it is before \(UTC.text(seconds: view.buildTime)), when this release was built"
+            ]
+        }
+        let running =
+            journal.confirmed?.version == view.table.runningRelease ? journal.confirmed : nil
+        guard let release = journal.pending ?? running,
+            (1..<max(1, view.time)).contains(release.expires)
+        else { return [] }
+        return [
+            "version \(release.version) expired at \(UTC.text(seconds: release.expires)): newer releases are not arriving, or the clock is wrong"
+        ]
+    }
+}

@@ -1,0 +1,49 @@
+package import Base
+package import BootSlots
+package import Wire
+
+/// All that an agent knows besides its journal.
+package struct MachineView: Sendable {
+    package var name: String
+    /// The kernel's boot ID.
+    package var boot: String
+    package var table: SlotTable
+    package var bootFailure: BootFailure?
+    package var bundles: [CachedBundle] = []
+    /// Nil while the store cannot be read.
+    package var cluster: UpdateCluster?
+    package var isWorker = false
+    package var now: Instant
+    /// Seconds since 1970: the clock, and when the running image was built.
+    package var time: UInt64
+    package var buildTime: UInt64 = 0
+    /// Seconds that the maintenance windows' time zone is ahead of UTC.
+    package var utcOffset = 0
+
+    package init(name: String, boot: String, table: SlotTable, now: Instant, time: UInt64) {
+        self.name = name
+        self.boot = boot
+        self.table = table
+        self.now = now
+        self.time = time
+    }
+
+    /// The version that the other slot boots next.
+    package var staged: String? {
+        table.next == table.passive ? table.entry(of: table.passive)?.release : nil
+    }
+
+    /// No other machine could take this one's units.
+    var isAlone: Bool {
+        guard let cluster, !isWorker else { return false }
+        return [Array(cluster.records.keys), Array(cluster.online.keys)].joined().allSatisfy {
+            $0 == name
+        }
+    }
+
+    /// The other machines that have the bundle, by name.
+    func peers(with candidate: Candidate) -> [String] {
+        cluster?.machines { $0.bundles.contains(where: candidate.matches) }.filter { $0 != name }
+            ?? []
+    }
+}

@@ -1,0 +1,91 @@
+internal import Base
+internal import BootSlots
+internal import Wire
+
+/// When to reboot, and the reboot lock.
+extension UpdateAgent {
+    enum RebootOrder {
+        case now
+        case withLock(drainSeconds: UInt32)
+    }
+
+    /// Nil if the machine should not reboot now. If one is pending, `progress` then says why.
+    mutating func rebootOrder(_ view: MachineView) -> RebootOrder? {
+        if journal.rebootRequest == view.boot {
+            return .withLock(drainSeconds: policy.drainSeconds)
+        }
+        guard let staged = view.staged else { return nil }
+        if let rollout = runningRollout(view), isStaged(for: rollout, view) {
+            guard rollout.ignoreWindows || rollout.rollingBack || isInWindow(view) else {
+                return nil
+            }
+            return .withLock(
+                drainSeconds: rollout.drainSeconds > 0 ? rollout.drainSeconds : policy.drainSeconds)
+        }
+        guard journal.pending?.origin == .source, policy.strategy != .off, journal.hold.isEmpty,
+            view.cluster?.activeRollout == nil, failedPeer(staged, view) == nil
+        else {
+            progress = "waiting for a reboot into version \(staged)"
+            return nil
+        }
+        guard isInWindow(view) else { return nil }
+        return policy.strategy == .reboot ? .now : .withLock(drainSeconds: policy.drainSeconds)
+    }
+
+    private mutating func isInWindow(_ view: MachineView) -> Bool {
+        let time = Int(view.time) + view.utcOffset
+        if policy.windows.isEmpty
+            || policy.windows.contains(where: { $0.contains(localTime: time) })
+        {
+            return true
+        }
+        progress =
+            "waiting for a maintenance window (\(policy.windows.map(\.text).joined(separator: "; ")))"
+        return false
+    }
+
+    mutating func pursue(_ order: RebootOrder, _ view: MachineView) -> Action? {
+        guard case .withLock(let drainSeconds) = order else {
+            return reboot(movesLeader: false, view)
+        }
+        guard let cluster = view.cluster else {
+            progress = "waiting for the store, to take the reboot lock"
+            return nil
+        }
+        if let lock = cluster.locks[view.name], lock.granted == 0 {
+            progress =
+                lock.reason.isEmpty ? "waiting for the reboot lock" : "draining: \(lock.reason)"
+            return nil
+        }
+        progress = retryReason(view) ?? "preparing to reboot"
+        guard let survey else { return .survey }
+        if let obstacle = survey.obstacle(for: view.name) {
+            wait("waiting to reboot: \(obstacle)", view)
+            return nil
+        }
+        guard let lock = survey.lock, lock.granted != 0 else {
+            let seconds = view.isAlone ? 1 : drainSeconds
+            return .requestLock(
+                RebootRecord(
+                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds))
+        }
+        journal.baseline = survey.baseline
+        let isLeader = survey.voters.contains { $0.machine == view.name && $0.isLeader }
+        return reboot(movesLeader: isLeader && survey.voters.count > 1, view)
+    }
+
+    private mutating func reboot(movesLeader: Bool, _ view: MachineView) -> Action {
+        progress = view.staged.map { "rebooting into version \($0)" } ?? "rebooting"
+        journal.note(progress, at: view.time)
+        if view.staged != nil { journal.rebootedFrom = view.boot }
+        return .reboot(movesLeader: movesLeader)
+    }
+
+    /// The next machine must know of a failure here before it gets the lock.
+    mutating func release(_ lock: RebootRecord, _ view: MachineView) -> Action? {
+        guard lock.granted != 0 else { return .releaseLock }
+        progress = retryReason(view) ?? "verifying its boot"
+        guard view.cluster?.records[view.name]?.failure == journal.failure else { return nil }
+        return isHealthy ? .releaseLock : .checkHealth
+    }
+}

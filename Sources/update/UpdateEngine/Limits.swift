@@ -1,0 +1,21 @@
+internal import Base
+
+enum Limits {
+    static let history = 100
+    static let rejectedVersions = 20
+    /// Characters of a reason in the journal and the store.
+    static let reason = 1_000
+    /// The first check falls within this time after the start, so that a fleet does not ask at once.
+    static let firstCheck = Instant.Span.seconds(5 * 60)
+    /// The pause after a failure doubles from the first to the second.
+    static let firstBackoff = Instant.Span.seconds(60)
+    static let longestBackoff = Instant.Span.seconds(4 * 3_600)
+    /// Between attempts at something that waits for the cluster.
+    static let retry = Instant.Span.seconds(1)
+    /// A maintenance window is noticed this late at most.
+    static let idlePoll = Instant.Span.seconds(30)
+    /// A voter that lags by more log entries cannot be counted on for the quorum.
+    static let voterLag: UInt64 = 5_000
+    /// Seconds that the clock may be before the image's build time without an alarm.
+    static let clockSlack: UInt64 = 86_400
+}

@@ -1,0 +1,38 @@
+/// The decisions of updates, on one machine and in the cluster.
+///
+/// - `UpdateAgent` decides a machine's next action from its slots, its journal and the cluster's
+///   records: check, download, install, take the reboot lock, reboot, release the lock.
+/// - `RolloutController` moves a rollout from machine to machine. Every member runs it, and writes
+///   the result only if the rollout is unchanged, so there is no leader to lose.
+/// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
+///
+/// Both cores act on present state, not on past events, so they continue after a crash at any point.
+///
+/// Invariants:
+/// - A coordinated reboot needs the granted lock, and the lock is released only by a healthy machine.
+/// - A rollout has at most one machine between its old version and its new one.
+/// - A version that failed or was rolled back is installed again only on an operator's order.
+///
+/// Imports: `BootSlots`, `ReleaseBundle` (for versions), `Omaha`, `Wire`, `Base`. Never: files,
+/// clocks, the store.
+package import Base
+
+/// The settings of update.conf that decisions depend on.
+package struct UpdatePolicy: Equatable, Sendable {
+    /// What follows the installation of a release from the source.
+    package enum Strategy: String, CaseIterable, Sendable {
+        case cluster
+        case reboot
+        case off
+    }
+
+    package var hasSource = false
+    package var strategy = Strategy.cluster
+    /// Empty if any time will do.
+    package var windows: [MaintenanceWindow] = []
+    package var checkInterval = Instant.Span.seconds(45 * 60)
+    /// As in `RebootRecord`.
+    package var drainSeconds: UInt32 = 0
+
+    package init() {}
+}

@@ -1,0 +1,63 @@
+import Base
+import Client
+import Daemon
+import EventLoop
+import OmahaServer
+import Wire
+
+/// Keeps an `OmahaDatabase` current, and writes its changes to the store.
+final class StoreMirror {
+    /// Nil until the store has been read once. While the store is unreachable, the last state is served.
+    var database: OmahaDatabase?
+    private let client: Client
+    private let log: Log
+    private var replica: Replica?
+    private var timers: [Timer] = []
+    private var isWriting = false
+    private var openStages = 0
+
+    init(_ client: Client, _ log: Log) {
+        self.client = client
+        self.log = log
+        replica = client.replica(OmahaKeys.all, to: SystemKeys.end(of: OmahaKeys.all)) {
+            [unowned self] in
+            $0.replay(reset: { database = OmahaDatabase() }, apply: { database?.apply($0, $1) })
+        }
+        timers = [
+            Timer(on: client.loop) { [unowned self] _ in
+                advanceStages()
+                writeInstances()
+            },
+            Timer(on: client.loop) { [unowned self] _ in database?.expire(at: Self.time) },
+        ]
+        timers[0].start(every: Limits.tick)
+        timers[1].start(every: Limits.expiryInterval)
+    }
+
+    static var time: UInt64 { Loop.wallClock.nanoseconds / 1_000_000_000 }
+
+    private func advanceStages() {
+        guard openStages == 0 else { return }
+        for (message, request) in database?.advanceStages(at: Self.time) ?? [] {
+            openStages += 1
+            client.transact(request) { [self] result in
+                openStages -= 1
+                if (try? result.get())?.succeeded == true { log.notice(message) }
+            }
+        }
+    }
+
+    /// One transaction after another; `done` is called when none is left, or one has failed.
+    func writeInstances(then done: @escaping () -> Void = {}) {
+        guard !isWriting, let (ids, request) = database?.takeWrites(limit: Limits.batch),
+            !ids.isEmpty
+        else { return done() }
+        isWriting = true
+        client.transact(request, CallPolicy(mayRepeat: true)) { [self] result in
+            isWriting = false
+            guard case .failure = result else { return writeInstances(then: done) }
+            database?.writeFailed(ids)
+            done()
+        }
+    }
+}

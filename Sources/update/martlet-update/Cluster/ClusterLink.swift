@@ -1,0 +1,122 @@
+import Base
+import Client
+import Daemon
+import EventLoop
+import UpdateEngine
+import Wire
+
+/// This machine's side of the store: follows the update records, writes its own and its reboot record,
+/// and, on a member, runs `RolloutController`.
+final class ClusterLink {
+    typealias Completion = TransferThread.Completion
+
+    let client: Client
+    /// From the certificate of a machine that may read only its own scheduler records.
+    let workerName: String?
+    var onChange: () -> Void = {}
+    private let log: Log
+    private var mirror = UpdateCluster()
+    private var replicas: [Replica] = []
+    private var stale = Set(UpdateCluster.prefixes)
+    /// The keys that are being written, or were a moment ago.
+    private var busyKeys: Set<[UInt8]> = []
+
+    init(_ client: Client, workerName: String?, _ log: Log) {
+        self.client = client
+        self.workerName = workerName
+        self.log = log
+        replicas = UpdateCluster.prefixes.map { prefix in
+            let own =
+                prefix == SystemKeys.updates ? nil : workerName.map { prefix + Array($0.utf8) }
+            return client.replica(own ?? prefix, to: own == nil ? SystemKeys.end(of: prefix) : []) {
+                [unowned self] in receive($0, under: prefix)
+            }
+        }
+    }
+
+    /// Nil while the copy may be out of date.
+    var cluster: UpdateCluster? { stale.isEmpty ? mirror : nil }
+
+    /// As the scheduler has registered it.
+    var machine: String {
+        let (host, id) = (ThisMachine.name, ThisMachine.id)
+        if let workerName { return workerName }
+        return mirror.online[host] == nil
+            ? mirror.online.first { $0.value.id == id }?.key ?? host : host
+    }
+
+    private func receive(_ notice: Replica.Notice, under prefix: [UInt8]) {
+        if case .stale = notice { stale.insert(prefix) } else { stale.remove(prefix) }
+        notice.replay(reset: { mirror.removeAll(under: prefix) }, apply: { mirror.apply($0, $1) })
+        onChange()
+    }
+
+    /// A machine's first record waits for its registration, which settles its name and address.
+    func publish(_ record: UpdateRecord, port: UInt16?) {
+        let name = machine
+        guard let cluster, cluster.online[name] != nil || cluster.records[name] != nil else {
+            return
+        }
+        var record = record
+        record.address =
+            port.flatMap { port in
+                cluster.online[name].map { Address.host($0.reachableHost, port: port).description }
+            }
+            ?? cluster.records[name]?.address ?? ""
+        guard record != cluster.records[name] else { return }
+        let put = PutRequest(
+            key: SystemKeys.updateRecords + Array(name.utf8), value: record.encoded)
+        write(put.key, TxnRequest(success: [Operation(operation: .put(put))]))
+    }
+
+    func advanceRollout(at time: UInt64) {
+        guard workerName == nil, let cluster,
+            let next = RolloutController.advance(cluster, at: time)
+        else { return }
+        write(SystemKeys.releaseRollout, cluster.replacingRollout(with: next)) { [log] in
+            log.notice("rollout of version \(next.version): \(next.summary(in: cluster))")
+        }
+    }
+
+    /// A write that fails or is left out here is made after the next `onChange`.
+    private func write(_ key: [UInt8], _ request: TxnRequest, onSuccess: @escaping () -> Void = {})
+    {
+        guard busyKeys.insert(key).inserted else { return }
+        client.transact(request, CallPolicy(mayRepeat: true)) { [self] result in
+            let answer = try? result.get()
+            if answer?.succeeded == true { onSuccess() }
+            client.loop.after(answer == nil ? Limits.healthInterval : Limits.writeInterval) {
+                [self] in
+                busyKeys.remove(key)
+                onChange()
+            }
+        }
+    }
+
+    // MARK: The reboot lock
+
+    var lockKey: [UInt8] { SystemKeys.reboots + Array(machine.utf8) }
+
+    func requestLock(_ record: RebootRecord, then done: @escaping Completion) {
+        let request = TxnRequest(
+            compare: [Compare(target: .mod, key: lockKey, number: 0)],
+            success: [Operation(operation: .put(PutRequest(key: lockKey, value: record.encoded)))])
+        client.transact(request, CallPolicy(mayRepeat: true)) {
+            done($0.outcome("request the reboot lock"))
+        }
+    }
+
+    func releaseLock(then done: @escaping Completion) {
+        client.delete(DeleteRangeRequest(key: lockKey), CallPolicy(mayRepeat: true)) {
+            done($0.outcome("release the reboot lock"))
+        }
+    }
+}
+
+extension Result where Failure == ClientFailure {
+    /// `what` follows "cannot".
+    func outcome(_ what: String) -> UpdateAgent.Outcome {
+        guard case .failure(let failure) = self else { return .done }
+        return .unavailable("cannot \(what): \(failure.message)")
+    }
+}

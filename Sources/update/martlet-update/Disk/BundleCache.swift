@@ -1,0 +1,150 @@
+import Daemon
+import Glibc
+import ReleaseBundle
+import UpdateEngine
+import Wire
+
+/// The verified bundles on the state partition, each named VERSION@BASE@CONTENT. Every method blocks.
+enum BundleCache {
+    static var bundles: [CachedBundle] {
+        names.compactMap { name in
+            let words = name.split(separator: "@", omittingEmptySubsequences: false).map(
+                String.init)
+            guard words.count == 3,
+                let size = try? DiskFile("\(Paths.cache)/\(name)", O_RDONLY).size()
+            else { return nil }
+            return CachedBundle(
+                version: words[0], baseVersion: words[1], content: words[2], size: UInt64(size))
+        }
+    }
+
+    static var partialFiles: [String] { names.filter { $0.hasSuffix(".part") } }
+
+    private static var names: [String] { (try? SmallFile.names(in: Paths.cache)) ?? [] }
+
+    static func path(of bundle: CachedBundle) -> String {
+        "\(Paths.cache)/\(bundle.version)@\(bundle.baseVersion)@\(bundle.content)"
+    }
+
+    static func read(_ request: UpdateFetchRequest) throws(UpdateError) -> [UInt8] {
+        let wanted = Candidate(version: request.version, baseVersion: request.baseVersion)
+        guard let bundle = bundles.first(where: wanted.matches), request.offset <= bundle.size
+        else {
+            throw .refused("it does not have that bundle")
+        }
+        return try DiskFile(path(of: bundle), O_RDONLY).read(Limits.block, at: Int(request.offset))
+    }
+
+    static func remove(_ bundles: [CachedBundle]) {
+        for bundle in bundles { try? SmallFile.remove(path(of: bundle)) }
+    }
+}
+
+/// Adds a bundle to the cache, and verifies it as it arrives.
+final class CacheWriter: BundleSink {
+    private static let uploadName = "upload.part"
+
+    private let path: String
+    private let file: DiskFile
+    private let trust: BundleHeader.Trust
+    private let expected: Candidate?
+    private var reader: BundleReader
+    private var unwritten: [UInt8] = []
+
+    /// With `expected`, it continues an interrupted download of that bundle.
+    init(expecting expected: Candidate?, on disk: BootDisk) throws(UpdateError) {
+        let name = expected.map { "\($0.version)@\($0.baseVersion).part" } ?? Self.uploadName
+        try? SmallFile.makeFolder(Paths.cache, mode: 0o700)
+        for other in BundleCache.partialFiles
+        where expected != nil && other != name && other != Self.uploadName {
+            try? SmallFile.remove("\(Paths.cache)/\(other)")
+        }
+        self.expected = expected
+        path = "\(Paths.cache)/\(name)"
+        trust = .keys(try disk.trustedKeys())
+        reader = BundleReader(trust: trust, depth: .stored)
+        file = try DiskFile(path, O_RDWR | O_CREAT | (expected == nil ? O_TRUNC : 0))
+        do {
+            while case let block = try file.read(Limits.block, at: offset), !block.isEmpty {
+                try verify(block)
+            }
+        } catch {
+            try restart()
+        }
+    }
+
+    /// Keeps what a download has received, for the next attempt.
+    deinit {
+        if expected == nil || offset == 0 { try? SmallFile.remove(path) } else { try? flush() }
+    }
+
+    var header: BundleHeader? { reader.header }
+    /// The next byte that is needed.
+    var offset: Int { reader.consumed }
+    var isComplete: Bool { offset == header?.bundleSize }
+
+    func restart() throws(UpdateError) {
+        (reader, unwritten) = (BundleReader(trust: trust, depth: .stored), [])
+        try file.truncate()
+    }
+
+    func receive(_ bytes: [UInt8]) throws(UpdateError) {
+        do {
+            try verify(bytes)
+            unwritten += bytes
+            if unwritten.count >= Limits.block { try flush() }
+        } catch {
+            try restart()
+            throw error
+        }
+    }
+
+    func finish() throws(UpdateError) {
+        try reader.requireEnd()
+        try flush()
+        try file.sync()
+        let bundle = CachedBundle(header!)
+        let sameName = Candidate(version: bundle.version, baseVersion: bundle.baseVersion)
+        BundleCache.remove(BundleCache.bundles.filter(sameName.matches))
+        try DiskFile.rename(path, to: BundleCache.path(of: bundle))
+        try DiskFile.syncDirectory(of: path)
+    }
+
+    private func flush() throws(UpdateError) {
+        guard !unwritten.isEmpty else { return }
+        try file.write(unwritten, at: offset - unwritten.count)
+        unwritten.removeAll(keepingCapacity: true)
+    }
+
+    private func verify(_ bytes: [UInt8]) throws(UpdateError) {
+        var input = bytes[...]
+        while let item = try reader.nextForThisMachine(from: &input) {
+            if case .header(let header) = item { try admit(CachedBundle(header)) }
+        }
+    }
+
+    private func admit(_ bundle: CachedBundle) throws(UpdateError) {
+        if let expected, !expected.matches(bundle) {
+            throw .refused(
+                "it is not the bundle that was offered: it holds "
+                    + (bundle.version == expected.version
+                        ? "another build or delta" : "version \(bundle.version)"))
+        }
+        BundleCache.remove(CachedBundle.outdated(BundleCache.bundles, adding: bundle.version))
+        let available = try DiskFile.freeSpace(in: Paths.cache) + file.size() - Limits.stateReserve
+        guard Int(bundle.size) <= available else {
+            throw .failed(
+                "the bundle has \(bundle.size) bytes, and \(Paths.cache) has room for \(max(0, available)). Free some space on that partition"
+            )
+        }
+    }
+}
+
+extension CachedBundle {
+    init(_ header: BundleHeader) {
+        let manifest = header.manifest
+        self.init(
+            version: manifest.version, baseVersion: manifest.baseVersion ?? "",
+            content: manifest.content, size: UInt64(header.bundleSize))
+    }
+}

@@ -1,0 +1,93 @@
+"""Helpers for tests of updates: bundles, and an operator outside a cluster of image nodes with TLS."""
+
+import functools
+import json
+import os
+import pathlib
+import random
+import subprocess
+import tempfile
+
+from image_nodes import add, image, node, rig, until, up, write
+from nodes import RIG, ROOT
+
+MARTLET = str(pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release") / "martlet")
+STATE = pathlib.Path(os.environ.get("MARTLET_STATE") or ROOT / ".martlet")
+KEY = os.environ.get("MARTLET_RELEASE_KEY") or STATE / "keys" / "release.pem"
+TEMPORARY = tempfile.TemporaryDirectory(prefix="martlet-updates-")
+FOLDER = pathlib.Path(TEMPORARY.name)
+
+
+def release(*words):
+    subprocess.run([MARTLET, "release", *map(str, words)], check=True, capture_output=True)
+
+
+def bundle(version):
+    return pathlib.Path(image(version)).with_suffix(".update")
+
+
+@functools.cache
+def delta():
+    """From version 1 to version 2."""
+    path = FOLDER / "martlet-2.update.from-1"
+    release("delta", bundle("1"), bundle("2"), "--key", KEY, "--level", "1", "--output", path)
+    return path
+
+
+def small_bundle(version, *options, mebibytes=3, key=KEY):
+    """It installs, but cannot boot."""
+    root, path = FOLDER / "root.img", FOLDER / f"small-{version}.update"
+    root.write_bytes(random.Random(1).randbytes(mebibytes << 20) + version.encode())
+    parts = ["--root", root, "--uki", __file__]
+    release("build", *parts, "--version", version, "--key", key, "--level", "1", "--output", path, *options)
+    return path
+
+
+def command(*words):
+    return [RIG, "outside", MARTLET, *map(str, words), "--config", str(FOLDER / "cluster" / "config")]
+
+
+def martlet(*words, code=0):
+    """`code` is the expected exit code; None for any."""
+    done = rig(*command(*words)[1:], check=False)
+    assert code in (None, done.returncode), f"{words}: code {done.returncode}: {done.stdout}{done.stderr}"
+    return done
+
+
+def query(*words):
+    """None while there is no answer."""
+    return json.loads(martlet(*words, "--json", code=None).stdout or "null")
+
+
+def sh(name, script):
+    return node(name, "sh", "-ec", script).stdout.strip()
+
+
+def configure(name, text):
+    write(name, "/etc/martlet/update.conf", text)
+    node(name, "systemctl", "restart", "martlet-update")
+
+
+def history(name):
+    return [row["event"] for row in (query("update", "history", "--machine", name) or {}).get("history", [])]
+
+
+def await_event(name, text):
+    return until(f"{name}'s history has '{text}'", lambda: next((line for line in history(name) if text in line), None))
+
+
+def cluster(members, workers=0):
+    """Boots n1, n2, …, and waits until all have reported their version."""
+    listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
+    init = [MARTLET, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]
+    subprocess.run(init, check=True, capture_output=True)
+    up(members, (FOLDER / "cluster" / "member.yaml").read_text())
+    for number in range(members + 1, members + workers + 1):
+        add(f"n{number}", (FOLDER / "cluster" / "worker.yaml").read_text())
+
+    def is_ready():
+        status = query("status") or {}
+        voters = [row for row in status.get("members", []) if row.get("role") in ("leader", "follower")]
+        return len(voters) == members and status.get("versions") == {"1": members + workers}
+
+    until("every machine has reported version 1", is_ready)

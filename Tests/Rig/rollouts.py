@@ -1,0 +1,168 @@
+"""Rollouts through three members and a worker, with TLS and access control. n5 is a client, and is left out.
+
+The tests run in order.
+"""
+
+import subprocess
+
+from image_nodes import main, rig, until, write
+from releases import FOLDER, await_event, bundle, cluster, command, configure, delta, history, martlet, query, sh
+from web_traffic import requests_from, start_service
+
+NODES = ["n1", "n2", "n3", "n4"]
+SKIP = ("--skip", "n5")
+
+# In slot b only, other machines cannot reach the service. Its own check passes.
+FIREWALL = """\
+[Unit]
+Before=martlet.target
+[Service]
+Type=oneshot
+ExecCondition=/bin/grep -qx b /run/martlet-boot/slot
+ExecStart=/usr/sbin/nft 'table inet wall { chain in { type filter hook input priority 0; iif eth0 tcp dport 9000 reject; }; }'
+[Install]
+WantedBy=multi-user.target
+"""
+
+AGENT = """\
+[Service]
+ExecStart=/opt/busybox httpd -f -p 9000
+[X-Service]
+Port=9000
+Check=tcp
+[X-Martlet]
+Global=yes
+"""
+
+
+def setup():
+    cluster(3, workers=2)
+    martlet("machine", "cordon", "n5")
+    start_service([*NODES, "n5"])
+
+
+def start(name, text):
+    (FOLDER / name).write_text(text)
+    martlet("unit", "start", FOLDER / name)
+
+
+def plan(*options, code=1):
+    return martlet("update", "plan", "2", *SKIP, *options, code=code).stdout
+
+
+def order():
+    return [row["machine"] for row in query("update", "plan", "2", *SKIP)["machines"]]
+
+
+def rollout(*options, code=0):
+    return martlet("update", "rollout", *options, *SKIP, "--yes", "--timeout", "5m", code=code)
+
+
+def versions():
+    return {row["machine"]: row["version"] for row in query("machine", "list")}
+
+
+def state():
+    return (query("status") or {}).get("rollout") or {}
+
+
+def reboots(name):
+    return sum(event.startswith("rebooting") for event in history(name))
+
+
+def test_the_plan_names_each_blocker():
+    assert order()[0] == "n4" and order()[-1] == query("status")["leader_name"]
+    assert "web@" in plan(code=0)
+    start("pinned.service", "[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineID=n2\n")
+    martlet("machine", "label", "n3", "disk=ssd")
+    start("fast.service", "[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineMetadata=disk=ssd\n")
+    assert "'pinned.service' cannot leave 'n2': MachineID=" in plan() and "'fast.service' cannot leave 'n3'" in plan()
+    assert "'pinned.service' is down while 'n2' reboots" in plan("--drain-timeout", "1s", code=0)
+    assert "nothing was changed" in rollout(bundle("2"), code=1).stderr
+    martlet("unit", "destroy", "--yes", "pinned.service", "fast.service")
+    martlet("update", "hold", "--machine", "n4", "--reason", "audit")
+    until("the hold blocks it", lambda: "'n4' is on hold (audit)" in plan(code=None))
+    martlet("update", "unhold", "--all")
+    until("nothing blocks it", lambda: "blocker" not in plan(code=None))
+    assert "no machine has its full bundle" in rollout("2", code=1).stderr
+
+
+def test_a_member_does_not_reboot_while_another_is_down():
+    down, other = order()[1:3]
+    sh(down, f"systemctl stop martlet-store.socket martlet-store@{down}")
+    assert f"'{other}' cannot reboot: the store would lose its quorum: the member on '{down}' is down" in plan()
+    martlet("update", "reboot", "--coordinated", "--yes", "--machine", other)
+    until("it waits", lambda: "lose its quorum" in martlet("update", "why", "--machine", other).stdout)
+    for verb in ("hold", "unhold"):
+        martlet("update", verb, "--machine", other)
+    sh(down, f"systemctl start martlet-store.socket martlet-store@{down}")
+    until("nothing blocks it", lambda: "blocker" not in plan(code=None))
+    assert reboots(other) == 0
+
+
+def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
+    start("agent.service", AGENT)
+    until("agent is healthy", lambda: martlet("service", "show", "agent", code=None).stdout.count("healthy") >= 4)
+    write("n4", "/etc/systemd/system/wall.service", FIREWALL)
+    sh("n4", "systemctl enable wall.service")
+    configure("n4", "boot-deadline = 15s\n")
+    error = rollout(bundle("2"), delta(), code=1).stderr
+    assert "rolled back: version 2 failed on 'n4'" in error and "its peers cannot use 'agent'" in error, error
+    assert [reboots(name) for name in NODES] == [0, 0, 0, 1] and set(versions().values()) == {"1"}
+    for name in NODES:
+        await_event(name, "downloaded the delta to version 2")
+    assert not any("installed" in event for name in NODES[:3] for event in history(name))
+    sh("n4", "systemctl disable wall.service")
+    configure("n4", "")
+
+
+def test_a_later_failure_rolls_the_canary_back():
+    second = order()[1]
+    configure(second, "health-unit = absent.service\nboot-deadline = 1s\n")
+    rollout("2", "--no-block")
+    until("it has failed", lambda: state().get("rolling_back"), patience=180)
+    configure(second, "")
+    assert f"version 2 failed on '{second}'" in martlet("update", "rollout", "--timeout", "5m", code=1).stderr
+    assert set(versions().values()) == {"1"} and "rolled back from version 2" in history("n4")
+
+
+def test_an_abort_withdraws_what_is_installed():
+    configure("n4", "window = Mon 00:00 1m\n")
+    rollout("2", "--no-block")
+    until("n4 waits", lambda: "maintenance window" in martlet("update", "status", "--machine", "n4").stdout)
+    martlet("update", "abort")
+    await_event("n4", "withdrew version 2")
+    assert query("update", "status", "--machine", "n4")["slots"][1]["state"] == "empty"
+    configure("n4", "")
+
+
+def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
+    # n4 does not come back from its reboot.
+    write("n4", "/run/systemd/system/systemd-reboot.service.d/off.conf", "[Unit]\nSuccessAction=poweroff-force\n")
+    sh("n4", "systemctl daemon-reload")
+    with requests_from("n5", rate=100) as traffic:
+        start = command("update", "rollout", "2", *SKIP, "--yes", "--reboot-timeout", "5s")
+        with subprocess.Popen(start, stdout=subprocess.PIPE, text=True) as cli:
+            assert any("n4: " in line for line in cli.stdout)
+            subprocess.run(["pkill", "-KILL", "-f", str(FOLDER / "cluster" / "config")], check=True)
+        until("it has halted", lambda: state().get("phase") == "halted")
+        until("status shows it", lambda: "use 'martlet update unlock n4'" in martlet("status").stdout)
+        assert "is offline" in martlet("update", "resume", code=1).stderr
+        assert [versions()[name] for name in NODES[:3]] == ["1"] * 3
+        rig("start", "n4")
+        until("n4 has released the lock", lambda: query("status")["reboot_locks"] == [])
+        martlet("update", "abort")
+        rollout("2", "--no-block")
+        until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"))
+        martlet("update", "pause")
+        until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
+        assert "paused" in martlet("update", "rollout", code=1).stderr and query("status")["versions"]["1"] >= 3
+        martlet("update", "resume")
+        assert "complete" in martlet("update", "rollout", "--timeout", "5m").stdout
+    assert traffic["requests"] > 1000 and traffic["failures"] == [], traffic
+    assert versions() == {**dict.fromkeys(NODES, "2"), "n5": "1"}
+    assert "no machine needs version 2" in plan(code=0)
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)

@@ -1,0 +1,199 @@
+import Base
+import BootSlots
+import Foundation
+import Testing
+import UpdateEngine
+import Wire
+
+@Suite struct AgentTests {
+    /// An agent whose source offers version 2.
+    private struct Harness {
+        static let bundle = CachedBundle(version: "2", content: "c")
+        static let good = ("martlet-a.conf", "1", 1)
+
+        var agent: UpdateAgent
+        var view = MachineView(
+            name: "m1", boot: "1", table: MachineModel([good]).table, now: .zero, time: 1_000_000)
+
+        init(
+            journal: UpdateJournal = UpdateJournal(),
+            _ configure: (inout UpdatePolicy) -> Void = { _ in }
+        ) {
+            var policy = UpdatePolicy()
+            policy.hasSource = true
+            configure(&policy)
+            agent = UpdateAgent(policy, journal: journal, isInterrupted: true, seed: 1, at: .zero)
+            view.cluster = UpdateCluster()
+            view.cluster?.online = ["m1": MachineRecord(), "m2": MachineRecord()]
+        }
+
+        /// The next action but for reports, two seconds later.
+        mutating func next() -> UpdateAgent.Action? {
+            view.now = view.now + .seconds(2)
+            while let action = agent.next(view) {
+                guard case .report = action else { return action }
+                agent.finish(action, .done, view)
+            }
+            return nil
+        }
+
+        @discardableResult mutating func answer(_ outcome: UpdateAgent.Outcome) throws
+            -> UpdateAgent.Action
+        {
+            let action = next()
+            agent.finish(try #require(action), outcome, view)
+            return action!
+        }
+
+        mutating func offer(_ version: String = "2") throws {
+            agent.checkNow()
+            try answer(
+                .offered(
+                    ["1", ""].map { Candidate(version: version, baseVersion: $0, urls: ["u"]) }))
+        }
+
+        mutating func stage() throws {
+            try offer()
+            view.bundles = [Self.bundle]
+            #expect(try answer(.done) == .install(Self.bundle, allowsDowngrade: false))
+            view.table = MachineModel([Self.good, ("martlet-b+3.conf", "2", 2)]).table
+        }
+    }
+
+    @Test func aFailedDeltaIsFollowedByTheFullBundle() throws {
+        var machine = Harness()
+        try machine.offer()
+        machine.view.bundles = [CachedBundle(version: "2", baseVersion: "1", content: "c")]
+        try machine.answer(.failed("damaged"))
+        #expect(machine.next() == .download(Candidate(version: "2", urls: ["u"]), peers: []))
+        #expect(machine.agent.journal.failure == nil)
+    }
+
+    @Test func failedChecksBackOffUpToALimit() throws {
+        var machine = Harness()
+        var pauses: [UInt64] = []
+        for _ in 0..<12 {
+            try machine.answer(.unavailable("down"))
+            let start = machine.view.now
+            while !machine.agent.isCheckDue(at: machine.view.now) {
+                machine.view.now = machine.agent.due(after: machine.view.now)
+            }
+            pauses.append(machine.view.now.since(start).nanoseconds / 1_000_000_000)
+        }
+        #expect((30...90).contains(pauses[0]) && (240...720).contains(pauses[3]))
+        #expect(
+            pauses.suffix(4).allSatisfy((7_200...21_600).contains)
+                && Set(pauses.suffix(4)).count == 4)
+    }
+
+    @Test(arguments: [
+        (UpdateJournal(floor: "3"), "older than version 3"),
+        (UpdateJournal(rejected: ["2"]), "failed here"),
+        (UpdateJournal(hold: "audit"), "on hold"),
+    ])
+    func anOfferIsDeclinedWithItsReason(journal: UpdateJournal, reason: String) throws {
+        var machine = Harness(journal: journal)
+        try machine.offer()
+        #expect(machine.next() == nil && machine.agent.progress.contains(reason))
+    }
+
+    @Test func aReleaseThatFailedOnAPeerIsWithdrawn() throws {
+        var machine = Harness()
+        try machine.stage()
+        machine.view.cluster?.records["m2"] = UpdateRecord(
+            failure: UpdateFailure(version: "2", booted: true))
+        #expect(machine.next() == .rollBack)
+    }
+
+    @Test(arguments: [
+        (UpdatePolicy.Strategy.reboot, UpdateAgent.Action.reboot(movesLeader: false)),
+        (.cluster, .survey), (.off, nil),
+    ])
+    func theStrategyDecidesTheReboot(strategy: UpdatePolicy.Strategy, action: UpdateAgent.Action?)
+        throws
+    {
+        var machine = Harness { $0.strategy = strategy }
+        try machine.stage()
+        #expect(machine.next() == action)
+    }
+
+    @Test func theRebootWaitsForTheWindowInItsTimeZone() throws {
+        var machine = Harness { $0.windows = [MaintenanceWindow("14:00 1h")!] }
+        try machine.stage()
+        // It is 13:46 UTC.
+        #expect(machine.next() == nil && machine.agent.progress.contains("14:00 1h"))
+        machine.view.utcOffset = 3_600
+        #expect(machine.next() == .survey)
+    }
+
+    @Test func theLockIsHeldFromBeforeTheRebootUntilTheMachineIsHealthy() throws {
+        var machine = Harness()
+        try machine.stage()
+        var survey = RebootSurvey()
+        survey.voters = ["m1", "m2", "m3"].map {
+            .init(machine: $0, isHealthy: $0 != "m3", isLeader: $0 == "m1")
+        }
+        try machine.answer(.surveyed(survey))
+        #expect(
+            machine.next() == nil && machine.agent.progress.contains("the member on 'm3' is down"))
+        survey.voters[2].isHealthy = true
+        try machine.answer(.surveyed(survey))
+        var lock = RebootRecord(asked: 1_000_000_000_000_000, exclusive: true)
+        #expect(try machine.answer(.done) == .requestLock(lock))
+        machine.view.cluster?.locks["m1"] = lock
+        #expect(machine.next() == nil)
+        lock.granted = 1
+        (machine.view.cluster!.locks["m1"], survey.lock) = (lock, lock)
+        try machine.answer(.surveyed(survey))
+        #expect(machine.next() == .reboot(movesLeader: true))
+
+        let cluster = machine.view.cluster
+        machine = Harness(journal: machine.agent.journal)
+        (machine.view.cluster, machine.view.boot) = (cluster, "2")
+        machine.view.table =
+            MachineModel(running: .b, [Harness.good, ("martlet-b+2-1.conf", "2", 2)]).table
+        #expect(machine.next() == nil)
+        machine.view.table =
+            MachineModel(running: .b, [Harness.good, ("martlet-b.conf", "2", 2)]).table
+        #expect(try machine.answer(.failed("store")) == .checkHealth)
+        #expect(try machine.answer(.done) == .checkHealth)
+        #expect(machine.next() == .releaseLock && machine.agent.journal.floor == "2")
+    }
+
+    @Test func aBootLoaderThatIgnoresTheNewSlotCausesNoLoop() throws {
+        var machine = Harness { $0.strategy = .reboot }
+        try machine.stage()
+        try machine.answer(.done)
+        let table = machine.view.table
+        machine = Harness(journal: machine.agent.journal) { $0.strategy = .reboot }
+        (machine.view.table, machine.view.boot) = (table, "2")
+        try machine.offer()
+        #expect(machine.next() == nil)
+        #expect(machine.agent.journal.failure?.reason == "the boot loader did not start slot b")
+    }
+
+    @Test func timeRaisesAlarmsAndBlocksNothing() throws {
+        var machine = Harness(
+            journal: UpdateJournal(confirmed: PendingUpdate(version: "1", expires: 1_000_001)))
+        #expect(machine.agent.record(machine.view).alarms == [])
+        machine.view.time += 2
+        #expect(
+            machine.agent.record(machine.view).alarms.first?.contains("version 1 expired") == true)
+        machine.view.buildTime = 2_000_000
+        #expect(
+            machine.agent.record(machine.view).alarms.first?.contains("the clock is wrong") == true)
+        try machine.stage()
+    }
+
+    /// Never regenerate this file: it is on the state partition of machines in the field.
+    @Test func theFixtureOfTheJournalIsRead() throws {
+        let file = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "Fixtures/format-1.journal")
+        let bytes = Array(try Data(contentsOf: file))
+        let journal = try #require(UpdateJournal(file: bytes))
+        #expect(
+            journal.floor == "2" && journal.history.contains { $0.text == "confirmed version 2" })
+        #expect(UpdateJournal(file: journal.file) == journal)
+        for size in bytes.indices { #expect(UpdateJournal(file: Array(bytes[..<size])) == nil) }
+    }
+}
