@@ -19,7 +19,8 @@ import Testing
         #expect(
             request.checksForUpdate && request.pings && request.acceptsDelta
                 && request.events == [.rebooted])
-        let windows = [0xEF, 0xBB, 0xBF] + bytes.flatMap { $0 == 10 ? [13, 10] : [$0] }
+        let windows = Array(("\u{FEFF}" + String(decoding: bytes, as: UTF8.self)).utf8).replacing(
+            [10], with: [13, 10])
         #expect(try OmahaRequest.parse(windows) == [request] && omahaViolation(bytes) == nil)
     }
 

@@ -82,7 +82,7 @@ import Wire
         }
         #expect((30...90).contains(pauses[0]) && (240...720).contains(pauses[3]))
         #expect(
-            pauses.suffix(4).allSatisfy((7_200...21_600).contains)
+            pauses.suffix(4).allSatisfy { $0 >= 7_200 && $0 <= 21_600 }
                 && Set(pauses.suffix(4)).count == 4)
     }
 
@@ -106,7 +106,7 @@ import Wire
     }
 
     @Test(arguments: [
-        (UpdatePolicy.Strategy.reboot, UpdateAgent.Action.reboot(movesLeader: false)),
+        (UpdatePolicy.Strategy.reboot, UpdateAgent.Action?.some(.reboot(movesLeader: false))),
         (.cluster, .survey), (.off, nil),
     ])
     func theStrategyDecidesTheReboot(strategy: UpdatePolicy.Strategy, action: UpdateAgent.Action?)

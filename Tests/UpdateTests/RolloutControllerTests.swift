@@ -41,6 +41,12 @@ import Wire
         #expect(advance() == ": complete")
     }
 
+    @Test mutating func aCanaryThatGoesOfflineIsWaitedFor() {
+        _ = advance()
+        cluster.online["a"] = nil
+        #expect(advance() == "a: 0 of 3 machines updated; waiting for 'a' (offline or on hold)")
+    }
+
     @Test mutating func aDeadHolderHaltsItAndKeepsTheLock() {
         (cluster.online["a"], cluster.locks["a"], cluster.rollout!.current) = (
             nil, RebootRecord(granted: 1), "a"

@@ -62,7 +62,10 @@ package struct RolloutController {
         guard cluster.locks[machine] == nil, record.confirmed, record.staged.isEmpty else {
             return false
         }
-        return rollout.isDone(record) || !cluster.isAvailable(machine)
+        if rollout.isDone(record) { return true }
+        guard cluster.online[machine] == nil else { return !cluster.isAvailable(machine) }
+        // It may have installed the release and gone down before it reported that. A canary would then not be the only one.
+        return rollout.rollingBack || rollout.remaining(in: cluster).count < rollout.machines.count
     }
 }
 

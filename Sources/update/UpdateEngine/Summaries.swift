@@ -15,11 +15,11 @@ extension ReleaseRollout {
         case .halted: return "halted: \(halt)"
         case .paused: return "paused; \(count)"
         case .running, .unrecognized:
-            let waits =
-                current.isEmpty && !left.isEmpty && left.allSatisfy { !cluster.isAvailable($0) }
+            let awaited = current.isEmpty ? left : cluster.locks[current] == nil ? [current] : []
+            let waits = !awaited.isEmpty && !awaited.contains(where: cluster.isAvailable)
             return (rollingBack ? "rolling back; " : "") + count
                 + (waits
-                    ? "; waiting for \(left.map { "'\($0)'" }.joined(separator: ", ")) (offline or on hold)"
+                    ? "; waiting for \(awaited.map { "'\($0)'" }.joined(separator: ", ")) (offline or on hold)"
                     : "")
         }
     }

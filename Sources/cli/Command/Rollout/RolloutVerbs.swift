@@ -184,7 +184,8 @@ package struct UpdateRolloutVerb: Verb {
         _ session: CommandContext
     ) throws(CommandError) {
         let target = UpdateTarget(machine, cluster.online[machine])
-        for file in files {
+        // The deltas first, so that no machine takes the full bundle only because it hears of that sooner.
+        for file in files.reversed() {
             do {
                 _ = try BundleUpload(file.path, installs: false).send(to: target, session)
             } catch {

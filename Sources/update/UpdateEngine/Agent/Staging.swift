@@ -16,6 +16,7 @@ extension UpdateAgent {
         if let bundle = usable.compactMap({ view.bundles.first(where: $0.matches) }).first {
             guard installs else { return nil }
             progress = "installing version \(bundle.version)"
+            replaced = journal.pending
             journal.pending = PendingUpdate(
                 version: bundle.version, content: bundle.content,
                 origin: rollout == nil ? .source : .rollout, attempt: attempt)
@@ -58,7 +59,7 @@ extension UpdateAgent {
 
     mutating func finishInstall(_ bundle: CachedBundle, _ outcome: Outcome, _ view: MachineView) {
         guard case .failed(let reason) = outcome else { return report(.installed, for: origin) }
-        journal.pending = nil
+        journal.pending = replaced
         giveUp(
             Candidate(version: bundle.version, baseVersion: bundle.baseVersion), reason,
             .installFailed, view)

@@ -49,6 +49,8 @@ package struct UpdateAgent: Sendable {
     var offer: [Candidate] = []
     /// The bundles that failed since the last check, or in the rollout attempt that is named.
     var failed: (attempt: UInt64, bundles: [Candidate]) = (0, [])
+    /// What was pending before the current installation. It is still staged if that is refused.
+    var replaced: PendingUpdate?
     var reports: [OmahaEvent] = []
     /// What the last action found out; valid for one call of `next`.
     var survey: RebootSurvey?
@@ -139,6 +141,7 @@ package struct UpdateAgent: Sendable {
 
     /// An empty reason releases the hold. A hold also cancels a requested reboot.
     package mutating func hold(_ reason: String, at time: UInt64) {
+        guard reason != journal.hold else { return }
         journal.hold = String(reason.prefix(Limits.reason))
         if !reason.isEmpty { journal.rebootRequest = "" }
         journal.note(reason.isEmpty ? "released the hold" : "put on hold: \(reason)", at: time)

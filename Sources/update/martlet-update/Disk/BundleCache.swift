@@ -55,8 +55,8 @@ final class CacheWriter: BundleSink {
     init(expecting expected: Candidate?, on disk: BootDisk) throws(UpdateError) {
         let name = expected.map { "\($0.version)@\($0.baseVersion).part" } ?? Self.uploadName
         try? SmallFile.makeFolder(Paths.cache, mode: 0o700)
-        for other in BundleCache.partialFiles
-        where expected != nil && other != name && other != Self.uploadName {
+        for other in BundleCache.partialFiles where other != Self.uploadName {
+            guard let expected, !other.hasPrefix(expected.version + "@") else { continue }
             try? SmallFile.remove("\(Paths.cache)/\(other)")
         }
         self.expected = expected
