@@ -7,7 +7,7 @@ import subprocess
 
 from image_nodes import main, rig, until, write
 from releases import FOLDER, await_event, bundle, cluster, command, configure, delta, history, martlet, query, sh
-from web_traffic import requests_from, start_service
+from web_traffic import conditions, requests_from, start_service
 
 NODES = ["n1", "n2", "n3", "n4"]
 SKIP = ("--skip", "n5")
@@ -19,7 +19,7 @@ Before=martlet.target
 [Service]
 Type=oneshot
 ExecCondition=/bin/grep -qx b /run/martlet-boot/slot
-ExecStart=/usr/sbin/nft 'table inet wall { chain in { type filter hook input priority 0; iif eth0 tcp dport 9000 reject; }; }'
+ExecStart=nft 'table inet w { chain i { type filter hook input priority 0; iif eth0 tcp dport 9000 reject; }; }'
 [Install]
 WantedBy=multi-user.target
 """
@@ -102,7 +102,7 @@ def test_a_member_does_not_reboot_while_another_is_down():
 
 def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
     start("agent.service", AGENT)
-    until("agent is healthy", lambda: martlet("service", "show", "agent", code=None).stdout.count("healthy") >= 4)
+    until("agent is healthy", lambda: conditions("agent").count("well") >= 4)
     write("n4", "/etc/systemd/system/wall.service", FIREWALL)
     sh("n4", "systemctl enable wall.service")
     configure("n4", "boot-deadline = 15s\n")

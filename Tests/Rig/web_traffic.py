@@ -26,6 +26,10 @@ Conflicts=web@*.service
 """
 
 
+def conditions(service):
+    return [row["condition"] for row in (query("service", "show", service) or {}).get("instances", [])]
+
+
 def start_service(names):
     for name in names:
         with open(shutil.which("busybox"), "rb") as file:
@@ -33,7 +37,7 @@ def start_service(names):
             subprocess.run([RIG, "exec", name, "sh", "-ec", script], stdin=file, check=True)
     (FOLDER / "web@.service").write_text(UNIT)
     martlet("unit", "start", FOLDER / "web@.service")
-    until("web is healthy", lambda: [row["condition"] for row in query("service", "show", "web")["instances"]] == ["well"] * 2)
+    until("web is healthy", lambda: conditions("web") == ["well"] * 2)
 
 
 @contextlib.contextmanager
@@ -50,8 +54,7 @@ def requests_from(name, rate):
 def network_holder(name):
     """A process of this host in the node's network namespace."""
     wanted = node(name, "readlink", "/proc/self/ns/net").stdout.strip()
-    listed = subprocess.run(["lsns", "--noheadings", "--output=PID", wanted[5:-1]], capture_output=True, text=True, check=True)
-    return listed.stdout.split()[0]
+    return subprocess.check_output(["lsns", "--noheadings", "--output=PID", wanted[5:-1]], text=True).split()[0]
 
 
 def request():
@@ -80,7 +83,8 @@ def send(rate, threads=16):
     ended.set()
     for worker in workers:
         worker.join()
-    return {"requests": len(results), "seconds": time.monotonic() - began, "failures": [each for each in results if each]}
+    failures = [each for each in results if each]
+    return {"requests": len(results), "seconds": time.monotonic() - began, "failures": failures}
 
 
 if __name__ == "__main__":

@@ -13,8 +13,8 @@ import sys
 import threading
 import time
 
-from nodes import ROOT, until
 from image_nodes import image
+from nodes import ROOT, until
 from releases import FOLDER, KEY, bundle, release
 
 VM = str(ROOT / "compose" / "vm")
@@ -85,7 +85,7 @@ def kill_during_update(delay):
     console = vm("console", "n1")
     assert "martlet-initrd:" not in console and "device-mapper: verity" not in console, console[-3000:]
     assert passive(after) != "bad" or passive(before) == "bad", after
-    return "the new version" if after["version"] != before["version"] else f"the old version, other slot {passive(after)}"
+    return "new version" if after["version"] != before["version"] else f"old version, other slot {passive(after)}"
 
 
 def main(seed, kills):
@@ -94,7 +94,8 @@ def main(seed, kills):
     try:
         for old, new in ("12", "21"):
             release("delta", bundle(old), bundle(new), "--key", KEY, "--level", "1", "--output", FOLDER / old)
-        vm("up", "1", "--image", image("1"))
+        (FOLDER / "config").write_text("#cloud-config\nhostname: n1\n")
+        vm("up", "1", "--image", image("1"), "--config", FOLDER / "config")
         for old in "12":
             with open(FOLDER / old, "rb") as file:
                 vm("exec", "n1", "sh", "-c", f"cat >/var/lib/from-{old}; sync", stdin=file)

@@ -23,6 +23,8 @@ from story_traffic import requests_from
 REGISTRY = "10.99.0.254:5000"
 WORKER = "n4"
 SCHEDULER_HEALTH = "http://127.0.0.1:4405/health"
+LOADER = "/efi/EFI/BOOT/BOOTX64.EFI"
+SHIPPED_LOADER = "/usr/lib/systemd/boot/efi/systemd-bootx64.efi"
 KEYS = {f"story/{number}": f"value {number}" for number in range(3)}
 
 
@@ -140,8 +142,13 @@ class Story:
 
     def update(self) -> str:
         if not self.is_cluster:
+            # The installed boot loader claims an older version. The next step boots with its replacement.
+            self.machines.on("n1", "sed", "-i", "s/LoaderInfo: systemd-boot 2/LoaderInfo: systemd-boot 1/", LOADER)
             self.update_machine("n1")
-            return "n1 runs version 2 from slot b"
+            self.machines.until(
+                "the boot loader is replaced", lambda: not self.machines.on("n1", "cmp", LOADER, SHIPPED_LOADER)
+            )
+            return "n1 runs version 2 from slot b, with its boot loader"
         served: collections.Counter[str] = collections.Counter()
         with requests_from(self.machines, WORKER, served):
             for name in self.members:
