@@ -9,8 +9,8 @@ import Testing
     private let target = UpdateTarget(name: "this machine", address: .unix("/run/update.sock"))
 
     private func advice(_ reason: LoopFailure.Reason) -> String {
-        let failure = LoopFailure(reason, "connect to", target.address.description)
-        return target.reason(.unreachable([.init(target.address, failure.description)]))
+        let failure = LoopFailure(reason, "connect to", target.address!.description)
+        return target.reason(.unreachable([.init(target.address!, failure.description)]))
     }
 
     @Test func missingPermissionIsNotReportedAsAStoppedDaemon() {

@@ -56,16 +56,14 @@ package struct RolloutController {
         return nil
     }
 
-    /// Whether the machine is done, or unavailable and untouched, or was removed from the cluster.
+    /// Whether the machine is done, or on hold and untouched, or was removed from the cluster.
     private func mayLeave(_ machine: String) -> Bool {
         guard let record = cluster.records[machine] else { return true }
         guard cluster.locks[machine] == nil, record.confirmed, record.staged.isEmpty else {
             return false
         }
-        if rollout.isDone(record) { return true }
-        guard cluster.online[machine] == nil else { return !cluster.isAvailable(machine) }
-        // It may have installed the release and gone down before it reported that. A canary would then not be the only one.
-        return rollout.rollingBack || rollout.remaining(in: cluster).count < rollout.machines.count
+        // An offline machine may have installed the release and gone down before it reported that.
+        return rollout.isDone(record) || (cluster.online[machine] != nil && !record.hold.isEmpty)
     }
 }
 
