@@ -188,12 +188,14 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
     until("it has fallen back", lambda: slots() == [("1", "good"), ("2", "bad")])
     why = query("update", "why", *N1)
     assert "absent.service is inactive" in str(why["reasons"]) and len(why["failure_log"]) > 10, why
-    until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
+    # absent.service is missing in this slot too.
+    until("it keeps the lock", lambda: (query("status") or {}).get("reboot_locks") == ["n1"])
 
 
 def test_the_server_halts_and_the_machine_does_not_retry():
     until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
     follow_server("")
+    until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
     assert "has halted" in status()["last_check"]
     martlet("update-server", "resume", "stable")
     until("it is offered again", lambda: "it failed here" in martlet("update", "check", *N1).stdout)

@@ -87,10 +87,10 @@ package struct UpdateAgent: Sendable {
             return dueCheck(view)
         }
         let reboot = rebootOrder(view)
+        if let event = reports.first { return .report(event) }
         if reboot == nil, let lock = view.cluster?.locks[view.name], lock.exclusive {
             return release(lock, view)
         }
-        if let event = reports.first { return .report(event) }
         return rolloutAction(view) ?? sourceAction(view) ?? reboot.flatMap { pursue($0, view) }
             ?? dueCheck(view)
     }
