@@ -34,7 +34,8 @@ extension SimulatedMachine {
             }
             guard let action else { return }
             let outcome = try perform(action)
-            agent?.finish(action, outcome, view)
+            let after = view
+            agent?.finish(action, outcome, after)
         }
     }
 
