@@ -30,12 +30,12 @@ package struct BootFailure: Equatable, Sendable {
     }
 
     package var encoded: [UInt8] {
-        let json = JSON.object([
+        var members: [JSON.Member] = [
             .init("format", .integer(Self.formatVersion)), .init("version", .string(release)),
             .init("sequence", .integer(Int64(sequence))), .init("reason", .string(reason)),
-            .init("log", .array(log.map(JSON.string))),
-        ])
-        return Array((json.line + "\n").utf8)
+        ]
+        if !log.isEmpty { members.append(.init("log", .array(log.map(JSON.string)))) }
+        return Array((JSON.object(members).line + "\n").utf8)
     }
 
     package init?(decoding bytes: [UInt8]) {
