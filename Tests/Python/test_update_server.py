@@ -1,0 +1,112 @@
+#!/usr/bin/env python3
+"""martlet-update-server with a client that speaks as Flatcar's update_engine. Run it through with-cluster.
+
+usage: test_update_server.py BINARIES
+"""
+
+import base64
+import contextlib
+import hashlib
+import json
+import os
+import pathlib
+import random
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.error
+import urllib.request
+from xml.etree import ElementTree
+
+from names_house import free_port
+
+BINARIES = pathlib.Path(sys.argv[1]).resolve()
+REQUEST = (pathlib.Path(__file__).parents[1] / "Fuzz" / "OmahaCorpus" / "request.xml").read_bytes()
+PAYLOAD = random.Random(1).randbytes(6 << 20)
+PORT = free_port()
+URL = f"http://127.0.0.1:{PORT}"
+
+
+def cli(*words):
+    command = [BINARIES / "martlet", "update-server", *words, "--json"]
+    return json.loads(subprocess.check_output(command, timeout=30))
+
+
+def send(url, body=None, **headers):
+    try:
+        with urllib.request.urlopen(urllib.request.Request(url, body, headers), timeout=30) as response:
+            return response.status, response.read()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read()
+    except urllib.error.URLError:
+        return 0, b""
+
+
+def until(what, question):
+    deadline = time.monotonic() + 30
+    while not question():
+        assert time.monotonic() < deadline, f"timed out: {what}"
+
+
+def check_in(request=REQUEST):
+    return ElementTree.fromstring(send(f"{URL}/v1/update/", request)[1]).find("app")
+
+
+def is_offered():
+    return check_in().find("updatecheck[@status='ok']") is not None
+
+
+@contextlib.contextmanager
+def server(folder):
+    flags = ["--config", "/dev/null", "--metrics-address", "none", "--store", os.environ["MARTLET_HOST"]]
+    command = [BINARIES / "martlet-update-server", *flags, "--listen", f"127.0.0.1:{PORT}", "--packages", folder]
+    with subprocess.Popen(command) as process:
+        try:
+            until("the server answers", lambda: send(f"{URL}/v1/update", REQUEST)[0] == 200)
+            yield
+        finally:
+            process.kill()
+
+
+def an_offer_has_what_update_engine_needs(folder):
+    assert check_in().get("status") == "error-unknownApplication"
+    (folder / "os.gz").write_bytes(PAYLOAD)
+    cli("add-app", "other", "{11111111-2222-4333-8444-555555555555}")
+    cli("add-release", folder / "os.gz", "--payload-version", "100.3.0", "--board", "amd64-usr", "--app", "other")
+    cli("set-channel", "beta", "100.3.0", "--app", "other")
+    until("it is offered", is_offered)
+    app = check_in()
+    assert [child.tag for child in app] == ["ping", "updatecheck", "event"]
+    assert base64.b64decode(app.find(".//action").get("sha256")) == hashlib.sha256(PAYLOAD).digest()
+    url = app.find(".//url").get("codebase") + app.find(".//package").get("name")
+    assert send(url) == (200, PAYLOAD) and send(url, Range="bytes=1000-") == (206, PAYLOAD[1000:])
+    assert send(url, Range=f"bytes={len(PAYLOAD)}-")[0] == 416
+
+
+def bad_requests_are_refused(folder):
+    (folder / "unlisted").write_text("x")
+    assert [send(f"{URL}/packages/{name}")[0] for name in ("unlisted", "../packages/os.gz")] == [404, 404]
+    for body, status in ((b"<request", 400), (b"<!DOCTYPE r>" + REQUEST[39:], 400), (REQUEST * 100, 413)):
+        assert send(f"{URL}/v1/update", body)[0] == status, body[:20]
+
+
+def a_failure_halts_the_group(_):
+    check_in(REQUEST.replace(b'eventresult="2"', b'eventresult="0" errorcode="12"'))
+    until("it has halted", lambda: "halted" in cli("status", "--app", "other")["groups"][0]["state"])
+    until("the client is stored", lambda: "failed (code 12)" in str(cli("machines", "--app", "other")))
+
+
+def the_halt_outlives_the_server(_):
+    assert "1 of 1 machine failed" in check_in().find("updatecheck").get("_reason")
+    cli("resume", "beta", "--app", "other")
+    until("it is offered again", is_offered)
+
+
+with tempfile.TemporaryDirectory() as name:
+    first = [an_offer_has_what_update_engine_needs, bad_requests_are_refused, a_failure_halts_the_group]
+    for tests in (first, [the_halt_outlives_the_server]):
+        with server(name):
+            for test in tests:
+                test(pathlib.Path(name))
+                print(f"ok {test.__name__}")
