@@ -18,7 +18,11 @@ final class RolloutFollower {
         guard let rollout = cluster.rollout else {
             throw .failed("there has been no rollout. To start one, specify a release bundle")
         }
-        guard waits else { return session.print(cluster.rolloutJSON, or: cluster.rolloutLine!) }
+        guard waits, rollout.phase != .finished || rollout.rollingBack else {
+            return session.print(
+                cluster.rolloutJSON,
+                or: (rollout.phase == .finished ? "the last " : "") + cluster.rolloutLine!)
+        }
         if rollout.phase == .running { try follow() }
         if session.isJSON { session.print(cluster.rolloutJSON) }
         try conclude()

@@ -14,6 +14,8 @@ struct RolloutPlan {
         /// Fingerprints; empty if there is no file at hand.
         var signers: [String] = []
         var skipped: [String] = []
+        /// Why a machine's martlet-update does not answer.
+        var unreachable: [String: String] = [:]
         var allowsDowngrade = false
         var ignoresWindows = false
         var hasDrainTimeout = false
@@ -49,6 +51,13 @@ struct RolloutPlan {
         blockers += cluster.lockHolders.map(cluster.describeLock)
         let placement = book.placement()
         for name in order() { add(name, placement) }
+        let isCached = cluster.records.values.contains {
+            $0.bundles.contains(where: Candidate(version: request.version).matches)
+        }
+        if request.signers.isEmpty, !isCached, !steps.isEmpty {
+            warnings.append(
+                "no machine has version \(request.version) yet; the rollout needs its file")
+        }
         if survey.voters.count == 1, let only = steps.first(where: { $0.role != "worker" }) {
             warnings.append(
                 "the store is unavailable while '\(only.machine)', its only member, reboots")
@@ -85,6 +94,9 @@ struct RolloutPlan {
             return blockers.append(
                 "'\(name)' does not report a version: it does not run the Martlet image, or an older one that needs 'martlet update install'. Leave it out with --skip"
             )
+        }
+        if let reason = request.unreachable[name] {
+            blockers.append("'\(name)' does not answer: \(reason)")
         }
         check(record, of: name)
         let moving = drain(Machine(machine, book.marks[name], name: name), placement, into: &step)

@@ -47,6 +47,25 @@ package struct RolloutFlags: ParsableArguments {
         return full + files.filter { $0.header.manifest.baseVersion != nil }
     }
 
+    /// A record outlives its daemon, so each is asked.
+    private func unreachable(_ cluster: UpdateCluster, _ session: CommandContext)
+        throws(CommandError) -> [String: String]
+    {
+        let targets = cluster.machines { !$0.address.isEmpty }.map {
+            UpdateTarget($0, cluster.online[$0])
+        }
+        var reasons: [String: String] = [:]
+        for answer in try UpdateTargetFlags.ask(
+            targets, session,
+            { $0.updateStatus(within: min($1, UpdateLimits.pollTimeout), then: $2) })
+        {
+            if case .failure(let error) = answer.result {
+                reasons[answer.target.machine] = error.message
+            }
+        }
+        return reasons
+    }
+
     func plan(
         _ version: String, _ bundle: BundleFile?, _ cluster: UpdateCluster,
         _ session: CommandContext
@@ -65,7 +84,8 @@ package struct RolloutFlags: ParsableArguments {
         }
         let request = RolloutPlan.Request(
             version: version, signers: bundle?.header.signers.map(\.fingerprint) ?? [],
-            skipped: skipped, allowsDowngrade: allowDowngrade, ignoresWindows: now,
+            skipped: skipped, unreachable: try unreachable(cluster, session),
+            allowsDowngrade: allowDowngrade, ignoresWindows: now,
             hasDrainTimeout: drainTimeout != nil)
         return RolloutPlan(request, cluster, book, survey)
     }

@@ -27,7 +27,7 @@ extension UpdateTargetFlags {
     }
 
     /// Asks the machines at once.
-    func ask(_ targets: [UpdateTarget], _ session: CommandContext, _ call: Call)
+    static func ask(_ targets: [UpdateTarget], _ session: CommandContext, _ call: Call)
         throws(CommandError) -> [UpdateAnswer]
     {
         let timeout = session.globalOptions.timeout?.span ?? UpdateLimits.request
@@ -84,7 +84,8 @@ extension UpdateTargetFlags {
         json: (UpdateStatusResponse) -> JSON = \.json,
         text: (UpdateTarget, UpdateStatusResponse) -> String
     ) throws(CommandError) {
-        try report(try ask(try resolveAll(session), session, call), what, session, json: json) {
+        try report(try Self.ask(try resolveAll(session), session, call), what, session, json: json)
+        {
             $0.text(text)
         }
     }

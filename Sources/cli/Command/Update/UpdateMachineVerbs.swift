@@ -23,11 +23,11 @@ package struct UpdateCheckVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         try target.run(
             "check for updates on", session,
-            { $0.check(within: globalOptions.timeout == nil ? UpdateLimits.check : $1, then: $2) }
-        ) { _, status in
-            "\(status.machine): \(status.lastCheck)\(status.detail.isEmpty ? "" : "; \(status.detail)")"
-                .printable
-        }
+            { $0.check(within: globalOptions.timeout == nil ? UpdateLimits.check : $1, then: $2) },
+            text: { _, status in
+                "\(status.machine): \(status.lastCheck)\(status.detail.isEmpty ? "" : "; \(status.detail)")"
+                    .printable
+            })
     }
 }
 
@@ -50,13 +50,15 @@ package struct UpdateRollbackVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try target.run("roll back", session, { $0.rollback(within: $1, then: $2) }) {
-            machine, status in
-            let next = status.nextSlot?.title ?? "the other slot"
-            return status.nextSlot?.running == true
-                ? "withdrew the pending update; \(machine.name) stays on \(next)"
-                : "\(machine.name) boots \(next) next. Apply it with 'martlet update reboot\(target.arguments)'"
-        }
+        try target.run(
+            "roll back", session, { $0.rollback(within: $1, then: $2) },
+            text: {
+                machine, status in
+                let next = status.nextSlot?.title ?? "the other slot"
+                return status.nextSlot?.running == true
+                    ? "withdrew the pending update; \(machine.name) stays on \(next)"
+                    : "\(machine.name) boots \(next) next. Apply it with 'martlet update reboot --coordinated\(target.arguments)'"
+            })
     }
 }
 
@@ -81,8 +83,8 @@ package struct UpdateHoldVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard !reason.isEmpty else { throw .usage("--reason must not be empty") }
         try target.run(
-            "hold", session, { $0.hold(UpdateHoldRequest(reason: reason), within: $1, then: $2) }
-        ) { machine, _ in "\(machine.name) is on hold" }
+            "hold", session, { $0.hold(UpdateHoldRequest(reason: reason), within: $1, then: $2) },
+            text: { machine, _ in "\(machine.name) is on hold" })
     }
 }
 
@@ -100,8 +102,8 @@ package struct UpdateUnholdVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         try target.run(
-            "release the hold of", session, { $0.hold(UpdateHoldRequest(), within: $1, then: $2) }
-        ) { machine, _ in "\(machine.name) is not on hold" }
+            "release the hold of", session, { $0.hold(UpdateHoldRequest(), within: $1, then: $2) },
+            text: { machine, _ in "\(machine.name) may update again" })
     }
 }
 

@@ -38,11 +38,18 @@ package struct UpdateRebootVerb: Verb {
         try session.confirm(
             yes, "reboot \(target.all ? "all machines, one at a time" : targets[0].name)")
         let request = UpdateRebootRequest(coordinated: coordinated || target.all)
-        var answers = try target.ask(targets, session) { $0.reboot(request, within: $1, then: $2) }
+        var answers = try UpdateTargetFlags.ask(targets, session) {
+            $0.reboot(request, within: $1, then: $2)
+        }
         for index in answers.indices where wait {
             guard case .success(let before) = answers[index].result else { continue }
             answers[index].result = .success(
                 try follow(answers[index].target, from: before, session))
+            if request.coordinated {
+                try awaitRelease(
+                    by: answers[index].target.machine.isEmpty
+                        ? before.machine : answers[index].target.machine, session)
+            }
         }
         try target.report(answers, "reboot", session) {
             $0.text { machine, status in
@@ -54,6 +61,24 @@ package struct UpdateRebootVerb: Verb {
                     ? "\(machine.name) reboots\(slot) when it has the reboot lock"
                     : "\(machine.name) is rebooting\(slot)"
             }
+        }
+    }
+
+    /// A machine gives the lock back when it is healthy, also after a boot that was no trial.
+    private func awaitRelease(by machine: String, _ session: CommandContext) throws(CommandError) {
+        let deadline = session.loop.now + (globalOptions.timeout?.span ?? UpdateLimits.reboot)
+        let key = SystemKeys.reboots + Array(machine.utf8)
+        while true {
+            if case .success(nil) = Result(catching: {
+                try session.readKey(key, "read the reboot lock")
+            }) {
+                return
+            }
+            guard session.loop.now < deadline else {
+                throw .failed(
+                    "timed out waiting for '\(machine.printable)' to release the reboot lock")
+            }
+            _ = session.loop.run(for: UpdateLimits.poll) { false }
         }
     }
 

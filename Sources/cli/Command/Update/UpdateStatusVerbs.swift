@@ -21,7 +21,7 @@ package struct UpdateStatusVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let answers = try target.ask(try target.resolveAll(session), session) {
+        let answers = try UpdateTargetFlags.ask(try target.resolveAll(session), session) {
             $0.updateStatus(within: $1, then: $2)
         }
         try target.report(answers, "read the slots of", session) { answers in
@@ -51,7 +51,7 @@ package struct UpdateHistoryVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let answers = try target.ask(try target.resolveAll(session), session) {
+        let answers = try UpdateTargetFlags.ask(try target.resolveAll(session), session) {
             $0.updateStatus(within: $1, then: $2)
         }
         try target.report(answers, "read the history of", session, json: \.historyJSON) { answers in
@@ -85,8 +85,7 @@ package struct UpdateWhyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         try target.run(
             "read the state of", session, { $0.updateStatus(within: $1, then: $2) },
-            json: \.explanationJSON
-        ) { $1.explanation }
+            json: \.explanationJSON, text: { $1.explanation })
     }
 }
 

@@ -102,7 +102,8 @@ struct UpdateTarget {
             "\(failure.message). Check that martlet-update is running on this machine, "
                 + "or choose another with --machine"
         case .unreachable:
-            "\(failure.message). martlet-update opens its port only in a cluster with certificates"
+            "\(failure.message). Check 'systemctl status martlet-update' on that machine; it opens its "
+                + "port only in a cluster with certificates"
         default: failure.message
         }
     }

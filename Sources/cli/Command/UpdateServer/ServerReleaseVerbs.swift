@@ -153,14 +153,16 @@ package struct SetChannelVerb: Verb {
         try OmahaApplication.requireName(channel, of: "the channel's name")
         try application.change(session) { application throws(CommandError) in
             try application.requireRelease(release)
+            var added = ""
             if !application.channels.contains(where: { $0.name == channel }),
                 !application.groups.contains(where: { $0.name == channel || $0.channel == channel })
             {
                 application.groups.append(OmahaGroup(following: channel, name: channel))
+                added = "; added the group '\(channel)', which follows it"
             }
             application.channels.removeAll { $0.name == channel }
             application.channels.append(OmahaChannel(name: channel, version: release))
-            return "channel '\(channel)' is at version \(release)"
+            return "channel '\(channel)' is at version \(release)\(added)"
         }
     }
 }
