@@ -305,7 +305,7 @@ let package = Package(
         tests("ClusterSimulationTests", ["ClusterSimulation"]),
         tests("JoinTests", ["Join", "Client", "Daemon", "TLS", "Wire", "Base"]),
         tests(
-            "UpdateTests", ["ReleaseBundle", "BootSlots", "UpdateEngine", "Wire", "Base"],
+            "UpdateTests", ["ReleaseBundle", "BootSlots", "UpdateEngine", "Omaha", "Wire", "Base"],
             resources: ["Fixtures"]),
         tests("OmahaTests", ["Omaha", "OmahaServer", "Wire"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),

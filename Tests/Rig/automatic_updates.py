@@ -193,10 +193,10 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
 
 
 def test_the_server_halts_and_the_machine_does_not_retry():
-    until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
     follow_server("")
+    until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
     until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
-    assert "has halted" in status()["last_check"]
+    assert "has halted" in martlet("update", "check", *N1).stdout
     martlet("update-server", "resume", "stable")
     until("it is offered again", lambda: "it failed here" in martlet("update", "check", *N1).stdout)
     assert slots()[1] == ("2", "bad")

@@ -1,6 +1,7 @@
 import Base
 import BootSlots
 import Foundation
+import Omaha
 import Testing
 import UpdateEngine
 import Wire
@@ -95,6 +96,13 @@ import Wire
         var machine = Harness(journal: journal)
         try machine.offer()
         #expect(machine.next() == nil && machine.agent.progress.contains(reason))
+    }
+
+    @Test func aFallbackIsReportedWheneverItsReleaseIsOffered() throws {
+        let failure = UpdateFailure(version: "2", booted: true)
+        var machine = Harness(journal: UpdateJournal(rejected: ["2"], failure: failure))
+        try machine.offer()
+        #expect(machine.agent.next(machine.view) == .report(.fellBack))
     }
 
     @Test func aReleaseThatFailedOnAPeerIsWithdrawn() throws {

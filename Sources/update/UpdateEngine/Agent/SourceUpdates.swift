@@ -56,6 +56,10 @@ extension UpdateAgent {
         case .offered(let candidates):
             offer = candidates
             let version = candidates[0].version
+            // The first report is sent early in a boot, and is often lost.
+            if journal.failure?.booted == true, journal.failure?.version == version {
+                report(.fellBack, for: .source)
+            }
             let isCurrent = version == view.table.runningRelease
             lastCheck = "\(time): " + (isCurrent ? "up to date" : "version \(version) is available")
             if version != previous, !isCurrent, version != view.staged,
