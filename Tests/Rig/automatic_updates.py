@@ -198,7 +198,8 @@ def test_the_server_halts_and_the_machine_does_not_retry():
     until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
     assert "has halted" in martlet("update", "check", *N1).stdout
     martlet("update-server", "resume", "stable")
-    until("it is offered again", lambda: "it failed here" in martlet("update", "check", *N1).stdout)
+    until("it is offered again", lambda: "version 2 is available" in martlet("update", "check", *N1).stdout)
+    until("it is declined", lambda: "it failed here" in status()["detail"])
     assert slots()[1] == ("2", "bad")
 
 
