@@ -84,6 +84,9 @@ def test_the_plan_names_each_blocker():
     until("the hold blocks it", lambda: "'n4' is on hold (audit)" in plan(code=None))
     martlet("update", "unhold", "--all")
     until("nothing blocks it", lambda: "blocker" not in plan(code=None))
+    sh("n4", "systemctl stop martlet-update")
+    assert "'n4' does not answer" in plan()
+    sh("n4", "systemctl start martlet-update")
     assert "no machine has its full bundle" in rollout("2", code=1).stderr
 
 
