@@ -203,8 +203,13 @@ let package = Package(
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
         library(
+            "provision/DataSources",
+            ["CloudConfig", "Daemon", "Fetch", "EventLoop", "YAML", "Base"]),
+        library(
+            "provision/Installer", ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Base"]),
+        library(
             "provision/Provisioner",
-            ["CloudConfig", "Daemon", "EventLoop", "Join", "TLS", "Base"]),
+            ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS", "Base"]),
         library(
             "provision/Join",
             ["Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
@@ -212,7 +217,8 @@ let package = Package(
             "provision/martlet-provision",
             [
                 "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain", "EventLoop",
-                "Prometheus", "Provisioner", "Roff", "SystemdBus", "Base", argumentParser,
+                "Prometheus", "Provisioner", "CloudConfig", "DataSources", "Fetch", "Roff",
+                "SystemdBus", "Base", argumentParser,
             ]),
         // cli
         library("cli/KeyImport", ["Base"]),
@@ -225,7 +231,7 @@ let package = Package(
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
                 "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
                 "ReleaseBundle", "UpdateEngine", "Omaha", "OmahaServer",
-                "CloudConfig", "Provisioner", "Secrets",
+                "CloudConfig", "DataSources", "Installer", "Provisioner", "Secrets",
                 argumentParser,
             ]),
         program("cli/martlet", ["Command"]),

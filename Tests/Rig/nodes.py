@@ -5,6 +5,7 @@ Nothing here waits by the clock: every wait asks systemd or the member until it 
 
 import argparse
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -30,6 +31,10 @@ WATCHDOG = """\
 [Service]
 TimeoutAbortSec=2s
 """
+
+
+def rig_folder():
+    return pathlib.Path(os.environ.get("MARTLET_RIG") or ROOT / ".martlet" / "rig")
 
 
 def rig(*words, check=True, stdin=None):

@@ -1,11 +1,9 @@
 """Provisioning on nodes that boot the image: the boot unit, `apply` by hand, and later boots."""
 
 import json
-import os
-import pathlib
 
 from image_nodes import main, node, reboot, until, up, write
-from nodes import ROOT
+from nodes import rig_folder
 
 BOOT = "martlet-provision@boot.service"
 USER_DATA = "/var/lib/martlet/provision/user-data"
@@ -57,7 +55,7 @@ CONFIG = f"""\
 #cloud-config
 hostname: birch
 ssh_authorized_keys: [{KEY}]
-users: []
+packages: []
 write_files:
   - {{path: /etc/site, content: one, permissions: 0640, owner: "core:core"}}
   - {{path: /run/address, content: $private_ipv4}}
@@ -221,8 +219,7 @@ def cluster_config(role):
 
 
 def console():
-    folder = os.environ.get("MARTLET_RIG") or ROOT / ".martlet" / "rig"
-    return pathlib.Path(folder, "n1", "console.log").read_text(errors="replace")
+    return (rig_folder() / "n1" / "console.log").read_text(errors="replace")
 
 
 if __name__ == "__main__":

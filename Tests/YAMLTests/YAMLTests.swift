@@ -24,8 +24,8 @@ import YAML
             "line 1: the tag 'tag:yaml.org,2002:binary' is not supported; remove it"
         ),
         (
-            "x: &x {a: 1}\ny:\n  <<: *x\n",
-            "line 3: the merge key '<<' is not supported; write out the merged keys"
+            "x: &x 1\ny:\n  <<: *x\n",
+            "line 3: '<<' needs a map, or a list of maps"
         ),
         ("[a]: 1\n", "line 1: a key must be a string, not a list or a map"),
         ("a: \"\\0\"\n", "line 1: a string contains a zero byte"),

@@ -30,15 +30,19 @@ cached() (
 
 # Prints the folder that compose/os/bootstrap fills.
 debian_packages() {
-    cached "debian-$(hash_files compose/os/{bootstrap,packages})" "$root/compose/os/bootstrap"
+    cached "debian-$(hash_files compose/os/{bootstrap,sources.sh,packages})" "$root/compose/os/bootstrap"
 }
 
-# Prints the folder that compose/os/make-base fills.
+# base_system [cloud|generic]: prints the folder that compose/os/make-base fills.
 base_system() {
-    local debian
+    local flavor=${1:-cloud} debian kernel
     debian=$(debian_packages) || exit
-    cached "base-$(hash_files compose/os/{bootstrap,packages,make-base,removed,modules,initrd})" \
-        "$root/compose/os/make-base" "$debian"
+    kernel=$debian/boot
+    if [[ $flavor == generic ]]; then
+        kernel=$(cached "kernel-${debian##*-}" "$root/compose/os/download-kernel" linux-image-amd64) || exit
+    fi
+    cached "base-$flavor-$(hash_files compose/os/{bootstrap,packages,make-base,removed,modules,modules-generic,initrd})" \
+        "$root/compose/os/make-base" "$debian" "$kernel" "$flavor"
 }
 
 # Prints the folder that Tests/Image/debian-12 fills.

@@ -35,6 +35,8 @@ package indirect enum JSON: Equatable, Sendable {
         return items
     }
 
+    package var members: [Member]? { if case .object(let members) = self { members } else { nil } }
+    package var integer: Int64? { if case .integer(let number) = self { number } else { nil } }
     package var isTrue: Bool { self == .bool(true) }
 }
 

@@ -30,6 +30,10 @@ package final class HTTPClient {
         package var authorization: String?
         /// The largest response body, in bytes.
         package var limit: Int
+        /// Replaces GET or POST.
+        package var method: String?
+        /// Each is `Name: value`.
+        package var headers: [String] = []
 
         package init(url: String, body: String?, authorization: String?, limit: Int) {
             self.url = url
@@ -91,11 +95,14 @@ package final class HTTPClient {
         }
         limit = request.limit
         defer { body = [] }
+        let headers =
+            request.headers + (request.authorization.map { ["Authorization: \($0)"] } ?? [])
+        unsafe ccurl_session_method(easy, request.method ?? "")
         var status = 0
         var error = [UInt8](repeating: 0, count: Int(CURL_ERROR_SIZE))
         let code = unsafe ccurl_session_perform(
             easy, request.url, request.body ?? "",
-            request.authorization.map { "Authorization: \($0)" } ?? "",
+            headers.joined(separator: "\n"),
             { bytes, size, count, session in
                 unsafe Unmanaged<CurlSession>.fromOpaque(session!).takeUnretainedValue()
                     .append(UnsafeRawBufferPointer(start: bytes, count: size * count))

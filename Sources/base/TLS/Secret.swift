@@ -10,6 +10,13 @@ package enum Secret {
         return bytes
     }
 
+    /// The SHA-256 of a random secret, in hexadecimal, which can be stored in its place.
+    package static func digest(_ secret: [UInt8]) -> String {
+        var digest = [UInt8](repeating: 0, count: 32)
+        unsafe EVP_Digest(secret, secret.count, &digest, nil, EVP_sha256(), nil)
+        return digest.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+    }
+
     /// Takes the same time wherever the first difference is.
     package static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
         guard left.count == right.count else { return false }

@@ -2,9 +2,11 @@ internal import CYAML
 
 extension YAML {
     /// The documents of a file, without those that are empty. The tag `!!binary` is refused
-    /// unless `allowsBinary` is set; see `isBinary`.
+    /// unless `allowsBinary` is set; see `isBinary`. With `onDuplicate`, the last of two equal keys
+    /// wins and is reported to it. Lines count from `firstLine`.
     package static func documents(
-        _ bytes: [UInt8], allowsBinary: Bool = false
+        _ bytes: [UInt8], allowsBinary: Bool = false, firstLine: Int = 1,
+        onDuplicate: ((Fault) -> Void)? = nil
     ) throws(Fault) -> [YAML] {
         guard bytes.count <= Limits.file else {
             throw Fault(line: 1, message: "the file is larger than \(Limits.file >> 20) MiB")
@@ -14,9 +16,9 @@ extension YAML {
                 return .failure(Fault(line: 1, message: "out of memory"))
             }
             defer { unsafe cyaml_close(reader) }
-            var tree = TreeBuilder(allowsBinary: allowsBinary)
+            var tree = TreeBuilder(allowsBinary: allowsBinary, onDuplicate: onDuplicate)
             do throws(Fault) {
-                while let event = try unsafe next(reader) { try tree.take(event) }
+                while let event = try unsafe next(reader, firstLine) { try tree.take(event) }
                 return .success(tree.documents)
             } catch {
                 return .failure(error)
@@ -26,14 +28,14 @@ extension YAML {
     }
 
     /// Nil at the end.
-    private static func next(_ reader: OpaquePointer) throws(Fault) -> Event? {
+    private static func next(_ reader: OpaquePointer, _ firstLine: Int) throws(Fault) -> Event? {
         var event = unsafe cyaml_event()
         let isSound = unsafe cyaml_next(reader, &event) == 0
         let text = unsafe event.text.map { start in
             unsafe String(
                 validating: UnsafeRawBufferPointer(start: start, count: event.count), as: UTF8.self)
         }
-        let line = unsafe Int(event.line)
+        let line = unsafe Int(event.line) + firstLine - 1
         guard isSound else { throw Fault(line: line, message: (text ?? nil) ?? "invalid YAML") }
         guard text != .some(nil), text??.utf8.contains(0) != true else {
             throw Fault(line: line, message: "a string contains a zero byte")
@@ -64,11 +66,27 @@ private struct TreeBuilder {
         var anchor: String?
         var items: [YAML] = []
         var entries: [YAML.Entry] = []
-        var lines: [String: Int] = [:]
+        /// The place of each key in `entries`.
+        var indices: [String: Int] = [:]
+        /// The entries of the maps that `<<` names.
+        var merged: [YAML.Entry] = []
         /// The key whose value comes next.
-        var key: (text: String, line: Int)?
+        var key: YAML?
         /// The number of nodes in it, including itself.
         var weight = 1
+
+        /// A map's own keys override merged ones, and earlier merged maps override later ones.
+        var content: YAML.Content {
+            guard isMap else { return .list(items) }
+            guard !merged.isEmpty else { return .map(entries) }
+            var seen = Set(indices.keys)
+            return .map(merged.filter { seen.insert($0.key).inserted } + entries)
+        }
+    }
+
+    /// A scalar with one of these means what it would mean without quotes.
+    private static let plainTags = ["int", "float", "bool", "null"].map {
+        "tag:yaml.org,2002:\($0)"
     }
 
     private(set) var documents: [YAML] = []
@@ -77,7 +95,12 @@ private struct TreeBuilder {
     private var nodes = 0
     private let allowsBinary: Bool
 
-    init(allowsBinary: Bool) { self.allowsBinary = allowsBinary }
+    private let onDuplicate: ((YAML.Fault) -> Void)?
+
+    init(allowsBinary: Bool, onDuplicate: ((YAML.Fault) -> Void)?) {
+        self.allowsBinary = allowsBinary
+        self.onDuplicate = onDuplicate
+    }
 
     mutating func take(_ event: Event) throws(YAML.Fault) {
         switch event.kind {
@@ -91,12 +114,11 @@ private struct TreeBuilder {
                 Branch(isMap: event.kind == CYAML_MAP, line: event.line, anchor: event.anchor))
         case CYAML_MAP_END, CYAML_LIST_END:
             let branch = branches.removeLast()
-            let content: YAML.Content = branch.isMap ? .map(branch.entries) : .list(branch.items)
-            try add(YAML(content, line: branch.line), branch.weight, branch.anchor)
+            try add(YAML(branch.content, line: branch.line), branch.weight, branch.anchor)
         case CYAML_SCALAR:
             let isBinary = allowsBinary && event.tag == "tag:yaml.org,2002:binary"
             if !isBinary { try checkTag(event) }
-            let isPlain = event.isPlain && event.tag == nil
+            let isPlain = event.tag.map(TreeBuilder.plainTags.contains) ?? event.isPlain
             var value = YAML(.scalar(event.text, isPlain: isPlain), line: event.line)
             value.isBinary = isBinary
             try add(value, 1, event.anchor)
@@ -117,6 +139,7 @@ private struct TreeBuilder {
         let kind =
             event.kind == CYAML_SCALAR ? "str" : event.kind == CYAML_MAP ? "map" : "seq"
         guard let tag = event.tag, tag != "!", tag != "tag:yaml.org,2002:\(kind)" else { return }
+        if event.kind == CYAML_SCALAR, TreeBuilder.plainTags.contains(tag) { return }
         throw fault(event, "the tag '\(tag)' is not supported; remove it")
     }
 
@@ -139,31 +162,42 @@ private struct TreeBuilder {
         branches[last].weight += weight
         if !branches[last].isMap {
             branches[last].items.append(value)
-        } else if let key = branches[last].key {
-            branches[last].entries.append(YAML.Entry(key.text, line: key.line, value))
-            branches[last].key = nil
+        } else if let key = branches[last].key.take() {
+            try set(key, to: value, in: last)
         } else {
-            branches[last].key = try key(value, &branches[last].lines)
+            branches[last].key = value
         }
     }
 
-    private func key(
-        _ value: YAML, _ lines: inout [String: Int]
-    ) throws(YAML.Fault) -> (String, Int) {
-        guard case .scalar(let text, let isPlain) = value.content else {
-            throw YAML.Fault(
-                line: value.line, message: "a key must be a string, not a list or a map")
+    private mutating func set(_ key: YAML, to value: YAML, in branch: Int) throws(YAML.Fault) {
+        guard case .scalar(let text, let isPlain) = key.content else {
+            throw YAML.Fault(line: key.line, message: "a key must be a string, not a list or a map")
         }
-        guard text != "<<" || !isPlain else {
-            throw YAML.Fault(
-                line: value.line,
-                message: "the merge key '<<' is not supported; write out the merged keys")
+        if text == "<<", isPlain {
+            branches[branch].merged += try mergedEntries(value, line: key.line)
+            return
         }
-        if let before = lines.updateValue(value.line, forKey: text) {
-            throw YAML.Fault(
-                line: value.line,
-                message: "duplicate key '\(text)'; it is already set in line \(before)")
+        let entry = YAML.Entry(text, line: key.line, value)
+        guard let index = branches[branch].indices[text] else {
+            branches[branch].indices[text] = branches[branch].entries.count
+            return branches[branch].entries.append(entry)
         }
-        return (text, value.line)
+        let before = branches[branch].entries[index].line
+        let fault = YAML.Fault(
+            line: key.line, message: "duplicate key '\(text)'; it is already set in line \(before)")
+        guard let onDuplicate else { throw fault }
+        onDuplicate(fault)
+        branches[branch].entries[index] = entry
+    }
+
+    private func mergedEntries(_ value: YAML, line: Int) throws(YAML.Fault) -> [YAML.Entry] {
+        var merged: [YAML.Entry] = []
+        for map in value.items ?? [value] {
+            guard let entries = map.entries else {
+                throw YAML.Fault(line: line, message: "'<<' needs a map, or a list of maps")
+            }
+            merged += entries
+        }
+        return merged
     }
 }

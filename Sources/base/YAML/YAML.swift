@@ -6,7 +6,7 @@
 ///
 /// Invariants:
 /// - No input can crash the program or exhaust memory: size, depth and alias expansion are bounded.
-/// - A duplicate key in a map is an error, whereas most parsers silently use the last one.
+/// - A duplicate key in a map is reported, whereas most parsers silently use the last one.
 /// - Output parses back to the same values: a string that looks like a number is quoted.
 ///
 /// Imports: `CYAML`. Never: files, the meaning of a key.
@@ -55,6 +55,11 @@ package struct YAML: Equatable, Sendable {
     package static func word(_ word: String) -> YAML { YAML(.scalar(word, isPlain: true)) }
     package static func list(_ items: [YAML]) -> YAML { YAML(.list(items)) }
     package static func map(_ entries: [Entry]) -> YAML { YAML(.map(entries)) }
+
+    /// Nil unless it is a list.
+    package var items: [YAML]? { if case .list(let items) = content { items } else { nil } }
+    /// Nil unless it is a map.
+    package var entries: [Entry]? { if case .map(let entries) = content { entries } else { nil } }
 
     package subscript(key: String) -> YAML? {
         guard case .map(let entries) = content else { return nil }

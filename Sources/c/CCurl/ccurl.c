@@ -2,6 +2,8 @@
 #include "ccurl.h"
 
 #include <dlfcn.h>
+#include <stdlib.h>
+#include <string.h>
 
 #define CALLS(X)                                                                                   \
     X(global_init) X(easy_init) X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)    \
@@ -151,10 +153,19 @@ void ccurl_session_download(CURL *easy, const char *ca_file, const char *proxy, 
     curl.easy_setopt(easy, CURLOPT_CAPATH, NULL);
 }
 
+void ccurl_session_method(CURL *easy, const char *method) {
+    curl.easy_setopt(easy, CURLOPT_CUSTOMREQUEST, *method ? method : NULL);
+}
+
 CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
                                size_t (*take)(char *, size_t, size_t, void *), void *context,
                                long *status, void *error) {
-    struct curl_slist *headers = *header ? curl.slist_append(NULL, header) : NULL;
+    struct curl_slist *headers = NULL;
+    char *lines = strdup(header), *rest = lines;
+    if (!lines) return CURLE_OUT_OF_MEMORY;
+    for (char *line; (line = strsep(&rest, "\n"));)
+        if (*line) headers = curl.slist_append(headers, line);
+    free(lines);
     curl.easy_setopt(easy, CURLOPT_URL, url);
     if (*body)
         curl.easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);

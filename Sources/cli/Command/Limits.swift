@@ -6,6 +6,12 @@ package enum Limits {
     package static let units = Instant.Span.seconds(30)
     /// Bytes of a secret.
     package static let secret = 256 << 10
+    /// Bytes of a cloud-config that goes through the store.
+    static let rolledOutConfig = 1 << 20
+    /// How long a machine may take to accept a request, and how long it waits for the confirmation.
+    static let changePickup = Instant.Span.seconds(30)
+    static let revertAfter = Instant.Span.seconds(60)
+    static let changeLeaseSeconds: Int64 = 30
     package static let drain = Instant.Span.seconds(600)
     /// Letters of a machine's id that may stand for it, at least.
     static let shortID = 4

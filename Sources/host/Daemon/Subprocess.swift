@@ -15,9 +15,12 @@ package struct Subprocess {
     package var status: Int32? { if case .status(let code)? = exit { code } else { nil } }
 
     /// Runs the program, and the loop until it has ended.
-    package init(_ words: [String], timeout: Instant.Span = Limits.command, on loop: Loop) {
+    package init(
+        _ words: [String], input: [UInt8]? = nil, timeout: Instant.Span = Limits.command,
+        on loop: Loop
+    ) {
         var result: Subprocess?
-        Subprocess.start(words, timeout: timeout, on: loop) { result = $0 }
+        Subprocess.start(words, input: input, timeout: timeout, on: loop) { result = $0 }
         let limit = Instant.Span(
             nanoseconds: min(timeout.nanoseconds, .max / 4) + Limits.command.nanoseconds)
         _ = loop.run(for: limit) { result != nil }
@@ -28,15 +31,20 @@ package struct Subprocess {
 
     /// Starts the program. `then` is called once, in a later turn, unless the loop stops first.
     package static func start(
-        _ words: [String], timeout: Instant.Span = Limits.command, on loop: Loop,
+        _ words: [String], input: [UInt8]? = nil, timeout: Instant.Span = Limits.command,
+        on loop: Loop,
         then: @escaping (Subprocess) -> Void
     ) {
         let run = Run(words[0], timeout, then)
         let program = Child.Program(
-            words[0], Array(words.dropFirst()), environment: environment, output: .piped,
+            words[0], Array(words.dropFirst()), environment: environment,
+            input: input == nil ? .nothing : .piped, output: .piped,
             errors: .piped)
         do throws(LoopFailure) {
-            run.watch(try Child.start(on: loop, program) { run.exited($0) })
+            let child = try Child.start(on: loop, program) { run.exited($0) }
+            run.watch(child)
+            child.input?.send { $0 += input ?? [] }
+            child.input?.finish()
         } catch {
             loop.nextTurn { then(Subprocess(errors: error.description)) }
         }

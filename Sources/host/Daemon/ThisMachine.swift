@@ -28,7 +28,8 @@ package enum ThisMachine {
         return String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
     }
 
-    /// Its addresses that are not of the loopback, IPv4 first. Those of a link alone are left out.
+    /// Its addresses that are not of the loopback, IPv4 first. Those of a link alone, and those of
+    /// container bridges, are left out.
     package static var addresses: [String] {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard unsafe getifaddrs(&list) == 0 else { return [] }
@@ -37,6 +38,8 @@ package enum ThisMachine {
         var next = unsafe list
         while let entry = unsafe next {
             unsafe next = entry.pointee.ifa_next
+            let link = unsafe String(cString: entry.pointee.ifa_name)
+            if ["podman", "docker", "cni-podman"].contains(where: link.hasPrefix) { continue }
             let isLoopback = unsafe entry.pointee.ifa_flags & UInt32(IFF_LOOPBACK) != 0
             guard !isLoopback, let address = unsafe literal(entry.pointee.ifa_addr) else {
                 continue

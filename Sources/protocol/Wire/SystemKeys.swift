@@ -20,6 +20,13 @@ package enum SystemKeys {
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")
     package static let releaseRollout = key("updates/rollout")
+    /// Of martlet-provision; see proto/join.proto.
+    package static let joinTokens = key("tokens/")
+    package static let provisioning = key("provision/machines/")
+    package static let changeRequests = key("provision/requests/")
+    package static let changeReports = key("provision/reports/")
+    package static let changeLock = key("provision/lock")
+    package static let changeTexts = key("secrets/.cloud-config.")
     /// Tickets for logs and commands on machines; see proto/machine.proto.
     package static let tickets = key("calls/")
 

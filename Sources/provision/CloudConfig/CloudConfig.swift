@@ -1,8 +1,9 @@
 /// Reads a cloud-config and plans its effect on a machine.
 ///
-/// The stages are `UserData` (bytes to YAML), `Reading` (YAML to a `CloudConfig` and diagnostics),
-/// and `Plan` (a `CloudConfig` and `MachineFacts` to files, a host name and unit requests).
-/// `Provisioner` performs the plan.
+/// The stages are `UserData` (bytes to YAML and scripts), `Reading` (those to a `CloudConfig` and
+/// diagnostics), and `Plan` (a `CloudConfig` and `MachineFacts` to files, a host name and unit
+/// requests). Most keys, such as `runcmd` or `coreos.fleet`, are read as further files and units.
+/// `Inventory` decides what a later cloud-config removes. `Provisioner` performs the plan.
 ///
 /// Invariants:
 /// - A text with an error yields no `CloudConfig`. All diagnostics are reported together.
@@ -18,7 +19,17 @@ package struct CloudConfig: Equatable, Sendable {
     package var sshKeysLine = 0
     package var files: [File] = []
     package var units: [Unit] = []
+    package var users: [User] = []
+    /// `/etc/hosts` maps the host name to the loopback address.
+    package var managesHosts = false
+    package var timeZone: Located<String>?
     package var cluster: Cluster?
+    /// Nil when there is a `cluster`.
+    package var etcdCluster: EtcdCluster?
+    /// `name` of `coreos.etcd2`: the host name of a new machine, if no other is given.
+    package var etcdName: String?
+    /// The text has settings of etcd or fleet, or starts their units.
+    package var usesLegacyDaemons = false
 
     package init() {}
 
@@ -30,6 +41,10 @@ package struct CloudConfig: Equatable, Sendable {
         /// As for chown(1): `USER`, `USER:GROUP`, `USER:` or `:GROUP`.
         package var owner: String?
         package var line: Int
+        /// The content is added to the file, unless the file already contains it.
+        package var appends = false
+        /// The daemon that reads it, and is restarted when it changes.
+        package var daemon: String?
     }
 
     /// An item of `coreos.units`.
@@ -43,6 +58,8 @@ package struct CloudConfig: Equatable, Sendable {
         /// Nil when the text does not say.
         package var isMasked: Bool?
         package var line: Int
+        /// The script that a generated unit runs. A new one runs the command again.
+        var script: [UInt8] = []
 
         /// A file of systemd-networkd or udev, which takes no commands.
         package var isNetwork: Bool { Names.networkTypes.contains(Names.type(ofUnit: name)) }
@@ -81,6 +98,37 @@ package struct CloudConfig: Equatable, Sendable {
         package var address: String
 
         package var description: String { name.map { "\($0)=\(address)" } ?? address }
+    }
+
+    /// An item of `users`.
+    package struct User: Equatable, Sendable {
+        package var name: String
+        package var line: Int
+        /// Options of useradd(8). They matter only when the user is created.
+        var options: [String] = []
+        var home: String?
+        var createsHome = true
+        var primaryGroup: String?
+        var groups: [String] = []
+        var passwordHash: String?
+        var sshKeys: [String]?
+        /// Each returns authorized_keys lines, or a JSON list of objects with a `key`.
+        package var keyURLs: [String] = []
+    }
+
+    /// A cluster without TLS, from `coreos.etcd`, `coreos.etcd2` or `coreos.fleet`.
+    package struct EtcdCluster: Equatable, Sendable {
+        /// Host names or addresses.
+        package var members: [String] = []
+        package var discoveryURL: String?
+        /// This machine, as the other members reach it.
+        package var address: String?
+        package var isProxy = false
+    }
+
+    package struct Located<Value: Equatable & Sendable>: Equatable, Sendable {
+        package var value: Value
+        package var line: Int
     }
 
     package struct PEM: Equatable, Sendable {

@@ -1,6 +1,6 @@
-/// An error or a warning about one line of a cloud-config.
+/// An error, a warning or a note about one line of a cloud-config.
 package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
-    package enum Kind: String, Sendable { case error, warning }
+    package enum Kind: String, Sendable { case error, warning, note }
 
     /// From 1; 0 when it concerns the machine and no line.
     package var line: Int

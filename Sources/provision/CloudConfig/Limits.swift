@@ -6,6 +6,13 @@ package enum Limits {
     package static let values = 32 << 20
     /// Items of `coreos.units`; their names must fit into one argument of a command.
     package static let units = 400
+    /// Parts of a MIME message, and messages within one another.
+    package static let parts = 64
+    package static let mimeDepth = 4
+    /// Items of `users`, `mounts`, `martlet.registries` and other lists of settings.
+    package static let items = 200
+    /// Generations that are kept for a rollback.
+    package static let generations = 10
     /// Items of `martlet.cluster.members`.
     package static let members = 64
     /// Bytes of a path, and of one of its components or a unit name.
@@ -18,6 +25,8 @@ package enum Limits {
     package static let setting = 1024
     /// Diagnostics that are listed; one more says how many were left out.
     package static let diagnostics = 200
+    /// Lines after the start of a value in which a diagnostic looks for a variable.
+    static let searchedLines = 5_000
     /// Characters of a value, and of an unknown key, that a diagnostic quotes.
     static let quotedValue = 100
     static let quotedKey = 28

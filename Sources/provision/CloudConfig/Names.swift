@@ -50,6 +50,58 @@ package enum Names {
         (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
     }
 
+    /// A line of authorized_keys: options, if any, then the type, the key and a comment.
+    package static func isSSHKey(_ line: String) -> Bool {
+        let words = line.split(whereSeparator: \.isWhitespace)
+        return !line.contains(where: \.isNewline)
+            && zip(words, words.dropFirst()).contains { type, data in
+                ["ssh-", "ecdsa-", "sk-"].contains { type.hasPrefix($0) } && data.hasPrefix("AAAA")
+            }
+    }
+
+    /// As useradd(8) accepts it for users and groups.
+    static func isAccountName(_ text: String) -> Bool {
+        (1...32).contains(text.utf8.count) && consists(text, ofAlphanumericsAnd: "-_.")
+            && text.first != "-" && text.first != "." && UInt64(text) == nil
+    }
+
+    /// A value that a template engine or the reader was meant to fill in.
+    static func isPlaceholder(_ text: String) -> Bool {
+        ["{{", "__", "${", "<", "%", "$"].contains { text.contains($0) }
+    }
+
+    /// The host and port of `scheme://[user@]host[:port][/path]`, or of `host[:port]`.
+    static func endpoint(ofURL url: String) -> (host: String, port: UInt16?)? {
+        let rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
+        let authority = rest.prefix { $0 != "/" && $0 != "?" }.split(separator: "@").last ?? ""
+        let isBracketed = authority.first == "["
+        let host =
+            isBracketed
+            ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+        let tail = authority[host.endIndex...].dropFirst(isBracketed ? 1 : 0)
+        let port = UInt16(tail.dropFirst())
+        guard isAddress(String(host)) || isHostName(String(host)), tail.isEmpty || port != nil
+        else { return nil }
+        return (String(host), port)
+    }
+
+    static func isLoopback(_ host: String) -> Bool {
+        host == "localhost" || host == "::1" || octets(ofIPv4: host)?.first == 127
+    }
+
+    /// As `systemd-escape --path` writes it.
+    static func unitName(ofPath path: String) -> String {
+        let bytes = components(ofPath: path).joined(separator: "/").utf8
+        return bytes.enumerated().map { index, byte in
+            if byte == UInt8(ascii: "/") { return "-" }
+            let isPlain =
+                isAlphanumeric(byte) || ":_".utf8.contains(byte) || byte == 0x2E && index > 0
+            return isPlain
+                ? String(Unicode.Scalar(byte))
+                : "\\x" + String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
+        }.joined()
+    }
+
     static func octets(ofIPv4 text: String) -> [UInt8]? {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         let octets = parts.compactMap { part in UInt8(part).flatMap { "\($0)" == part ? $0 : nil } }
@@ -70,7 +122,7 @@ package enum Names {
         return groups[0] + Array(repeating: 0, count: missing) + groups[1]
     }
 
-    static func isAddress(_ text: String) -> Bool {
+    package static func isAddress(_ text: String) -> Bool {
         octets(ofIPv4: text) != nil || groups(ofIPv6: text) != nil
     }
 

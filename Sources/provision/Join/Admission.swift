@@ -37,17 +37,28 @@ package struct Admission: Equatable, Sendable {
     private let wanted: Identity
     private let source: String?
     private let hasToken: Bool
+    /// Why the token admits no new machine.
+    private let lapse: String?
+    private let isProven: Bool
 
-    /// Checks what needs no store.
-    package init(_ request: JoinRequest, from caller: Caller, token: JoinToken) throws(JoinFailure)
-    {
+    /// `token` is this member's own, and `record` what the store has under the ID of the request's.
+    package init(
+        _ request: JoinRequest, from caller: Caller, token: JoinToken, record: TokenRecord? = nil,
+        now: Int64 = 0
+    ) throws(JoinFailure) {
         hasToken = !request.token.isEmpty
-        if hasToken, let mismatch = token.mismatch(request.token) { throw .refused(mismatch) }
+        if hasToken, let mismatch = token.mismatch(request.token, record: record) {
+            throw .refused(mismatch)
+        }
+        let state = record?.state(at: now) ?? "valid"
+        lapse =
+            state == "valid"
+            ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
         if let fault = Join.fault(inName: request.machine) { throw .refused(fault) }
         machine = request.machine
         source = Join.unicastAddress(caller.address)
         wanted = try Admission.identity(request)
-        let isProven =
+        isProven =
             caller.commonName == wanted.role.user(machine)
             && caller.publicKey == Array(wanted.publicKey.utf8)
         switch wanted.role {
@@ -84,6 +95,12 @@ package struct Admission: Equatable, Sendable {
     package func decide(existing: [UInt8]?, in cluster: Cluster) throws(JoinFailure) -> Identity {
         let known = existing.flatMap(Identity.init(decoding:))
         guard existing == nil || known?.role == wanted.role else { throw nameTaken }
+        // A machine whose certificate has run out shows its old token, and gets a certificate that
+        // only the holder of its key can use.
+        if let lapse {
+            guard let known, known.publicKey == wanted.publicKey else { throw .refused(lapse) }
+            if !isProven { return known }
+        }
         // Whoever has the CA's key could make any certificate; the store refuses a second member.
         guard wanted.role == .worker else { return wanted }
         // DNS does not tell upper case from lower.
@@ -105,9 +122,30 @@ package struct Admission: Equatable, Sendable {
         return identity
     }
 
+    /// The store member that this machine replaces: one with its name or address, but another key.
+    /// `isOnline` is whether a scheduler runs under this machine's name.
+    package func replaced(among members: [MemberInfo], existing: [UInt8]?, isOnline: Bool)
+        throws(JoinFailure) -> MemberInfo?
+    {
+        guard wanted.role == .member,
+            existing.flatMap(Identity.init(decoding:))?.publicKey != wanted.publicKey
+        else { return nil }
+        // The machine that had this address is gone, or the request could not have come from it.
+        if let old = members.first(where: { Join.host(of: $0.peerAddress) == source }) {
+            return old
+        }
+        guard let old = members.first(where: { $0.name == machine }) else { return nil }
+        guard !isOnline, !old.reachable else {
+            throw .refused(
+                "the member '\(machine)' is still running at \(old.peerAddress); choose another host name"
+            )
+        }
+        return old
+    }
+
     private var nameTaken: JoinFailure {
         .refused(
             "the name '\(machine)' belongs to another machine. Choose another host name or, if that "
-                + "machine is gone, run 'martlet cluster forget \(machine)'")
+                + "machine is gone, run 'martlet machine remove \(machine)'")
     }
 }

@@ -3,12 +3,14 @@
 /// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
-/// - `JoinToken`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the formats.
+/// - `EtcdBootstrap` decides the same as `Joiner` for a cluster that etcd's settings describe.
+/// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus`, `StoreConfig` and
+///   `ChangeRequest` are the formats.
 ///
 /// Invariants:
 /// - Only the first listed member bootstraps, and only if a majority of the list responds and none
 ///   has joined.
-/// - The store has no client port before access control is on.
+/// - In a cluster with a CA, the store has no client port before access control is on.
 /// - Every attempt starts from the files on disk, and every step can be repeated.
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.
 ///

@@ -29,15 +29,18 @@ package struct JoinToken: Equatable, Sendable {
 
     package var text: String { withoutSecret + secret }
 
+    var digest: String { Secret.digest(Array(secret.utf8)) }
+    package var id: String { TokenRecord.id(ofDigest: digest) }
     /// What may be sent to a server that has not been verified.
     package var withoutSecret: String { "\(JoinToken.version).\(caHash)." }
 
-    /// What is wrong with the token that a machine sent; nil if it is this one.
-    package func mismatch(_ other: String) -> String? {
+    /// What is wrong with the token that a machine sent; nil if it is this one or that of `record`.
+    package func mismatch(_ other: String, record: TokenRecord? = nil) -> String? {
         guard other.lowercased().hasPrefix(withoutSecret) else {
             return "the token belongs to another cluster"
         }
         let shown = Array(other.utf8.dropFirst(withoutSecret.utf8.count))
+        if let record, !record.isFromConfig, record.digest == Secret.digest(shown) { return nil }
         return Secret.areEqual(shown, Array(secret.utf8)) ? nil : "the token's secret is wrong"
     }
 }

@@ -115,8 +115,8 @@ package struct Joiner: Equatable, Sendable {
         }
         guard machine.cluster != nil || machine.store != nil else {
             guard machine.hasStoreData else { return nil }
-            return "this machine has the store data of another cluster. Stop martlet.target, and "
-                + "move '/var/lib/martlet/store/\(machine.name)' away"
+            return "this machine has the store data of another cluster. Save it, and run "
+                + "'martlet machine reset'"
         }
         guard machine.hasPinnedCA else {
             return "this machine is in a cluster already, and the token belongs to another cluster"

@@ -65,6 +65,25 @@ package struct StoreConfig: Equatable, Sendable {
         stage = host("join").map { .joiner($0) } ?? (host("listen") == nil ? .bootstrap : .founder)
     }
 
+    /// For a cluster that etcd's settings describe. It listens only at its address, if that `isLocal`.
+    package func fileWithoutTLS(isLocal: Bool, seed: String) -> String {
+        let bound = isLocal ? address : Join.wildcard(for: address)
+        var lines = [
+            StoreConfig.header, "advertise = \(Join.endpoint(address, Join.storeClientPort))",
+            "advertise-peer = \(Join.endpoint(address, Join.storePeerPort))",
+            "peer-listen = \(Join.endpoint(bound, Join.storePeerPort))",
+        ]
+        lines += ([bound] + (isLocal ? ["127.0.0.1"] : [])).map {
+            "listen = \(Join.endpoint($0, Join.storeClientPort))"
+        }
+        if case .joiner(let member) = stage {
+            lines.append("join = \(Join.endpoint(member, Join.storeClientPort))")
+        } else {
+            lines.append("cluster-token = \(seed)")
+        }
+        return lines.joined(separator: "\n") + "\n"
+    }
+
     /// `seed` tells this cluster from others that were founded with the same name and address.
     package func file(pki: String, seed: String, options: [StoreOption]) -> String {
         let any = Join.wildcard(for: address)

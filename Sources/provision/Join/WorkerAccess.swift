@@ -49,6 +49,7 @@ package struct WorkerAccess: Equatable, Sendable {
     private mutating func addOwnKeys() {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
+            SystemKeys.provisioning, SystemKeys.changeReports,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
@@ -56,6 +57,9 @@ package struct WorkerAccess: Equatable, Sendable {
             SystemKeys.discoveryRequests, SystemKeys.requests, SystemKeys.key("calls/shell/"),
         ] {
             add(WorkerAccess.prefix(folder + Array("\(machine)/".utf8), .readWrite))
+        }
+        for key in [ChangeRequest.key(of: machine), ChangeRequest.textKey(of: machine)] {
+            add(WorkerAccess.single(key, .read))
         }
         // The rollout, and the machines that it can fetch a release from.
         add(WorkerAccess.prefix(SystemKeys.updates, .read))

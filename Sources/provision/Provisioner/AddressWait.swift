@@ -3,7 +3,7 @@ internal import CloudConfig
 internal import Daemon
 internal import EventLoop
 
-/// Waits at boot for the addresses that a cloud-config needs, and for no others.
+/// Waits at boot for the addresses that a cloud-config needs.
 extension Provisioner {
     func awaitNetwork(
         _ reading: Reading, text: [UInt8], mode: Mode, _ notify: (BootEvent) -> Void
@@ -30,11 +30,10 @@ extension Provisioner {
                 Limits.memberAddress, for: "an address in 'members'", notify,
                 until: hasMemberAddress)
         }
-        guard isFirst, config.hostName(for: addresses) == nil, try !facts().hasOwnHostName,
-            tree.exists("/run/systemd/netif/state"), !hasIPv4Address
-        else { return }
+        // For /etc/environment, which units read without naming a variable, and for a name from DHCP.
+        guard tree.exists("/run/systemd/netif/state"), !hasIPv4Address else { return }
         try applyEarly(config, text: text, mode: mode)
-        wait(Limits.lease, for: "a host name from DHCP", notify) { hasIPv4Address }
+        wait(Limits.lease, for: "an IPv4 address", notify) { hasIPv4Address }
     }
 
     private var hasIPv4Address: Bool {
@@ -54,8 +53,10 @@ extension Provisioner {
         where (mode == .firstBoot || entry.isVolatile) && constant.contains(entry) {
             if try tree.differs(entry) { writes.append(entry) }
         }
+        try recordWrites(writes)
+        try records.save(inventory)
         try write(writes)
-        try reload(after: writes)
+        if writes.contains(where: \.isNetworkFile) { try perform(.reloadNetwork, waits: true) }
     }
 
     private func wait(

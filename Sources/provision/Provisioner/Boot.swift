@@ -1,6 +1,7 @@
 internal import Base
 internal import CloudConfig
 internal import Daemon
+internal import DataSources
 internal import EventLoop
 
 /// Provisioning at boot.
@@ -17,14 +18,19 @@ extension Provisioner {
 
     /// Applies a new or changed boot source; otherwise, or if that fails, restores the stored
     /// cloud-config. Returns the name of the source with the outcome.
-    package func boot(_ notify: (BootEvent) -> Void) -> (source: String, outcome: Outcome) {
+    package func boot(_ notify: @escaping (BootEvent) -> Void) -> (source: String, outcome: Outcome)
+    {
         do throws(Diagnostic) {
             try checkPrivileges()
             let lock = try lock()
             try tree.write(
                 Plan.Entry(path: Provisioner.bootMarker, content: .file([], mode: 0o600)))
+            try finishReset()
             try loadState()
-            var requests = applyBootSource(notify)
+            try adoptStoredText()
+            var requests = try revert(
+                because: "the machine rebooted before it was confirmed", mode: .firstBoot)
+            if requests == nil { requests = applyBootSource(notify) }
             if requests == nil { requests = try applyStored(notify) }
             if requests == nil { try failBoot() }
             lock.release()
@@ -40,19 +46,45 @@ extension Provisioner {
     }
 
     /// Nil when there is nothing new, or when it failed.
-    private func applyBootSource(_ notify: (BootEvent) -> Void) -> UnitRequests? {
+    private func applyBootSource(_ notify: @escaping (BootEvent) -> Void) -> UnitRequests? {
         do throws(Diagnostic) {
-            guard let source = try BootSource.find(on: loop) else { return nil }
-            if try records.text(.boot) != source.text {
+            guard let source = try findSource(notify) else { return nil }
+            try adopt(source.metadata)
+            guard let text = source.text else { return nil }
+            if try records.text(.boot) != text {
                 (state.source, state.isBootPending) = (source.name, true)
                 try saveState(.applying)
-                try records.save(source.text, as: .boot)
+                try records.save(text, as: .boot)
             }
             guard state.isBootPending || !tree.exists(Records.Copy.applied.path) else { return nil }
             state.source = source.name
-            return attempt(source.text, source: source.name, mode: .firstBoot, notify)
+            return attempt(text, source: source.name, mode: .firstBoot, notify)
         } catch {
             outcome.diagnostics.append(error)
+            return nil
+        }
+    }
+
+    /// A source that does not answer delays a provisioned machine only briefly, and does not fail its boot.
+    private func findSource(_ notify: @escaping (BootEvent) -> Void) throws(Diagnostic)
+        -> SourceData?
+    {
+        let isProvisioned = tree.exists(Records.Copy.applied.path)
+        var sources = try DataSources(
+            root: nil, patience: isProvisioned ? Limits.laterFetch : Limits.firstFetch, on: loop)
+        sources.report = { [self] in
+            if $0.kind == .note {
+                notify(.waiting($0.message))
+            } else {
+                outcome.diagnostics.append($0)
+            }
+        }
+        do throws(Diagnostic) {
+            return try sources.find()
+        } catch {
+            guard isProvisioned else { throw error }
+            outcome.diagnostics.append(
+                Diagnostic(.warning, "\(error.message); the stored cloud-config is used"))
             return nil
         }
     }
@@ -61,7 +93,7 @@ extension Provisioner {
     private func applyStored(_ notify: (BootEvent) -> Void) throws(Diagnostic) -> UnitRequests? {
         guard let text = try records.text(.applied) else {
             guard !outcome.hasFailed else { return nil }
-            return attempt(Array("#cloud-config\n".utf8), source: "none", mode: .firstBoot, notify)
+            return attempt(Provisioner.emptyText, source: "none", mode: .firstBoot, notify)
         }
         let mode: Mode = state.result == .written ? .firstBoot : .laterBoot
         return attempt(text, source: state.appliedSource ?? "unknown", mode: mode, notify)
@@ -71,7 +103,10 @@ extension Provisioner {
         _ text: [UInt8], source: String, mode: Mode, _ notify: (BootEvent) -> Void
     ) -> UnitRequests? {
         do throws(Diagnostic) {
-            guard let reading = validate(text) else { return nil }
+            guard let reading = validate(text) else {
+                try addKeys(of: text)
+                return nil
+            }
             try awaitNetwork(reading, text: text, mode: mode, notify)
             return try converge(text, reading, source: source, mode: mode)
         } catch {

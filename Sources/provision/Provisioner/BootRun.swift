@@ -45,7 +45,7 @@ package enum BootRun {
     ) {
         for change in outcome.changes.dropFirst(reported.changes.count) { log.info(change) }
         let diagnostics = outcome.diagnostics.dropFirst(reported.diagnostics.count)
-        for warning in diagnostics where warning.kind == .warning {
+        for warning in diagnostics where warning.kind != .error {
             log.warning(warning.description)
         }
         let errors = diagnostics.filter { $0.kind == .error }.map(\.description)

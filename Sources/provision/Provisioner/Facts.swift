@@ -1,5 +1,6 @@
 internal import CloudConfig
 internal import Daemon
+internal import DataSources
 internal import Glibc
 
 /// Reads the `MachineFacts`.
@@ -11,10 +12,16 @@ extension Provisioner {
         facts.addresses = addresses
         facts.leasedHostName = isLive ? leasedHostName : nil
         facts.accounts = Accounts(
-            passwd: try tree.text("/etc/passwd"), group: try tree.text("/etc/group"))
+            passwd: try tree.text("/etc/passwd"), group: try tree.text("/etc/group"),
+            shadow: (try? tree.text("/etc/shadow")) ?? "")
+        facts.variables = variables
+        (facts.platformHostName, facts.platformKeys) = (metadata?.hostName, metadata?.sshKeys)
+        (facts.importedKeys, facts.formerUsers) = (importedKeys, inventory.users)
         facts.stores = try stores()
         if let settings = try tree.read(Paths.joinSettings) {
-            let role = Provisioner.value(of: "role", in: String(decoding: settings, as: UTF8.self))
+            let text = String(decoding: settings, as: UTF8.self)
+            let role = Provisioner.value(of: "role", in: text)
+            facts.isInEtcdCluster = Provisioner.value(of: "etcd-role", in: text) != nil
             facts.clusterRole = role.flatMap(CloudConfig.Cluster.Role.init)
             facts.caCertificate = try tree.read(Paths.caCertificate)
             facts.hasJoined = tree.exists(Paths.clusterSettings)
@@ -22,12 +29,24 @@ extension Provisioner {
         return facts
     }
 
-    /// Adds what only a cloud-config with SSH keys needs.
-    func facts(for config: CloudConfig) throws(Diagnostic) -> MachineFacts {
+    /// Adds the files that the plan for `config` depends on. `accounts` replaces the machine's.
+    func facts(for config: CloudConfig, accounts: Accounts? = nil) throws(Diagnostic)
+        -> MachineFacts
+    {
         var facts = try facts()
-        if config.sshKeys != nil, let directory = facts.accounts.sshDirectory {
-            facts.authorizedKeys =
-                try tree.read(directory + "/authorized_keys", followsLink: false) ?? []
+        facts.accounts = accounts ?? facts.accounts
+        for path in config.inspectedPaths(for: facts) {
+            // A file that cannot be read must not count as empty, unless nothing is written to it.
+            do throws(Diagnostic) {
+                facts.files[path] = try tree.entry(at: path)
+            } catch {
+                if config.sshKeys != nil || !config.users.isEmpty
+                    || !path.hasSuffix("/authorized_keys")
+                {
+                    throw error
+                }
+                facts.platformKeys = nil
+            }
         }
         return facts
     }
@@ -40,7 +59,8 @@ extension Provisioner {
         let environment = Environment.own(names)
         var overrides: [String: String] = [:]
         for name in names { overrides[name] = environment[name] }
-        return Variables(addresses: addresses, environment: overrides)
+        return Variables(
+            addresses: addresses, environment: overrides, metadata: metadata?.addresses ?? [:])
     }
 
     /// A store writes its file `identity` when it founds or joins a cluster.

@@ -1,3 +1,4 @@
+internal import Base
 internal import CloudConfig
 internal import Glibc
 
@@ -11,7 +12,7 @@ final class FileTree {
     private let root: Descriptor
     /// The owners whose symbolic links are followed. Another user's link could redirect a write.
     private var trustedUsers = [0, geteuid()]
-    private static let temporary = ".martlet-provision.tmp"
+    private static let temporary = ".martlet-provision."
 
     init(_ directory: String) throws(Diagnostic) {
         let descriptor = unsafe open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -91,6 +92,28 @@ final class FileTree {
         String(decoding: try read(path) ?? [], as: UTF8.self)
     }
 
+    /// What is at `path`, without following a link there; nil for nothing and for a special file.
+    func entry(at path: String) throws(Diagnostic) -> Plan.Entry? {
+        do throws(SystemError) {
+            let place = try locate(path)
+            guard let info = place.info else { return nil }
+            let content: Plan.Entry.Content
+            switch info.type {
+            case S_IFDIR: content = .directory(mode: info.st_mode & 0o7777)
+            case S_IFLNK: content = .link(try place.directory.target(place.name))
+            case S_IFREG:
+                let bytes = try place.directory.file(place.name, O_RDONLY).readAll(
+                    limit: Limits.file)
+                content = .file(bytes, mode: info.st_mode & 0o7777)
+            default: return nil
+            }
+            return Plan.Entry(
+                path: path, content: content, owner: .init(user: info.st_uid, group: info.st_gid))
+        } catch {
+            throw error.diagnostic("read", outside(path))
+        }
+    }
+
     /// Sorted; empty when the directory does not exist.
     func names(in path: String) throws(Diagnostic) -> [String] {
         do throws(SystemError) {
@@ -123,7 +146,7 @@ final class FileTree {
     }
 
     private func matches(_ entry: Plan.Entry, _ place: Location) throws(SystemError) -> Bool {
-        guard let info = place.info else { return entry.content == .noMask }
+        guard let info = place.info else { return [.noMask, .absent].contains(entry.content) }
         let isOwned =
             !setsOwners || (info.st_uid, info.st_gid) == (entry.owner.user, entry.owner.group)
         switch entry.content {
@@ -135,6 +158,10 @@ final class FileTree {
             else { return false }
             let file = try? place.directory.file(place.name, O_RDONLY)
             return (try? file?.readAll(limit: bytes.count)) == bytes
+        case .absent: return false
+        case .link(let target):
+            guard info.type == S_IFLNK else { return false }
+            return try place.directory.target(place.name) == target
         case .mask, .noMask:
             let target = info.type == S_IFLNK ? try place.directory.target(place.name) : nil
             return (target == "/dev/null") == (entry.content == .mask)
@@ -143,39 +170,97 @@ final class FileTree {
 
     // MARK: Writing
 
-    func write(_ entry: Plan.Entry) throws(Diagnostic) {
-        do throws(SystemError) {
-            let place = try locate(entry.path, followsLast: entry.isDirectory, createsParents: true)
-            guard try !matches(entry, place) else { return }
-            let directory = place.directory
-            switch entry.content {
-            case .directory(let mode):
-                let made = try directory.subdirectory(place.name, creating: mode)
-                try made.set(mode: mode, owner: setsOwners ? entry.owner : nil)
-            case .noMask:
-                try SystemError.check(unsafe unlinkat(directory.raw, place.name, 0))
-            case .file, .mask:
-                try replace(place, with: entry)
+    func write(_ entry: Plan.Entry) throws(Diagnostic) { try write([entry]) { _ in } }
+
+    /// A file or link that waits under a temporary name.
+    private struct Staged {
+        var entry: Plan.Entry
+        var place: Location
+        var temporary: String
+        var file: Descriptor?
+    }
+
+    /// Writes in batches, whose syncs share one commit of the file system's journal.
+    func write(_ entries: [Plan.Entry], didWrite: (Plan.Entry) -> Void) throws(Diagnostic) {
+        for start in stride(from: 0, to: entries.count, by: Limits.writeBatch) {
+            var batch: [Staged] = []
+            defer {
+                for item in batch { unsafe unlinkat(item.place.directory.raw, item.temporary, 0) }
             }
-            try SystemError.check(fsync(directory.raw))
+            for entry in entries.dropFirst(start).prefix(Limits.writeBatch) {
+                try writing(entry) { () throws(SystemError) in
+                    batch += try stage(entry).map { [$0] } ?? []
+                }
+            }
+            for item in batch {
+                try writing(item.entry) { () throws(SystemError) in
+                    if let file = item.file { try SystemError.check(fsync(file.raw)) }
+                }
+            }
+            for item in batch {
+                try writing(item.entry) { () throws(SystemError) in try commit(item) }
+                didWrite(item.entry)
+            }
+            for item in batch {
+                try writing(item.entry) { () throws(SystemError) in
+                    try SystemError.check(fsync(item.place.directory.raw))
+                }
+            }
+            batch = []
+        }
+    }
+
+    private func writing(_ entry: Plan.Entry, _ body: () throws(SystemError) -> Void)
+        throws(Diagnostic)
+    {
+        do {
+            try body()
         } catch {
             throw error.diagnostic("write", outside(entry.path), line: entry.line)
         }
     }
 
-    private func replace(_ place: Location, with entry: Plan.Entry) throws(SystemError) {
-        let (directory, temporary) = (place.directory, FileTree.temporary)
+    /// Nil when nothing differs. A directory is made at once: later entries may be inside it.
+    private func stage(_ entry: Plan.Entry) throws(SystemError) -> Staged? {
+        let isRemoval = [.noMask, .absent].contains(entry.content)
+        let place = try locate(
+            entry.path, followsLast: entry.isDirectory, createsParents: !isRemoval)
+        guard try !matches(entry, place) else { return nil }
+        // The next run finds the leftover of a killed one under the same name.
+        let temporary = FileTree.temporary + String(Hash64.of(Array(entry.path.utf8)), radix: 16)
+        var item = Staged(entry: entry, place: place, temporary: temporary)
+        let directory = place.directory
         unsafe unlinkat(directory.raw, temporary, 0)
-        defer { unsafe unlinkat(directory.raw, temporary, 0) }
-        if case .file(let bytes, let mode) = entry.content {
+        switch entry.content {
+        case .directory(let mode):
+            let made = try directory.subdirectory(place.name, creating: mode)
+            try made.set(mode: mode, owner: setsOwners ? entry.owner : nil)
+        case .file(let bytes, let mode):
             let file = try directory.file(temporary, O_WRONLY | O_CREAT | O_EXCL)
-            try file.writeAll(bytes)
-            try file.set(mode: mode, owner: setsOwners ? entry.owner : nil)
-            try SystemError.check(fsync(file.raw))
-        } else {
-            try SystemError.check(unsafe symlinkat("/dev/null", directory.raw, temporary))
+            do throws(SystemError) {
+                try file.writeAll(bytes)
+                try file.set(mode: mode, owner: setsOwners ? entry.owner : nil)
+            } catch {
+                unsafe unlinkat(directory.raw, temporary, 0)
+                throw error
+            }
+            item.file = file
+        case .mask: try SystemError.check(unsafe symlinkat("/dev/null", directory.raw, temporary))
+        case .link(let target):
+            try SystemError.check(unsafe symlinkat(target, directory.raw, temporary))
+        case .noMask, .absent: break
         }
-        try SystemError.check(unsafe renameat(directory.raw, temporary, directory.raw, place.name))
+        return item
+    }
+
+    private func commit(_ item: Staged) throws(SystemError) {
+        let (directory, name) = (item.place.directory.raw, item.place.name)
+        switch item.entry.content {
+        case .directory: break
+        case .noMask, .absent: try SystemError.check(unsafe unlinkat(directory, name, 0))
+        case .file, .mask, .link:
+            try SystemError.check(unsafe renameat(directory, item.temporary, directory, name))
+        }
     }
 
     // MARK: Locking

@@ -16,8 +16,12 @@ package enum Limits {
     static let poll = Instant.Span.milliseconds(50)
     /// A wait of this length is announced on the console.
     static let quietWait = Instant.Span.seconds(5)
-    /// Seconds for udev to find the disks.
-    static let deviceSeconds = 60
+    /// How long a source that does not answer is retried: at the first boot, and otherwise.
+    static let firstFetch = Instant.Span.seconds(120)
+    static let laterFetch = Instant.Span.seconds(15)
+    static let keyImport = Instant.Span.seconds(5)
+    /// Files that are open and unsynced at once.
+    static let writeBatch = 64
     /// Bytes of a file that is read as a fact.
     static let file = 16 << 20
     /// Symbolic links in one path, as in Linux.

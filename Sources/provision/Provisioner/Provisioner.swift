@@ -6,17 +6,19 @@
 ///
 /// Invariants:
 /// - Nothing is written unless the text is valid, the plan has no error and every path is usable.
-///   The one exception is at boot: SSH keys and network files precede the wait for an address.
+///   SSH keys are added even then, and at boot network files precede the wait for an address.
+/// - Only what the `Inventory` lists as ours is removed, and only if nobody has changed it.
 /// - A file is replaced by a rename, with its final owner and mode. No path leaves the tree.
 /// - A run that is killed is completed by the next run with the same text.
 /// - No unit job is awaited while the lock is held or before the boot unit reports readiness, so a
 ///   unit may depend on the daemons, on the cluster or on the boot unit.
 ///
-/// Imports: `CloudConfig`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
-/// Never: the store, the network.
+/// Imports: `CloudConfig`, `DataSources`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
+/// Never: the store.
 package import Base
 package import CloudConfig
 internal import Daemon
+package import DataSources
 package import EventLoop
 internal import Glibc
 
@@ -24,13 +26,18 @@ package final class Provisioner {
     /// The result of a run.
     package struct Outcome: Sendable {
         package var diagnostics: [Diagnostic] = []
-        /// What was done, such as `wrote /etc/motd`.
+        /// What was done, such as `write /etc/motd`.
         package var changes: [String] = []
         /// The text itself has an error.
         package var isInvalid = false
 
         package var hasFailed: Bool { diagnostics.contains { $0.kind == .error } }
+
+        package init(diagnostics: [Diagnostic] = []) { self.diagnostics = diagnostics }
     }
+
+    static let emptyText = Array("#cloud-config\n".utf8)
+    static var now: String { UTC.text(seconds: Loop.wallClock.nanoseconds / 1_000_000_000) }
 
     let tree: FileTree
     /// False for a directory tree, where nothing is started.
@@ -41,6 +48,10 @@ package final class Provisioner {
     var outcome = Outcome()
     /// The state as this run has changed it, and as it is on disk.
     var state = ProvisionState(source: "none", time: "", result: .applying)
+    var inventory = Inventory()
+    var history = History()
+    var metadata: Metadata?
+    var importedKeys: [String: [String]] = [:]
     private var savedState: ProvisionState?
     /// The previous run may have left systemd without its last changes.
     private(set) var isRecovering = true
@@ -54,14 +65,28 @@ package final class Provisioner {
         records = Records(tree: tree)
     }
 
-    /// Applies `text` and waits up to `timeout` for its unit jobs.
-    package func apply(_ text: [UInt8], source: String, timeout: Instant.Span) -> Outcome {
+    /// Applies the user data and waits up to `timeout` for its unit jobs. A trial is reverted by the
+    /// next boot unless `confirmTrial` follows. `generation` is the number that the text has already.
+    package func apply(
+        _ data: SourceData, timeout: Instant.Span, asTrial: Bool = false, generation: Int? = nil
+    ) -> Outcome {
         do throws(Diagnostic) {
-            guard let reading = validate(text) else { return outcome }
+            let text = data.text ?? Provisioner.emptyText
+            guard let reading = validate(text) else {
+                metadata = data.metadata
+                if (try? checkPrivileges()) != nil || !isLive { try addKeys(of: text) }
+                return outcome
+            }
             if isLive { try checkPrivileges() }
             let lock = try lock()
+            try finishReset()
             try loadState()
-            let requests = try converge(text, reading, source: source, mode: .manual)
+            try adopt(data.metadata)
+            try adoptStoredText()
+            history.fallback = asTrial ? history.fallback ?? history.current : nil
+            if asTrial { try records.save(history) }
+            let requests = try converge(
+                text, reading, source: data.name, mode: .manual, generation: generation)
             lock.release()
             if let requests { try finish(requests, timeout: timeout) }
         } catch {
@@ -99,9 +124,19 @@ package final class Provisioner {
 
     func loadState() throws(Diagnostic) {
         savedState = try records.state(ifDamaged: { outcome.diagnostics.append($0) })
+        inventory = try records.inventory(ifDamaged: { outcome.diagnostics.append($0) })
+        history = try records.history(ifDamaged: { outcome.diagnostics.append($0) })
+        metadata = try records.metadata()
         guard let savedState else { return }
         state = savedState
         isRecovering = ![.applied, .starting].contains(state.result)
+    }
+
+    /// Later runs use it too, until a source has other metadata.
+    func adopt(_ new: Metadata?) throws(Diagnostic) {
+        guard let new else { return }
+        metadata = new
+        try records.save(new)
     }
 
     /// Writes the state unless only its time would change.
@@ -109,7 +144,7 @@ package final class Provisioner {
         state.result = result
         state.diagnostics = outcome.diagnostics
         guard state != savedState else { return }
-        state.time = UTC.text(seconds: Loop.wallClock.nanoseconds / 1_000_000_000)
+        state.time = Provisioner.now
         try records.save(state)
         savedState = state
     }

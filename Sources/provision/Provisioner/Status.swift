@@ -1,17 +1,44 @@
+package import Base
 package import CloudConfig
 internal import Daemon
 
 /// What `martlet provision status` shows.
 extension Provisioner {
     /// The report of the join daemon.
-    package struct JoinState: Equatable, Sendable {
+    struct JoinState: Equatable, Sendable {
         /// `joining`, `joined` or `refused`; `pending` before the daemon's first report.
-        package var state: String
-        package var message: String?
+        var state: String
+        var message: String?
+    }
+
+    /// `status` changes only with these files.
+    package static let statusFiles = [
+        Records.stateFile, Records.historyFile, Records.directory + "/join",
+    ]
+
+    /// As `martlet provision status --json` prints it.
+    package func status() throws(Diagnostic) -> JSON {
+        let (state, history) = (try lastRun(), try generations())
+        let join = try joinState().map {
+            JSON.object([
+                .init("state", .string($0.state)),
+                .init("message", $0.message.map(JSON.string) ?? .null),
+            ])
+        }
+        return .object([
+            .init("source", state.map { .string($0.source) } ?? .null),
+            .init("time", state.map { .string($0.time) } ?? .null),
+            .init("result", .string(state?.result.rawValue ?? "none")),
+            .init("messages", .array(state?.diagnostics.map(\.json) ?? [])),
+            .init("join", join ?? .null),
+            .init("generation", .integer(Int64(history.current))),
+            .init("trial", .bool(history.fallback != nil)),
+            .init("generations", history.json["generations"] ?? .array([])),
+        ])
     }
 
     /// Nil when no cloud-config was ever applied.
-    package func lastRun() throws(Diagnostic) -> ProvisionState? {
+    private func lastRun() throws(Diagnostic) -> ProvisionState? {
         var damage: Diagnostic?
         let state = try records.state(ifDamaged: { damage = $0 })
         if let damage { throw damage }
@@ -19,7 +46,7 @@ extension Provisioner {
     }
 
     /// Nil when the machine is not configured to join a cluster.
-    package func joinState() throws(Diagnostic) -> JoinState? {
+    func joinState() throws(Diagnostic) -> JoinState? {
         let path = Records.directory + "/join"
         guard let bytes = try tree.read(path) else {
             return tree.exists(Paths.joinSettings) ? JoinState(state: "pending") : nil
@@ -32,5 +59,39 @@ extension Provisioner {
         } catch {
             throw Diagnostic(.error, "cannot read the join state: \(error)")
         }
+    }
+}
+
+extension Provisioner.Outcome {
+    /// As `martlet provision apply --json` prints it.
+    package var json: JSON {
+        let result =
+            isInvalid ? "invalid" : hasFailed ? "failed" : changes.isEmpty ? "unchanged" : "changed"
+        return .object([
+            .init("result", .string(result)), .init("changes", .array(changes.map(JSON.string))),
+            .init("messages", .array(diagnostics.map(\.json))),
+        ])
+    }
+
+    /// With the files of a plan. Contents that are secret, binary or beyond `limit` bytes are null.
+    package func json(files: [Provisioner.FileChange], limit: Int = .max) -> JSON {
+        var remaining = limit
+        let rows = files.map { file in
+            remaining -= file.contents.map { $0.old.count + $0.new.count } ?? 0
+            let texts = [file.contents?.old, file.contents?.new].compactMap { bytes in
+                bytes.flatMap {
+                    remaining < 0 || $0.contains(0) ? nil : String(validating: $0, as: UTF8.self)
+                }
+            }
+            return JSON.object([
+                .init("path", .string(file.path)),
+                .init("old_attributes", .string(file.oldAttributes)),
+                .init("new_attributes", .string(file.newAttributes)),
+                .init("secret", .bool(file.contents == nil)),
+                .init("old", texts.count == 2 ? .string(texts[0]) : .null),
+                .init("new", texts.count == 2 ? .string(texts[1]) : .null),
+            ])
+        }
+        return .object((json.members ?? []) + [.init("files", .array(rows))])
     }
 }

@@ -1,10 +1,12 @@
 internal import CloudConfig
 internal import Daemon
+internal import DataSources
 
 /// The requests of provisioning. They go through systemctl(1), which also works on a directory tree
 /// and before D-Bus is up.
 extension Systemctl {
     static let target = "martlet.target"
+    static let targetLink = "/etc/systemd/system/multi-user.target.wants/" + target
     static let joinService = "martlet-provision.service"
     static let bootService = "martlet-provision@boot.service"
 
@@ -23,11 +25,16 @@ extension Systemctl {
         String(run(["is-enabled"], [unit]).output.prefix { $0 != "\n" })
     }
 
-    /// Whether a link was made. systemd must be reloaded afterwards.
-    func enable(_ unit: String, isRuntime: Bool = false, line: Int = 0) throws(Diagnostic) -> Bool {
-        let done = run(["enable", "--no-reload"] + (isRuntime ? ["--runtime"] : []), [unit])
-        try done.check("enable '\(unit)'", line: line)
+    /// Returns the units for which a link was made. systemd must be reloaded afterwards.
+    func enable(_ units: [String], isRuntime: Bool = false, line: Int = 0) throws(Diagnostic)
+        -> [String]
+    {
+        let done = run(["enable", "--no-reload"] + (isRuntime ? ["--runtime"] : []), units)
+        try done.check("enable '\(units[0])'", line: line)
+        let created = Set(
+            done.errors.split { " '/".contains($0) }.map { $0.hasSuffix(".") ? $0.dropLast() : $0 })
         return done.errors.contains("Created symlink")
+            ? units.filter { created.contains($0[...]) } : []
     }
 
     /// Stops the daemons that depend on the host name or the cluster, and cancels their queued
@@ -40,15 +47,6 @@ extension Systemctl {
             + ["martlet-scheduler.service", Systemctl.joinService] + stores
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
-    }
-}
-
-extension Subprocess {
-    /// `action` completes "cannot ...".
-    func check(_ action: String, line: Int = 0) throws(Diagnostic) {
-        guard status == 0 else {
-            throw Diagnostic(.error, line: line, "cannot \(action): \(errors)")
-        }
     }
 }
 

@@ -1,6 +1,7 @@
 internal import Base
 internal import CloudConfig
 internal import Daemon
+internal import DataSources
 internal import EventLoop
 internal import Glibc
 

@@ -4,8 +4,8 @@ internal import TLS
 
 /// All checks of a cloud-config that need no machine.
 package enum Validation {
-    package static func read(_ text: [UInt8]) -> Reading {
-        var reading = Reading(text, variables: .examples)
+    package static func read(_ text: [UInt8], variables: Variables = .examples) -> Reading {
+        var reading = Reading(text, variables: variables)
         reading.add(reading.draft.pathConflicts)
         reading.add(reading.draft.cluster.map(checkAuthority) ?? [])
         // Only when nothing else is wrong, because it would repeat the errors in the section.

@@ -6,9 +6,9 @@ struct BootCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "boot", abstract: "Apply the machine's cloud-config and start martlet.target.",
         discussion: """
-            The cloud-config is /var/lib/martlet/provision/user-data, else QEMU's fw_cfg item \
-            opt/org.martlet/config, else openstack/latest/user_data on a drive labelled config-2. If it \
-            has not changed, only unit commands and runtime files are repeated. \
+            The cloud-config comes from /var/lib/martlet/provision/user-data, the kernel command line, a \
+            credential, fw_cfg, NoCloud, a config drive or the platform's metadata service. If it has not \
+            changed, only unit commands and runtime files are repeated. \
             'martlet provision status' shows the result.
             """)
 

@@ -76,19 +76,20 @@ final class JoinServer {
             address: Join.host(of: connection.peerName) ?? "",
             commonName: connection.certificate?.commonName,
             publicKey: connection.certificate?.publicKey?.pem)
-        do throws(JoinFailure) {
-            let admission = try Admission(request, from: caller, token: token)
-            guard let registrar else { throw .transient("this member has not joined yet") }
-            guard pending < Limits.admissions else {
-                throw .transient("\(pending) other machines are joining")
-            }
-            pending += 1
-            registrar.admit(admission) { [weak self] in
-                self?.pending -= 1
-                done($0)
-            }
-        } catch {
-            done(.failure(error))
+        let check = { [token] (record: TokenRecord?) throws(JoinFailure) -> Admission in
+            try Admission(
+                request, from: caller, token: token, record: record, now: MachineFiles.now)
+        }
+        guard let registrar else {
+            return done(.failure(.transient("this member has not joined yet")))
+        }
+        guard pending < Limits.admissions else {
+            return done(.failure(.transient("\(pending) other machines are joining")))
+        }
+        pending += 1
+        registrar.admit(withToken: JoinToken(request.token), check) { [weak self] in
+            self?.pending -= 1
+            done($0)
         }
     }
 

@@ -129,6 +129,7 @@ final class JoinService: Service {
             StoreSettings(endpoints: store, certificates: nil), keyring: keyring)
         server.registrar = Registrar(
             client, listed: settings.members, certificateLifetime: certificateLifetime, context.log)
+        server.registrar?.register(settings.token)
     }
 
     // MARK: Steps

@@ -10,6 +10,17 @@ enum Limits {
     static let accessRetry = Instant.Span.seconds(1)
     /// Before the files are read again after a failure.
     static let observeRetry = Instant.Span.seconds(2)
+    /// Between attempts to enter a cluster that etcd's settings describe.
+    static let etcdRetry = Instant.Span.seconds(1)
+    /// Between checks of the files that `ChangeWatcher` follows.
+    static let changeCheck = Instant.Span.seconds(1)
+    /// How long a change may settle before the machine reports it.
+    static let trialDelay = Instant.Span.seconds(3)
+    /// How long a read or a report of a change is retried, and how often.
+    static let changeCall = Instant.Span.seconds(60)
+    static let changePoll = Instant.Span.milliseconds(100)
+    /// Bytes of file contents in the report of a plan.
+    static let reportedContents = 200 << 10
     /// A certificate must outlive two checks of whether it is due.
     static let shortestLifetime = Instant.Span.seconds(20)
 

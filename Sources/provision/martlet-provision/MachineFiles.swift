@@ -13,6 +13,7 @@ enum MachineFiles {
     static let caKey = pki + "/ca.key"
     static let certificate = pki + "/machine.crt"
     static let key = pki + "/machine.key"
+    static let settings = "/etc/martlet/provision.conf"
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     private static let storeConfigs = "/etc/martlet/store"
@@ -136,16 +137,15 @@ enum MachineFiles {
         return true
     }
 
-    static func writeClusterConfig(endpoints: [String]) throws(JoinFailure) {
-        let text = """
-            # Written by martlet-provision when this machine joined its cluster.
-            store = \(endpoints.joined(separator: ","))
-            cert-file = \(certificate)
-            key-file = \(key)
-            ca-file = \(ca)
-
-            """
-        try write(Array(text.utf8), to: StoreSettings.clusterFile)
+    static func writeClusterConfig(endpoints: [String], usesTLS: Bool = true) throws(JoinFailure) {
+        let lines =
+            [
+                "# Written by martlet-provision when this machine joined its cluster.",
+                "store = \(endpoints.joined(separator: ","))",
+            ]
+            + (usesTLS
+                ? ["cert-file = \(certificate)", "key-file = \(key)", "ca-file = \(ca)"] : [])
+        try write(Array(lines.map { $0 + "\n" }.joined().utf8), to: StoreSettings.clusterFile)
     }
 
     private static func folder(of path: String) -> String {

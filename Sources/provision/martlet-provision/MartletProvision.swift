@@ -6,21 +6,22 @@ import Join
 import Roff
 
 /// martlet-provision: the daemon that joins this machine to its cluster and renews its certificate
-/// (`JoinService`). The subcommand `boot` applies the cloud-config (`BootCommand`).
+/// (`JoinService`). The subcommands `boot` and `change` apply cloud-configs.
 @main
 struct MartletProvision: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-provision",
         abstract: "Join this machine to its cluster and renew its certificate.",
         discussion: """
-            Its settings come from the cloud-config, by way of /etc/martlet/provision.conf. Without a role it is idle.
+            Its settings come from the cloud-config, by way of /etc/martlet/provision.conf. Without a role it joins nothing. \
+            It also passes on the requests of 'martlet provision --machines'.
 
             The first listed member founds the cluster, and all other machines join it. On a member it then admits \
             other machines, and keeps each worker's permissions in step with the units that are assigned to it.
 
             Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.
             """,
-        version: DaemonMain.version, subcommands: [BootCommand.self])
+        version: DaemonMain.version, subcommands: [BootCommand.self, ChangeCommand.self])
 
     @OptionGroup var daemon: DaemonFlags
 
@@ -47,13 +48,44 @@ struct MartletProvision: DaemonCommand {
             valueName: "duration"))
     var certificateLifetime: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Instead of --role: join a cluster without TLS, as 'coreos.etcd2' describes it.",
+            valueName: "member|proxy"))
+    var etcdRole: String?
+    @Option(
+        help: ArgumentHelp(
+            "One of that cluster's first members. May be repeated.", valueName: "host"))
+    var etcdMember: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "Where its members reach this machine. Default: its first address.", valueName: "host"))
+    var etcdAddress: String?
+    @Option(
+        help: ArgumentHelp("Instead of --etcd-member: an etcd discovery token.", valueName: "url"))
+    var etcdDiscovery: String?
+
     var configName: String { "provision" }
     var metricsPort: UInt16? { 4407 }
     static var manPage: RoffPage { ManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
+        ChangeWatcher(context, membership: try membership(context))
+    }
+
+    private func membership(_ context: DaemonContext) throws -> any Service {
         let lifetime = try lifetime()
         let reporter = StatusReporter(context)
+        if role == nil, let etcdRole {
+            guard ["member", "proxy"].contains(etcdRole) else {
+                throw ValidationError("--etcd-role must be member or proxy")
+            }
+            context.ready("starting")
+            let settings = EtcdJoinService.Settings(
+                isProxy: etcdRole == "proxy", members: etcdMember, address: etcdAddress,
+                discoveryURL: etcdDiscovery)
+            return EtcdJoinService(context, settings, reporter)
+        }
         guard let role else {
             reporter.clear()
             context.ready("idle: no cluster is configured")

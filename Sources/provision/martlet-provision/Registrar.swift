@@ -1,3 +1,4 @@
+import Base
 import Client
 import Daemon
 import Join
@@ -8,11 +9,13 @@ import Wire
 final class Registrar {
     let access: AccessController
     private let client: Client
+    private let log: Log
     private let listed: [ClusterMember]
     private let certificateLifetime: Int64
 
     init(_ client: Client, listed: [ClusterMember], certificateLifetime: Int64, _ log: Log) {
         self.client = client
+        self.log = log
         self.listed = listed
         self.certificateLifetime = certificateLifetime
         access = AccessController(client, log)
@@ -20,9 +23,51 @@ final class Registrar {
 
     func close() { access.close() }
 
+    /// Lets `martlet cluster token` list and revoke the token of this member's own settings.
+    func register(_ token: JoinToken) {
+        var record = TokenRecord(token, note: "from the cloud-config", created: MachineFiles.now)
+        record.isFromConfig = true
+        let key = TokenRecord.key(of: record.id)
+        let request = TxnRequest(
+            compare: [Compare(target: .mod, key: key, number: 0)],
+            success: [Operation(operation: .put(PutRequest(key: key, value: record.encoded)))])
+        client.transact(
+            request, CallPolicy(timeout: .seconds(86_400), rounds: nil, mayRepeat: true)
+        ) { _ in }
+    }
+
+    /// `check` gets the store's record of `token`.
     func admit(
+        withToken token: JoinToken?,
+        _ check: @escaping (TokenRecord?) throws(JoinFailure) -> Admission,
+        then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void
+    ) {
+        var stored: KeyValue?
+        inOrder(token.map { [read(TokenRecord.key(of: $0.id)) { stored = $0 }] } ?? []) {
+            [self] failure in
+            do throws(JoinFailure) {
+                if let failure { throw failure }
+                let record = stored.flatMap { TokenRecord(decoding: $0.value) }
+                if stored != nil, record == nil {
+                    throw .transient("this member cannot read the token's record")
+                }
+                admit(try check(record), then: done)
+            } catch {
+                done(.failure(error))
+            }
+        }
+    }
+
+    private func read(_ key: [UInt8], use: @escaping (KeyValue?) -> Void) -> Action {
+        storeCall(
+            { [client] in client.range(RangeRequest(key: key), $0, then: $1) },
+            use: { use($0.kvs.first) })
+    }
+
+    private func admit(
         _ admission: Admission, then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void
     ) {
+        var isOnline = false
         var members: [MemberInfo] = []
         var record: KeyValue?
         var response = JoinResponse()
@@ -31,11 +76,10 @@ final class Registrar {
         } use: {
             members = $0.members
         }
-        let read = storeCall { [client] in
-            client.range(RangeRequest(key: Identity.key(of: admission.machine)), $0, then: $1)
-        } use: {
-            record = $0.kvs.first
-        }
+        let reads = [
+            read(Identity.key(of: admission.machine)) { record = $0 },
+            read(SystemKeys.machines + Array(admission.machine.utf8)) { isOnline = $0 != nil },
+        ]
         let register: Action = { [self] done in
             do throws(JoinFailure) {
                 let cluster = try cluster(members, without: admission.machine)
@@ -43,12 +87,23 @@ final class Registrar {
                 response = JoinResponse(
                     certificate: try certificate(admission.machine, identity),
                     endpoints: members.flatMap(\.clientAddresses))
-                inOrder(actions(admission.machine, identity, replacing: record), done)
+                let old = try admission.replaced(
+                    among: members, existing: record?.value, isOnline: isOnline)
+                let removal = old.map { [remove($0, for: admission.machine)] } ?? []
+                inOrder(removal + actions(admission.machine, identity, replacing: record), done)
             } catch {
                 done(error)
             }
         }
-        inOrder([list, read, register]) { done($0.map { .failure($0) } ?? .success(response)) }
+        inOrder([list] + reads + [register]) { done($0.map { .failure($0) } ?? .success(response)) }
+    }
+
+    private func remove(_ member: MemberInfo, for machine: String) -> Action {
+        log.notice(
+            "removing the member '\(member.name)', which the new machine '\(machine)' replaces")
+        return storeCall(tolerating: .memberNotFound) { [client] in
+            client.removeMember(MemberRemoveRequest(id: member.id), $0, then: $1)
+        }
     }
 
     private func cluster(

@@ -99,12 +99,31 @@ static void switch_root(void) {
     }
 }
 
-static void record_slot(char slot) {
+// 'martlet install' copies the device that the link names.
+static void record_root(const char *device) {
     mount_or_fail("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=20%,nr_inodes=800k");
     mkdir("/run/martlet-boot", 0755);
+    if (symlink(device, "/run/martlet-boot/root") != 0) fail("cannot create '/run/martlet-boot/root': %m");
+}
+
+static void record_slot(char slot) {
     int file = open("/run/martlet-boot/slot", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (file < 0 || dprintf(file, "%c\n", slot) < 0) fail("cannot write '/run/martlet-boot/slot': %m");
     close(file);
+}
+
+static void enter_root(const char *device, const struct verity *verity) {
+    mount_or_fail(open_verity(device, verity), "/sysroot", "erofs", MS_RDONLY, NULL);
+    switch_root();
+    record_root(device);
+}
+
+static void boot_from_memory(void) {
+    struct verity verity = verity_argument("/live/arguments");
+    int kernel = take_live_kernel();
+    enter_root(attach_live_root(), &verity);
+    keep_live_kernel(kernel);
+    mount_state(NULL);
 }
 
 static struct partition sibling(const struct partition *root, const char *label) {
@@ -115,6 +134,16 @@ static struct partition sibling(const struct partition *root, const char *label)
     return found;
 }
 
+static void boot_from_disk(unsigned long esp_flags) {
+    struct verity verity = verity_argument("/proc/cmdline");
+    struct partition root;
+    char slot = wait_for_slot(&verity, &root);
+    enter_root(root.device, &verity);
+    record_slot(slot);
+    mount_state(sibling(&root, "martlet-state").device);
+    mount_or_fail(sibling(&root, "martlet-esp").device, "/efi", "vfat", esp_flags | MS_NOATIME, "umask=0077");
+}
+
 int main(int count, char **arguments) {
     const unsigned long no_programs = MS_NOSUID | MS_NODEV | MS_NOEXEC;
     mount_or_fail("devtmpfs", "/dev", "devtmpfs", MS_NOSUID, "mode=755");
@@ -123,14 +152,8 @@ int main(int count, char **arguments) {
     load_modules("/boot/*");
     mount("efivarfs", "/sys/firmware/efi/efivars", "efivarfs", no_programs, NULL);
 
-    struct verity verity = verity_argument();
-    struct partition root;
-    char slot = wait_for_slot(&verity, &root);
-    mount_or_fail(open_verity(root.device, &verity), "/sysroot", "erofs", MS_RDONLY, NULL);
-    switch_root();
-    record_slot(slot);
-    mount_state(sibling(&root, "martlet-state").device);
-    mount_or_fail(sibling(&root, "martlet-esp").device, "/efi", "vfat", no_programs | MS_NOATIME, "umask=0077");
+    if (is_live()) boot_from_memory();
+    else boot_from_disk(no_programs);
 
     (void)count;
     arguments[0] = "/usr/lib/systemd/systemd";

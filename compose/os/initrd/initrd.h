@@ -35,11 +35,20 @@ bool find_partition(const char *label, const char *disk, const struct verity *co
 char selected_slot(void);
 
 // verity.c
-struct verity verity_argument(void);
+struct verity verity_argument(const char *path);
 bool holds_hash_tree(const char *device, const struct verity *verity);
 // Returns the path of the verified device.
 const char *open_verity(const char *device, const struct verity *verity);
 
 // state.c
 // Mounts /var and the folders that live in it. The root must be the slot's by now.
+// Without a device they are in memory.
 void mount_state(const char *device);
+
+// live.c
+bool is_live(void);
+// Returns the path of a block device with the root file system and its hash tree.
+const char *attach_live_root(void);
+// Opens the unified kernel image before the root is switched; the second copies it to /run afterwards.
+int take_live_kernel(void);
+void keep_live_kernel(int source);

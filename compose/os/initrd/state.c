@@ -32,8 +32,9 @@ static void bind_folder(const char *target, mode_t mode) {
 }
 
 void mount_state(const char *device) {
-    check_file_system(device);
-    mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
+    if (device) check_file_system(device);
+    if (device) mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
+    else mount_or_fail("tmpfs", "/var", "tmpfs", MS_NOATIME, "mode=755,size=75%");
     make_folder(STATE, 0700);
     make_folder(STATE "/etc", 0755);
     make_folder(STATE "/etc.work", 0700);
@@ -42,6 +43,8 @@ void mount_state(const char *device) {
                   "lowerdir=/etc,upperdir=" STATE "/etc,workdir=" STATE "/etc.work,"
                   "index=off,metacopy=off,redirect_dir=off,xino=off");
     bind_folder("/home", 0755);
+    bind_folder("/media", 0755);
+    bind_folder("/mnt", 0755);
     bind_folder("/opt", 0755);
     bind_folder("/srv", 0755);
     bind_folder("/root", 0700);

@@ -18,9 +18,9 @@ struct request {
     char parameters[1024];
 };
 
-struct verity verity_argument(void) {
+struct verity verity_argument(const char *path) {
     char line[4096];
-    read_file("/proc/cmdline", line, sizeof line);
+    read_file(path, line, sizeof line);
     const char *argument = strstr(line, "martlet.verity=");
     struct verity verity;
     if (!argument || sscanf(argument, "martlet.verity=%llu,%64[0-9a-f],%64[0-9a-f]", &verity.data_size,

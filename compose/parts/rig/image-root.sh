@@ -24,14 +24,15 @@ mount_slot() {
 mount_state() {
     local tree=$1 changes=$node/state/.state folder
     if [[ ! -d $changes ]]; then
-        mkdir -p "$changes"/{etc,home,opt,srv}
+        mkdir -p "$changes/etc"
         mkdir -m 700 "$changes"/{etc.work,root}
         chmod 700 "$changes"
     fi
     mount --bind "$node/state" "$tree/var"
     mount -t overlay overlay "$tree/etc" \
         -o "lowerdir=$tree/etc,upperdir=$changes/etc,workdir=$changes/etc.work,index=off,metacopy=off,redirect_dir=off,xino=off"
-    for folder in home opt srv root; do mount --bind "$changes/$folder" "$tree/$folder"; done
+    mkdir -p "$changes"/{home,media,mnt,opt,srv}
+    for folder in home media mnt opt srv root; do mount --bind "$changes/$folder" "$tree/$folder"; done
 }
 
 mount_image_root() {

@@ -9,6 +9,7 @@ make_payload() {
     for unit in "$root"/services/*.{service,socket,target,timer,path,slice}; do
         [[ ! -f $unit ]] || install -m 644 "$unit" "$systemd/system/"
     done
+    install -D -m 644 -t "$payload/usr/lib/martlet/compat" "$root"/services/compat/*
     install -m 755 "$root"/services/system-generators/* "$systemd/system-generators/"
     install -m 644 "$root"/services/system-preset/*.preset "$systemd/system-preset/"
     install -m 644 "$root"/services/sysusers.d/*.conf "$payload/usr/lib/sysusers.d/"

@@ -40,7 +40,11 @@ void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t si
 void ccurl_session_download(CURL *easy, const char *ca_file, const char *proxy, bool is_https,
                             long offset, long seconds);
 
-// A POST of `body`, or a GET if that is empty. `header` may be empty. `error` has CURL_ERROR_SIZE bytes.
+// Replaces GET and POST in the following requests; empty restores them.
+void ccurl_session_method(CURL *easy, const char *method);
+
+// A POST of `body`, or a GET if that is empty. `header` has one header a line, and may be empty.
+// `error` has CURL_ERROR_SIZE bytes.
 CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
                                size_t (*take)(char *, size_t, size_t, void *), void *context,
                                long *status, void *error);

@@ -7,8 +7,8 @@ internal import Wire
 package struct ClusterNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
-            "cluster", "Create a cluster's credentials and cloud-configs, or remove a worker.",
-            [ClusterInitVerb.self, ClusterForgetVerb.self])
+            "cluster", "Create a cluster's credentials, cloud-configs and join tokens.",
+            [ClusterInitVerb.self, JoinTokenNoun.self, ClusterForgetVerb.self])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}

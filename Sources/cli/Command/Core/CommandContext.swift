@@ -45,7 +45,7 @@ package final class CommandContext {
 
     var userConfigPath: String? { ClientConfig.userPath(environment) }
 
-    private func keyring() throws(CommandError) -> Keyring? {
+    func keyring() throws(CommandError) -> Keyring? {
         try ClientTLSFiles(
             globalOptions, environment, ClientConfig.find(globalOptions, environment))?.keyring()
     }

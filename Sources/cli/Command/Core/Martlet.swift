@@ -40,7 +40,8 @@ package struct Martlet: ParsableCommand {
             CommandGroup(
                 name: "Setup and update",
                 subcommands: [
-                    ProvisionNoun.self, CertNoun.self, TokenNoun.self, UpdateNoun.self,
+                    ProvisionNoun.self, InstallVerb.self, CertNoun.self, TokenNoun.self,
+                    UpdateNoun.self,
                     UpdateServerNoun.self, ReleaseNoun.self,
                 ]),
         ]

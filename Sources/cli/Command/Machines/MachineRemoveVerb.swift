@@ -1,20 +1,24 @@
 package import ArgumentParser
 internal import Base
+internal import Client
+internal import EventLoop
 internal import Fleet
+internal import Join
 internal import Records
 internal import Wire
 
 package struct MachineRemoveVerb: Verb {
     package static let examples = [
-        Example("Forget a machine that was renamed or retired", "martlet machine remove m4 --yes")
+        Example(
+            "Remove a machine that has failed or was retired", "martlet machine remove m4 --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "remove", "Remove an offline machine from the list of machines.",
+            "remove", "Remove an offline machine from the cluster.",
             more: """
-                Deletes the machine's labels, cordon, reboot lock, version and unit assignments. If it comes \
-                online again, it joins as a new machine. To remove its store member as well, use \
-                'martlet store member remove'.
+                Deletes the machine's labels, cordon, reboot lock, version, unit assignments and identity, \
+                and removes its store member unless that still answers. Its certificate then gives no \
+                access, and its name is free. For a machine that is running, use 'martlet machine reset'.
                 """)
     }
     @Argument(help: "The name of the machine.") package var machine: String
@@ -24,26 +28,76 @@ package struct MachineRemoveVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachineOrRecord(machine, book)
+        let identity = try? session.readKey(Identity.key(of: machine), "look up '\(machine)'")
+        let machine = identity == nil ? try session.resolveMachineOrRecord(machine, book) : machine
         let online = CommandError.failed(
-            "cannot remove '\(machine)': it is online. Drain it and stop its martlet-scheduler first"
+            "cannot remove '\(machine)': it is online. Drain it and shut it down, or use 'martlet machine reset'"
         )
         guard book.machines[machine] == nil else { throw online }
+        let member = (try? session.members())?.members.first { $0.name == machine }
+        let isServing = member.map(session.answers) ?? false
+        let more = member == nil || isServing ? "" : " and its store member"
+        try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'\(more)")
+        if let member, !isServing { try session.remove(member) }
+        guard
+            try session.deleteRecords(
+                of: machine, book, onlyIfOffline: true, keepsIdentity: isServing)
+        else { throw online }
+        if isServing {
+            session.note(
+                "its store member still answers and stays. Try 'martlet store member remove \(machine)'"
+            )
+        }
+        session.print(
+            .array([.string(machine)]), or: Rendering.escapedLines(["'\(machine)' removed"]))
+    }
+}
+
+extension CommandContext {
+    fileprivate func answers(_ member: MemberInfo) -> Bool {
+        member.reachable
+            || member.clientAddresses.compactMap { try? Address($0) }.contains { address in
+                let status: StatusResponse? = try? call("ask '\(member.name)'") {
+                    $0.status(of: address, CallPolicy(timeout: Limits.releaseTimeout), then: $1)
+                }
+                return status?.header?.memberID == member.id
+            }
+    }
+
+    func remove(_ member: MemberInfo) throws(CommandError) {
+        let _: MemberListResponse = try call("remove member '\(member.name)'") {
+            $0.removeMember(MemberRemoveRequest(id: member.id), retryPolicy, then: $1)
+        }
+    }
+
+    /// False if the machine is online although it must not be.
+    func deleteRecords(
+        of machine: String, _ book: SchedulerState, onlyIfOffline: Bool, keepsIdentity: Bool = false
+    ) throws(CommandError) -> Bool {
         let name = Array(machine.utf8)
         let assignments = book.locations.keys.sorted().filter { unit in
             book.locations[unit]?.contains { $0.machine == machine } == true
         }.map { SystemKeys.assignments + name + Array("/\($0)".utf8) }
-        try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'")
-        let keys =
-            assignments + [
-                SystemKeys.machineMarks + name, SystemKeys.reboots + name,
-                SystemKeys.updateRecords + name,
-            ]
-        let writes =
-            [GuardedWrite(key: SystemKeys.machines + name, revision: 0)]
-            + keys.map { GuardedWrite(key: $0, operation: .delete($0)) }
-        guard try session.commit("remove '\(machine)'", writes) else { throw online }
-        session.print(
-            .array([.string(machine)]), or: Rendering.escapedLines(["'\(machine)' removed"]))
+        var folders = [SystemKeys.machineMarks, SystemKeys.reboots, SystemKeys.updateRecords]
+        // A role that may manage machines need not have access to these.
+        let identity = try? readKey(Identity.key(of: machine), "look up '\(machine)'")
+        if try mayRead(SystemKeys.provisioning + name, "look up '\(machine)'") {
+            folders += [SystemKeys.provisioning, SystemKeys.changeReports]
+        }
+        if identity != nil, !keepsIdentity { folders.append(SystemKeys.identities) }
+        let guards =
+            onlyIfOffline ? [GuardedWrite(key: SystemKeys.machines + name, revision: 0)] : []
+        let deletions = (assignments + folders.map { $0 + name }).map {
+            GuardedWrite(key: $0, operation: .delete($0))
+        }
+        guard try commit("remove '\(machine)'", guards + deletions) else { return false }
+        // The members delete a worker's user themselves.
+        if !keepsIdentity, identity.flatMap({ Identity(decoding: $0.value) })?.role == .member {
+            let user = UserDeleteRequest(name: MachineRole.member.user(machine))
+            _ = try call("delete the user '\(user.name)'") {
+                $0.deleteUser(user, retryPolicy, then: $1)
+            }
+        }
+        return true
     }
 }

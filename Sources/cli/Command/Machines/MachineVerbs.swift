@@ -14,7 +14,7 @@ package struct MachineNoun: ParsableCommand {
                 MachineListVerb.self, MachineShowVerb.self, MachineWhyVerb.self,
                 MachineLabelVerb.self,
                 MachineCordonVerb.self, MachineUncordonVerb.self, MachineDrainVerb.self,
-                MachineRemoveVerb.self, MachineShellVerb.self,
+                MachineRemoveVerb.self, MachineResetVerb.self, MachineShellVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

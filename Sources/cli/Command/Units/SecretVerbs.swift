@@ -93,7 +93,7 @@ package struct SecretListVerb: Verb {
         let answer: RangeResponse = try session.call("list secrets") {
             $0.range(request, session.retryPolicy, then: $1)
         }
-        let names = answer.kvs.map {
+        let names = answer.kvs.filter { !$0.key.starts(with: SystemKeys.changeTexts) }.map {
             String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
         }
         session.print(

@@ -1,0 +1,84 @@
+/// What planning needs to know about a machine or a directory tree.
+package struct MachineFacts: Equatable, Sendable {
+    package var hostName = ""
+    /// The name in a DHCP lease, which may not have reached the kernel yet.
+    package var leasedHostName: String?
+    package var machineID = ""
+    package var addresses: [String] = []
+    package var accounts = Accounts()
+    /// What is at the `inspectedPaths` of the cloud-config.
+    package var files: [String: Plan.Entry] = [:]
+    package var variables = Variables(addresses: [])
+    /// What the platform's metadata says.
+    package var platformHostName: String?
+    package var platformKeys: [String]?
+    /// The keys at each user's `keyURLs`, if they could be fetched.
+    package var importedKeys: [String: [String]] = [:]
+    /// The users of the previous cloud-config.
+    package var formerUsers: [String] = []
+    /// The store members whose data is in `Paths.storeData`.
+    package var stores: [String] = []
+    /// What an earlier `martlet.cluster` configured.
+    package var clusterRole: CloudConfig.Cluster.Role?
+    package var caCertificate: [UInt8]?
+    /// An earlier `coreos.etcd2` configured a cluster.
+    package var isInEtcdCluster = false
+    /// Joining has completed.
+    package var hasJoined = false
+
+    package init() {}
+
+    /// Whether the host name can identify the machine in a cluster.
+    package var hasOwnHostName: Bool { MachineFacts.isOwn(hostName) }
+
+    private static func isOwn(_ name: String) -> Bool {
+        Names.isHostName(name) && !["localhost", "martlet"].contains(Names.short(name))
+    }
+
+    /// The name of a machine for which the cloud-config has none.
+    var defaultHostName: String {
+        [hostName, platformHostName ?? "", leasedHostName ?? ""].first(where: MachineFacts.isOwn)
+            ?? (stores.contains(Names.short(hostName))
+                ? hostName : "martlet-\(machineID.prefix(8))")
+    }
+}
+
+/// The files that provisioning shares with the daemons.
+package enum Paths {
+    package static let hostName = "/etc/hostname"
+    package static let hosts = "/etc/hosts"
+    package static let environment = "/etc/environment"
+    package static let timeZones = "/usr/share/zoneinfo"
+    package static let trustedCertificates = "/usr/local/share/ca-certificates"
+    package static let rootHome = "/root"
+    package static let records = "/var/lib/martlet/provision"
+    /// Lasts until the next boot.
+    package static let runtimeRecords = "/run/martlet-cloud-config"
+    package static let joinSettings = "/etc/martlet/provision.conf"
+    package static let clusterSettings = "/etc/martlet/cluster.conf"
+    package static let caCertificate = "/etc/martlet/pki/ca.crt"
+    package static let caKey = "/etc/martlet/pki/ca.key"
+    package static let storeData = "/var/lib/martlet/store"
+}
+
+extension CloudConfig {
+    /// `hostname`, or else the name of the member that has one of `addresses`.
+    package func hostName(for addresses: [String]) -> String? {
+        hostName ?? cluster?.member(with: addresses)?.name
+    }
+
+    /// Whether the host name depends on the machine's address.
+    package var namesByAddress: Bool {
+        hostName == nil && cluster?.role == .member
+            && cluster?.members.contains { $0.name != nil } == true
+    }
+}
+
+extension CloudConfig.Cluster {
+    package func member(with addresses: [String]) -> CloudConfig.Member? {
+        guard role == .member else { return nil }
+        return members.first { member in
+            addresses.contains { Names.isSameAddress($0, member.address) }
+        }
+    }
+}

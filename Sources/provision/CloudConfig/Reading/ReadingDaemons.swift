@@ -1,0 +1,134 @@
+internal import Base
+internal import YAML
+
+/// A daemon that has a section of its own under `martlet`.
+package enum ConfiguredDaemon: String, CaseIterable, Sendable {
+    case scheduler, discovery, update
+
+    /// The keys of its config file, without those that joining a cluster sets.
+    package var keys: [String] {
+        let own =
+            switch self {
+            case .scheduler:
+                "label cpu memory listen fleet-socket fleet-group no-units rebalance"
+            case .discovery:
+                "listen dns-listen dns-domain dns-upstream skydns-domain advertise anonymous address "
+                    + "zone registrator skydns route no-label-routes kernel-routes registry"
+            case .update:
+                "listen boot-deadline health-check health-unit server group app-id source "
+                    + "check-interval strategy window time-zone drain-timeout download-rate "
+                    + "download-timeout proxy source-ca-file"
+            }
+        return own.split(separator: " ").map(String.init) + ["metrics-address", "log-level"]
+    }
+
+    var unit: String { "martlet-\(rawValue).service" }
+}
+
+/// The lines of a daemon's config file.
+struct DaemonSettings {
+    static let header = "# Written by martlet-provision from the cloud-config."
+
+    var values: [(key: String, value: String)] = []
+    var line: Int
+
+    static func line(_ key: String, _ value: String) -> String {
+        guard value.contains("#") || value.hasPrefix("\"") else { return "\(key) = \(value)" }
+        return "\(key) = \"\(value.replacing("\\", with: "\\\\").replacing("\"", with: "\\\""))\""
+    }
+}
+
+/// Reads `martlet.scheduler`, `martlet.discovery`, `martlet.update` and `martlet.proxy`.
+extension Reader {
+    /// Replaces what an earlier section has set under this key.
+    mutating func set(_ key: String, of daemon: ConfiguredDaemon, to values: [String], line: Int) {
+        guard !values.isEmpty else { return }
+        var settings = daemonSettings[daemon] ?? DaemonSettings(line: line)
+        settings.values = settings.values.filter { $0.key != key } + values.map { (key, $0) }
+        daemonSettings[daemon] = settings
+    }
+
+    mutating func readDaemons(_ martlet: [String: YAML]) {
+        if let value = martlet["proxy"] { readProxy(value) }
+        for daemon in ConfiguredDaemon.allCases {
+            let keys = daemon.keys + (daemon == .scheduler ? ["labels"] : [])
+            let values = section(martlet[daemon.rawValue], "martlet.\(daemon)", keys: keys)
+            for key in keys {
+                guard let value = values[key] else { continue }
+                let name = key == "labels" ? "label" : key
+                set(name, of: daemon, to: settingValues(value, name), line: value.line)
+            }
+            guard let settings = daemonSettings[daemon] else { continue }
+            // A URL may hold a password. Only martlet-update, which runs as root, takes URLs.
+            let hasURL = settings.values.contains { $0.value.contains("://") }
+            generate(
+                "/etc/martlet/\(daemon).conf",
+                [DaemonSettings.header] + settings.values.map(DaemonSettings.line),
+                mode: hasURL && daemon == .update ? 0o600 : 0o644, line: settings.line,
+                daemon: daemon.unit)
+        }
+    }
+
+    /// A value, a list of values, or a mapping, which yields `name=value`.
+    private mutating func settingValues(_ value: YAML, _ key: String) -> [String] {
+        let pairs = value.entries?.map { entry in
+            scalar(entry.value, key).map {
+                YAML(.scalar("\(entry.key)=\($0)", isPlain: false), line: entry.line)
+            }
+        }
+        let items =
+            pairs?.compactMap { $0 } ?? (value.items == nil ? [value] : limitedList(value, key))
+        let isSwitch = key.hasPrefix("no-") || ["rebalance", "kernel-routes"].contains(key)
+        return items.compactMap { item in
+            guard !isSwitch else { return flag(item, key).map { $0 ? "yes" : "no" } }
+            guard let text = oneLine(item, key) else { return nil }
+            guard let expected = Reader.expectation(text, key) else { return text }
+            error(item.line, "'\(key)' must be \(expected)")
+            return nil
+        }
+    }
+
+    /// What a value should be, if it is not. The daemon checks the other keys when it starts.
+    private static func expectation(_ text: String, _ key: String) -> String? {
+        func one(of words: String...) -> String? {
+            words.contains(text) ? nil : "one of " + words.joined(separator: ", ")
+        }
+        return switch key {
+        case "label": text.split(separator: "=", maxSplits: 1).count == 2 ? nil : "LABEL=VALUE"
+        case "strategy": one(of: "cluster", "etcd-lock", "reboot", "off")
+        case "log-level": one(of: "error", "warning", "notice", "info", "debug")
+        case "boot-deadline", "check-interval", "drain-timeout", "download-timeout":
+            Quantity.span(text) == nil ? "a duration such as 90s or 10m" : nil
+        case "server": isWebURL(text) ? nil : "an http or https URL"
+        default: nil
+        }
+    }
+
+    /// For martlet-update, and for podman's pulls. The URLs may hold a password.
+    private mutating func readProxy(_ value: YAML) {
+        let values = section(value, "martlet.proxy", keys: ["http", "https", "no_proxy"])
+        var variables: [String] = []
+        for key in ["http", "https"] {
+            guard let item = values[key], let url = oneLine(item, key) else { continue }
+            if !Reader.isWebURL(url) { error(item.line, "'\(key)' must be an http or https URL") }
+            variables.append("\(key)_proxy=\(url)")
+        }
+        let exceptions =
+            texts(values["no_proxy"], "no_proxy") + ["localhost", "127.0.0.1", ".martlet"]
+        variables.append("no_proxy=" + exceptions.joined(separator: ",").filter { $0 != " " })
+        guard
+            variables.allSatisfy({ $0.utf8.allSatisfy { $0 > 0x20 && !"\"'\\".utf8.contains($0) } })
+        else {
+            return error(value.line, "'martlet.proxy' cannot have quotes or backslashes; use %XX")
+        }
+        let mode: UInt32 = variables.contains { $0.contains("@") } ? 0o600 : 0o644
+        generate(
+            "/etc/martlet/proxy.env", variables, mode: mode, line: value.line,
+            daemon: ConfiguredDaemon.update.unit)
+        let list = variables.map { "\"\($0)\"" }.joined(separator: ", ")
+        generate(
+            "/etc/containers/containers.conf.d/50-proxy.conf",
+            ["[containers]", "http_proxy = false", "[engine]", "env = [\(list)]"], mode: mode,
+            line: value.line)
+    }
+}

@@ -1,0 +1,113 @@
+internal import Base
+internal import YAML
+
+/// Reads `martlet.registries`, and the registry options that drop-ins give to Docker, as
+/// containers-registries.conf(5), containers-certs.d(5) and containers-auth.json(5).
+extension Reader {
+    private struct Registry {
+        var host: String
+        var line: Int
+        var isInsecure = false
+        var mirrors: [String] = []
+        var credentials: String?
+    }
+
+    mutating func readRegistries(_ value: YAML?, units: [CloudConfig.Unit]) {
+        var registries: [Registry] = []
+        for added in dockerOptions(units)
+            + limitedList(value, "registries").compactMap({ registry($0) })
+        {
+            guard let index = registries.firstIndex(where: { $0.host == added.host }) else {
+                if registries.count < Limits.items { registries.append(added) }
+                continue
+            }
+            registries[index].isInsecure = registries[index].isInsecure || added.isInsecure
+            registries[index].mirrors += added.mirrors
+            registries[index].credentials = added.credentials ?? registries[index].credentials
+        }
+        guard let line = registries.first?.line else { return }
+        generate(
+            "/etc/containers/registries.conf.d/50-cloud-config.conf",
+            [DaemonSettings.header] + registries.flatMap(Reader.table), line: line)
+        let logins = registries.compactMap { registry in
+            registry.credentials.map {
+                JSON.Member(
+                    registry.host, .object([.init("auth", .string(Base64.encode(Array($0.utf8))))]))
+            }
+        }
+        guard !logins.isEmpty else { return }
+        generate(
+            Paths.rootHome + "/.config/containers/auth.json",
+            [JSON.object([.init("auths", .object(logins))]).line], mode: 0o600, line: line)
+    }
+
+    private static func table(_ registry: Registry) -> [String] {
+        ["[[registry]]", "location = \"\(registry.host)\"", "insecure = \(registry.isInsecure)"]
+            + registry.mirrors.flatMap { mirror in
+                [
+                    "[[registry.mirror]]", "location = \"\(location(mirror) ?? "")\"",
+                    "insecure = \(mirror.hasPrefix("http://"))",
+                ]
+            }
+    }
+
+    /// `host[:port][/path]` of a URL.
+    private static func location(_ url: String) -> String? {
+        var rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
+        if rest.hasSuffix("/") { rest = rest.dropLast() }
+        let isValid =
+            Names.endpoint(ofURL: url) != nil && Names.consists(rest, ofAlphanumericsAnd: ".:-_/")
+        return isValid ? String(rest) : nil
+    }
+
+    private mutating func registry(_ item: YAML) -> Registry? {
+        let values = section(
+            item, "registries",
+            keys: ["host", "insecure", "mirrors", "username", "password", "ca-cert"])
+        guard item.isMapping,
+            let host = requiredText("host", of: values, in: "registries", line: item.line)
+        else { return nil }
+        var registry = Registry(host: host, line: item.line)
+        registry.isInsecure = flag(values["insecure"], "insecure") ?? false
+        registry.mirrors = texts(values["mirrors"], "mirrors")
+        guard Reader.location(host) == host, !host.contains("/"),
+            registry.mirrors.allSatisfy({ Reader.location($0) != nil })
+        else {
+            error(item.line, "a registry is HOST[:PORT], and a mirror [http://]HOST[:PORT][/PATH]")
+            return nil
+        }
+        if values["username"] != nil || values["password"] != nil {
+            let login = ["username", "password"].compactMap {
+                requiredText($0, of: values, in: "registries", line: item.line)
+            }
+            registry.credentials = login.joined(separator: ":")
+        }
+        if let value = values["ca-cert"] {
+            generate(
+                "/etc/containers/certs.d/\(host)/ca.crt", certificates(value, "ca-cert"),
+                line: value.line)
+        }
+        return registry
+    }
+
+    private mutating func dockerOptions(_ units: [CloudConfig.Unit]) -> [Registry] {
+        guard let docker = units.first(where: { $0.name == "docker.service" }) else { return [] }
+        let words = docker.dropIns.flatMap { $0.content.split(whereSeparator: \.isNewline) }
+            .filter { !$0.drop(while: \.isWhitespace).hasPrefix("#") }
+            .flatMap { $0.split { $0.isWhitespace || "='\"\\".contains($0) } }.map(String.init)
+        var registries: [Registry] = []
+        for (option, value) in zip(words, words.dropFirst())
+        where ["--insecure-registry", "--registry-mirror"].contains(option) {
+            let isMirror = option == "--registry-mirror"
+            guard let location = Reader.location(value), isMirror || !location.contains("/") else {
+                warning(docker.line, "'\(option)' is ignored unless it names one HOST[:PORT]")
+                continue
+            }
+            registries.append(
+                isMirror
+                    ? Registry(host: "docker.io", line: docker.line, mirrors: [value])
+                    : Registry(host: location, line: docker.line, isInsecure: true))
+        }
+        return registries
+    }
+}

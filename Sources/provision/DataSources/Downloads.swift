@@ -1,0 +1,80 @@
+internal import Base
+package import CloudConfig
+internal import EventLoop
+internal import Fetch
+
+/// User data and SSH keys from URLs.
+extension DataSources {
+    package static func isURL(_ text: String) -> Bool {
+        ["http://", "https://"].contains(where: text.lowercased().hasPrefix)
+    }
+
+    /// Follows redirects, verifies TLS and uses the proxy that the environment names.
+    package func download(_ url: String) throws(Diagnostic) -> SourceData {
+        let name = DataSources.redacted(url)
+        let downloader = Downloader(
+            .init(agent: "martlet", timeout: Limits.downloadTimeout, caFile: nil, proxy: nil))
+        let limit = CloudConfig::Limits.text
+        let text: [UInt8] = try retrying("cannot fetch '\(name)'") {
+            var body: [UInt8] = []
+            do throws(Downloader.Failure) {
+                try downloader.get(url) { piece in
+                    body += piece
+                    return body.count <= limit
+                }
+                return .done(body)
+            } catch {
+                if error == .stopped { return .failed("it is larger than \(limit >> 20) MiB") }
+                let isFinal =
+                    error.description.hasPrefix("HTTP status 4")
+                    && !error.description.hasSuffix("429")
+                return isFinal ? .failed(error.description) : .again(error.description)
+            }
+        }
+        return SourceData(name: "URL \(name)", text: text)
+    }
+
+    /// The response is authorized_keys lines, or a JSON list of objects with a `key`.
+    package func sshKeys(at url: String) throws(Diagnostic) -> [String] {
+        let bytes = try download(url).text ?? []
+        let listed = (try? JSON(parsing: bytes))?.items?.compactMap { $0["key"]?.text }
+        return Metadata(hostName: nil, sshKeys: listed ?? [String(decoding: bytes, as: UTF8.self)])
+            .sshKeys
+    }
+
+    /// Without the user, password and query.
+    static func redacted(_ url: String) -> String {
+        let plain = url.prefix { $0 != "?" && $0 != "#" }
+        guard let scheme = plain.firstRange(of: "://"), let at = plain.lastIndex(of: "@"),
+            at >= scheme.upperBound
+        else { return String(plain) }
+        return String(plain[..<scheme.upperBound] + plain[at...].dropFirst())
+    }
+
+    enum Attempt<Value> {
+        case done(Value)
+        case again(String)
+        case failed(String)
+    }
+
+    /// Repeats `attempt` for as long as `patience` lasts. `failure` begins the error message.
+    func retrying<Value>(_ failure: String, _ attempt: () -> Attempt<Value>) throws(Diagnostic)
+        -> Value
+    {
+        let deadline = Loop.clock + patience
+        var count = 0
+        while true {
+            switch attempt() {
+            case .done(let value): return value
+            case .again(let reason) where Loop.clock < deadline:
+                count += 1
+                if count == Limits.quietAttempts {
+                    report(Diagnostic(.note, "\(failure): \(reason); retrying"))
+                }
+                _ = loop.run(for: Limits.retryDelay) { false }
+            case .again(let reason), .failed(let reason):
+                throw Diagnostic(.error, "\(failure): \(reason)")
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package import Base
+internal import Wire
+
+/// An operator's request to one machine; see proto/join.proto.
+package struct ChangeRequest: Equatable, Sendable {
+    package enum Action: String, Sendable { case plan, apply, rollback, reset }
+
+    package var id: String
+    package var action: Action
+    /// For the machine's history: the file, and who applied it.
+    package var source = ""
+    /// Of a rollback; nil for the previous generation.
+    package var generation: Int64?
+    /// Seconds to wait for unit jobs, and then for the confirmation.
+    package var jobSeconds: Int64 = 0
+    package var confirmationSeconds: Int64 = 0
+    /// The operator has seen the machine's report after the change.
+    package var isConfirmed = false
+
+    package init(id: String, action: Action) { (self.id, self.action) = (id, action) }
+
+    package init?(decoding bytes: [UInt8]) {
+        guard let json = try? JSON(parsing: bytes), json["version"]?.integer == 1,
+            let id = json["id"]?.text,
+            let action = json["action"]?.text.flatMap(Action.init)
+        else { return nil }
+        self.init(id: id, action: action)
+        (source, generation) = (json["source"]?.text ?? "", json["generation"]?.integer)
+        let seconds = { (name: String) in min(max(json[name]?.integer ?? 0, 1), 86_400) }
+        (jobSeconds, confirmationSeconds) = (
+            seconds("job_seconds"), seconds("confirmation_seconds")
+        )
+        isConfirmed = json["confirmed"]?.isTrue == true
+    }
+
+    package var encoded: [UInt8] {
+        let json = JSON.object([
+            .init("version", .integer(1)), .init("id", .string(id)),
+            .init("action", .string(action.rawValue)),
+            .init("source", .string(source)),
+            .init("generation", generation.map(JSON.integer) ?? .null),
+            .init("job_seconds", .integer(jobSeconds)),
+            .init("confirmation_seconds", .integer(confirmationSeconds)),
+            .init("confirmed", .bool(isConfirmed)),
+        ])
+        return Array(json.line.utf8)
+    }
+
+    package static func key(of machine: String) -> [UInt8] {
+        SystemKeys.changeRequests + Array(machine.utf8)
+    }
+
+    /// Among the secrets, so that the store encrypts it. No unit can name it.
+    package static func textKey(of machine: String) -> [UInt8] {
+        SystemKeys.changeTexts + Array(machine.utf8)
+    }
+}
+
+/// A machine's answer to a `ChangeRequest`.
+package struct ChangeReport: Equatable, Sendable {
+    package enum State: String, Sendable {
+        /// → any other.
+        case accepted
+        /// The change is in force. → `done` when it is confirmed, → `reverted` otherwise.
+        case trial
+        case done, reverted, failed
+    }
+
+    package var id: String
+    package var state: State
+    /// What `--json` prints for a local run.
+    package var outcome: JSON
+
+    package init(id: String, state: State, outcome: JSON = .null) {
+        (self.id, self.state, self.outcome) = (id, state, outcome)
+    }
+
+    package init?(decoding bytes: [UInt8]) {
+        guard let json = try? JSON(parsing: bytes), json["version"]?.integer == 1,
+            let id = json["id"]?.text,
+            let state = json["state"]?.text.flatMap(State.init)
+        else { return nil }
+        self.init(id: id, state: state, outcome: json["outcome"] ?? .null)
+    }
+
+    package var encoded: [UInt8] {
+        let json = JSON.object([
+            .init("version", .integer(1)), .init("id", .string(id)),
+            .init("state", .string(state.rawValue)),
+            .init("outcome", outcome),
+        ])
+        return Array(json.line.utf8)
+    }
+
+    package static func key(of machine: String) -> [UInt8] {
+        SystemKeys.changeReports + Array(machine.utf8)
+    }
+}

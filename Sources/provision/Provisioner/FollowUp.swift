@@ -1,0 +1,82 @@
+internal import CloudConfig
+internal import Daemon
+internal import DataSources
+
+/// Makes the running system take up the files that a run has written.
+extension Provisioner {
+    func followUp(_ change: Change, _ mode: Mode, wasActive: Bool) throws(Diagnostic) {
+        let isRepeating = isRecovering && mode == .manual
+        if isLive {
+            var steps = inventory.pending
+            if isRepeating || change.newName != nil, !steps.contains(.reloadSystemd) {
+                steps.insert(.reloadSystemd, at: 0)
+            }
+            // The bundle in /etc would otherwise keep the public CAs of an earlier release.
+            if mode != .manual, change.plan.entries.contains(where: \.isTrustedCertificate),
+                !steps.contains(.updateCertificates)
+            {
+                steps.append(.updateCertificates)
+            }
+            for step in steps { try perform(step, waits: mode == .manual) }
+        }
+        inventory.pending = []
+        var released: [String] = []
+        if !change.isRestoring {
+            released = inventory.didApply(change.plan)
+            inventory.users = change.config.users.map(\.name)
+        }
+        try records.save(inventory)
+        for path in released { try records.removeOriginal(of: path) }
+        guard change.runsDaemons || wasActive else { return }
+        let isJoinChanged = change.writes.contains(where: \.isJoinSetting) || isRepeating
+        try startDaemons(restartsJoin: change.joinsCluster && isJoinChanged, mode: mode)
+    }
+
+    func perform(_ step: Inventory.Step, waits: Bool) throws(Diagnostic) {
+        switch step {
+        case .reloadSystemd: try systemctl.run(["daemon-reload"]).check("reload systemd")
+        case .reloadNetwork:
+            let network = "systemd-networkd.service"
+            guard try systemctl.isRunning(network) else {
+                let message =
+                    "the network files have no effect yet, because \(network) is not running"
+                return outcome.diagnostics.append(Diagnostic(.warning, message))
+            }
+            try systemctl.run(["reload-or-restart"], [network]).check("reload '\(network)'")
+        case .updateCertificates:
+            try Subprocess(["update-ca-certificates", "--fresh"], on: loop).check(
+                "update the CA certificates")
+        case .restart(let unit): try restartDaemon(unit, waits: waits)
+        }
+    }
+
+    /// Also one that has failed, which its previous settings may have caused.
+    private func restartDaemon(_ unit: String, waits: Bool) throws(Diagnostic) {
+        let block = try systemctl.properties(["ActiveState"], of: [unit])[0]
+        guard Provisioner.value(of: "ActiveState", in: block) != "inactive" else { return }
+        let done = systemctl.run(["restart"] + (waits ? [] : ["--no-block"]), [unit])
+        guard done.status != 0 else { return outcome.changes.append("restart \(unit)") }
+        let log = Subprocess(
+            ["journalctl", "--lines=3", "--output=cat", "_SYSTEMD_UNIT=\(unit)"], on: loop)
+        let reason = log.output.split(separator: "\n").last {
+            $0.contains("Error") || $0.contains(".conf")
+        }
+        let detail = reason.map(String.init) ?? "see 'journalctl -u \(unit)'"
+        outcome.diagnostics.append(
+            Diagnostic(.error, "\(unit) does not start with these settings: \(detail)"))
+    }
+
+    /// Never waits: the daemons are ready only when enough other machines are up.
+    private func startDaemons(restartsJoin: Bool, mode: Mode) throws(Diagnostic) {
+        if restartsJoin {
+            try systemctl.run(["restart", "--no-block"], [Systemctl.joinService])
+                .check("restart '\(Systemctl.joinService)'")
+            outcome.changes.append("restart \(Systemctl.joinService)")
+        }
+        if mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
+            return
+        }
+        try systemctl.run(["start", "--no-block"], [Systemctl.target]).check(
+            "start '\(Systemctl.target)'")
+    }
+}

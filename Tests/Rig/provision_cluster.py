@@ -1,0 +1,157 @@
+"""Changes to running machines, and membership over time, on three members and a worker with TLS."""
+
+import json
+import subprocess
+
+from image_nodes import add, boot_id, main, node, rig, until, write
+from nodes import rig_folder
+from releases import FOLDER, cluster, command, martlet, query, sh
+
+NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
+
+
+def config(text, name="site.yaml"):
+    (FOLDER / name).write_text("#cloud-config\n" + text)
+    return FOLDER / name
+
+
+def site(content, more=""):
+    return config(f"write_files: [{{path: /etc/site, content: {content}}}]\n{more}")
+
+
+def sites():
+    return [sh(f"n{number}", "cat /etc/site") for number in range(1, 5)]
+
+
+def generations(name):
+    return query("provision", "history", "--machines", name)
+
+
+def online():
+    return sorted(row["machine"] for row in query("machine", "list") or [] if row["there"])
+
+
+def voters():
+    rows = (query("status") or {}).get("members", [])
+    return {row["name"]: row["id"] for row in rows if row.get("role") in ("leader", "follower")}
+
+
+def join_state(name):
+    return json.loads(node(name, "martlet", "provision", "status", "--json", check=False).stdout or "{}").get("join")
+
+
+def test_a_change_goes_to_one_machine_at_a_time():
+    planned = martlet("provision", "plan", site("one"), "--machines", "n4").stdout
+    assert "+one" in planned and "n4: write /etc/site" in planned
+    lines = martlet("provision", "apply", site("one"), "--machines", "all", "--json").stdout.splitlines()
+    assert [(row["machine"], row["state"]) for row in map(json.loads, lines)] == [
+        (name, "done") for name in ("n4", "n1", "n2", "n3")
+    ]
+    assert sites() == ["one"] * 4 and query("secret", "list") == []
+    assert martlet("provision", "apply", site("one"), "--machines", "n*,!n2").stdout.count("nothing to change") == 3
+    until("all have reported", lambda: {row["generation"] for row in query("provision", "status", "--machines", "all")} == {2})
+
+
+def test_mistakes_are_refused_before_any_machine_changes():
+    assert "line 2: error" in martlet("provision", "apply", config("hostname: _"), "--machines", "all", code=4).stderr
+    member = FOLDER / "cluster" / "member.yaml"
+    assert "'n4' is not one" in martlet("provision", "apply", member, "--machines", "all", code=1).stderr
+    assert "no machine matches 'n9'" in martlet("provision", "apply", member, "--machines", "n1,n9", code=1).stderr
+    forged = node("n4", "martlet", "store", "put", "--base64", "AHByb3Zpc2lvbi9yZXF1ZXN0cy9uMQ==", "e30=", check=False)
+    assert "permission" in forged.stderr, forged
+
+
+def test_a_failed_unit_is_reverted_and_halts_the_rollout():
+    failing = 'coreos: {units: [{name: bad.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=false"}]}'
+    done = martlet("provision", "apply", site("two", failing), "--machines", "all", code=1)
+    assert "'n4' has reverted the change. Not touched: n1,n2,n3" in done.stderr and sites() == ["one"] * 4
+
+
+def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
+    write("n2", "/etc/systemd/network/50-rig.network", NETWORK % "10.99.0.2")
+    sh("n2", "rm /run/systemd/system/systemd-networkd.s*; systemctl daemon-reload; systemctl start systemd-networkd")
+    wrong = f"coreos: {{units: [{{name: 10-wrong.network, content: {json.dumps(NETWORK % '10.98.0.2')}}}]}}"
+    done = martlet("provision", "apply", site("three", wrong), "--machines", "n2,n3", "--revert-after", "3s", code=1)
+    assert "'n2' has reverted the change. Not touched: n3" in done.stderr, done.stderr
+    assert sites() == ["one"] * 4 and "10.99.0.2/24" in sh("n2", "ip -brief address show eth0")
+    until("the history says why", lambda: "no confirmation" in (generations("n2")[-1]["reverted"] or ""))
+    until("all are online", lambda: len(online()) == 4 and len(voters()) == 3)
+
+
+def test_a_power_cut_during_a_trial_reverts():
+    slow = 'coreos: {units: [{name: slow.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"}]}'
+    with subprocess.Popen(command("provision", "apply", site("four", slow), "--machines", "n4")) as rollout:
+        until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
+        assert "another command" in martlet("provision", "rollback", "--machines", "n1", code=1).stderr
+        subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet provision apply {FOLDER}"], check=True)
+        assert rollout.wait() == 1
+    rig("crash", "n4")
+    rig("start", "n4")
+    until("it is back at the first text", lambda: sites()[3] == "one" and "n4" in online())
+    assert node("n4", "systemctl", "cat", "slow.service", check=False).returncode == 1
+
+
+def test_a_rollback_skips_reverted_generations():
+    martlet("provision", "apply", site("five"), "--machines", "n4")
+    martlet("provision", "rollback", "--machines", "n4")
+    assert sites()[3] == "one"
+
+
+def test_tokens_expire_and_can_be_revoked():
+    made = query("cluster", "token", "create", "--ttl", "1s", "--worker-config", FOLDER / "late.yaml")
+    first, second = query("cluster", "token", "list")
+    assert second["id"] == made["id"] and first["expires"] is None
+    martlet("cluster", "token", "revoke", first["id"])
+    until("it has expired", lambda: query("cluster", "token", "list")[1]["state"] == "expired")
+    add("n5", (FOLDER / "late.yaml").read_text())
+    until("it is refused", lambda: "expired" in ((join_state("n5") or {}).get("message") or ""))
+    node("n5", "martlet", "provision", "apply", "-", stdin=(FOLDER / "cluster" / "worker.yaml").read_text())
+    until("it is refused again", lambda: "revoked" in join_state("n5")["message"])
+    martlet("cluster", "token", "create", "--worker-config", FOLDER / "new.yaml")
+    node("n5", "martlet", "provision", "apply", "-", stdin=(FOLDER / "new.yaml").read_text())
+    until("it has joined", lambda: "n5" in online())
+    # A machine that has joined needs no valid token, even when its certificate is lost.
+    sh("n4", "rm /etc/martlet/pki/machine.crt; systemctl restart martlet-provision")
+    until("it has a certificate", lambda: node("n4", "test", "-s", "/etc/martlet/pki/machine.crt", check=False).returncode == 0)
+
+
+def test_a_removed_worker_loses_its_access():
+    assert "it is online" in martlet("machine", "remove", "n5", "--yes", code=1).stderr
+    node("n5", "systemctl", "stop", "martlet-scheduler")
+    until("it is removed", lambda: martlet("machine", "remove", "n5", "--yes", code=None).returncode == 0)
+    until("its user is gone", lambda: "worker:n5" not in martlet("store", "user", "list").stdout)
+    rig("crash", "n5")
+
+
+def member_config():
+    old = (FOLDER / "cluster" / "member.yaml").read_text()
+    token = next(word for word in old.split() if word.startswith("martlet1."))
+    return old.replace(token, martlet("cluster", "token", "create").stdout.strip())
+
+
+def test_a_blank_machine_replaces_a_dead_member():
+    before, text = voters(), member_config()
+    martlet("store", "put", "kept", "yes")
+    rig("crash", "n1")
+    state = rig_folder() / "n1" / "state"
+    subprocess.run(["find", state, "-mindepth", "1", "-delete"], check=True)
+    (state / "lib/martlet/provision").mkdir(parents=True)
+    (state / "lib/martlet/provision/user-data").write_text(text)
+    rig("start", "n1")
+    until("it is a new voter", lambda: len(now := voters()) == 3 and now["n1"] != before["n1"])
+    until("it runs units", lambda: "n1" in online())
+    assert sh("n1", "martlet store get kept") == "yes"
+
+
+def test_a_reset_member_leaves_and_joins_again():
+    before, boot = voters(), boot_id("n3")
+    write("n3", "/var/lib/martlet/provision/user-data", member_config())
+    sh("n3", "echo data >/srv/application")
+    martlet("machine", "reset", "n3", "--yes")
+    until("it has rebooted", lambda: boot_id("n3") not in ("", boot))
+    until("it is a new voter", lambda: len(now := voters()) == 3 and now["n3"] != before["n3"])
+    assert sh("n3", "cat /srv/application; test ! -e /etc/site") == "data"
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup=lambda: cluster(3, 1))

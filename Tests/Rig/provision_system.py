@@ -1,0 +1,126 @@
+"""What a cloud-config does through the real tools of the image: users, commands, mounts, CAs and daemons."""
+
+import json
+import subprocess
+import sys
+import tempfile
+
+from image_nodes import main, node, until, up, write
+from nodes import ROOT, rig_folder
+from provision import USER_DATA, apply, await_boot, errors, output, restart, show, status
+
+CASES = ROOT / "Tests" / "CloudConfigTests" / "Cases"
+with tempfile.NamedTemporaryFile() as private_key:
+    REQUEST = ["req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=Test", "-keyout", private_key.name]
+    AUTHORITY = subprocess.check_output(["openssl", *REQUEST], text=True, stderr=subprocess.DEVNULL)
+CONFIG = f"""#cloud-config
+hostname: birch
+manage_etc_hosts: localhost
+timezone: Asia/Tokyo
+ntp: {{servers: [192.0.2.123]}}
+ca_certs: {{trusted: [{json.dumps(AUTHORITY)}]}}
+users:
+  - {{name: deploy, groups: "ops, docker", passwd: $6$salt$s3cret, sudo: "ALL=(ALL) NOPASSWD:ALL"}}
+write_files: [{{path: /home/deploy/note, owner: "deploy:ops"}}]
+mounts: [[tmpfs, /media/a-b, tmpfs, size=1m]]
+bootcmd: ["findmnt /media/a-b || echo boot >>/var/log/commands"]
+runcmd:
+  - [sh, -c, 'echo "$0 $(findmnt -n -o FSTYPE /media/a-b)" >>/var/log/commands', "it's run"]
+  - ": s3cret"
+martlet:
+  scheduler: {{labels: {{disk: ssd}}}}
+  proxy: {{https: "http://user:s3cret@192.0.2.80:3128"}}
+  registries: [{{host: "registry.example.org", username: deploy, password: s3cret}}]
+"""
+# A metadata service that ends with its standard input.
+MOCK = """
+import sys
+sys.path.insert(0, sys.argv[1])
+import metadata_mocks
+with metadata_mocks.serving(metadata_mocks.ec2(sys.argv[2].encode()), address=("127.0.0.1", 8169)):
+    print("serving", flush=True)
+    sys.stdin.read()
+"""
+
+
+def labels():
+    listed = node("n1", "martlet", "machine", "list", "--json", check=False).stdout
+    return [label for row in json.loads(listed or "[]") for label in row["labels"]]
+
+
+def is_trusted():
+    return AUTHORITY in output("cat", "/etc/ssl/certs/ca-certificates.crt") + "\n"
+
+
+def test_the_keys_of_cloud_init_take_effect():
+    up(config=CONFIG)
+    await_boot()
+    assert status()["messages"] == []
+    assert output("cat", "/var/log/commands") == "boot\nit's run tmpfs"
+    assert output("stat", "-c", "%U:%G", "/home/deploy", "/home/deploy/note") == "deploy:deploy\ndeploy:ops"
+    assert output("runuser", "-u", "deploy", "--", "sudo", "-n", "id", "-u") == "0"
+    assert ":$6$salt$s3cret:" in output("getent", "shadow", "deploy")
+    assert output("date", "+%Z") == "JST" and is_trusted()
+    assert "NTP=192.0.2.123" in output("systemd-analyze", "cat-config", "systemd/timesyncd.conf")
+    assert output("podman", "login", "--get-login", "registry.example.org") == "deploy"
+    process = show("martlet-update.service", "MainPID")
+    assert "https_proxy=http://user:" in output("cat", f"/proc/{process}/environ")
+    until("the label is set", lambda: labels() == ["disk=ssd"])
+    assert apply(CONFIG)["changes"] == []
+
+
+def test_no_secret_is_readable_or_logged():
+    search = ("grep", "-rlsF", "-D", "skip", "s3cret", "/etc", "/var", "/run")
+    assert node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False).stdout == ""
+    assert "s3cret" not in output("journalctl", "--boot", "--output=verbose") + output("systemctl", "show", "*")
+
+
+def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
+    restart()
+    assert output("cat", "/var/log/commands") == "boot\nit's run tmpfs\nboot"
+    apply(CONFIG.replace("it's run", "again"))
+    assert output("tail", "-n", "2", "/var/log/commands") == "boot\nagain tmpfs"
+
+
+def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
+    assert "restart martlet-scheduler.service" in apply(CONFIG.replace("ssd", "hdd"))["changes"]
+    until("the label has changed", lambda: labels() == ["disk=hdd"])
+    assert "plenty" in errors(apply(CONFIG.replace("labels: {disk: ssd}", "memory: plenty"), code=1))[0]
+    node("n1", "martlet", "provision", "rollback")
+    until("the scheduler is back", lambda: labels() == ["disk=hdd"])
+
+
+def test_what_is_no_longer_listed_is_undone():
+    apply("#cloud-config\n")
+    assert node("n1", "findmnt", "/media/a-b", check=False).returncode == 1
+    assert node("n1", "runuser", "-u", "deploy", "--", "sudo", "-n", "true", check=False).returncode == 1
+    assert output("date", "+%Z") == "UTC" and not is_trusted()
+
+
+def test_the_old_units_exist_and_the_docker_api_answers():
+    text = (CASES / "03-built-in-units.yaml").read_text().replace("/usr/bin/etcdctl set", "/usr/bin/martlet keys set")
+    apply(text)
+    assert "SubnetLen" in output("martlet", "keys", "get", "/coreos.com/network/config")
+    assert output("curl", "-sS", "http://127.0.0.1:2375/_ping") == "OK"
+    assert '"Insecure":true' in output("podman", "info", "--format", "{{json .Registries}}")
+    units = ["etcd", "etcd2", "fleet", "locksmithd", "update-engine", "flanneld", "docker"]
+    node("n1", "systemd-run", "--wait", *[f"--property=Requires={unit}.service" for unit in units], "true")
+
+
+def test_a_boot_from_a_metadata_service():
+    up()
+    await_boot()
+    node("n1", "martlet", "machine", "reset", "--local", "--no-reboot", "--yes")
+    write("n1", USER_DATA.replace("user-data", "source"), "martlet.platform=ec2 martlet.metadata-url=http://127.0.0.1:8169")
+    pid = (rig_folder() / "n1" / "pid").read_text().split()[0]
+    words = [sys.executable, "-c", MOCK, ROOT / "Tests" / "Python", "#!/bin/sh\necho $public_ipv4 >>/var/log/script\n"]
+    with subprocess.Popen(["nsenter", "--net", "-t", pid, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as mock:
+        assert mock.stdout.readline() == b"serving\n"
+        for _ in range(2):
+            restart()
+    assert status()["source"] == "platform ec2" and output("cat", "/var/log/script") == "198.51.100.20"
+    assert "platform@example.org" in output("cat", "/home/core/.ssh/authorized_keys")
+
+
+if __name__ == "__main__":
+    main(__doc__, globals())
