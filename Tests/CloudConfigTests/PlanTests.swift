@@ -7,7 +7,10 @@ import Testing
 
     @Test func keysReplaceOnlyTheirOwnBlock() throws {
         func file(_ keys: String, over old: String) throws -> String {
-            let facts = machine { $0.authorizedKeys = Array(old.utf8) }
+            let facts = machine {
+                $0.files[keyFile] = Plan.Entry(
+                    path: keyFile, content: .file(Array(old.utf8), mode: 0o600))
+            }
             let entry = try #require(
                 try plan(read("ssh_authorized_keys: [\(keys)]"), for: facts)[keyFile])
             return String(entry.dropFirst("600 500:501 ".count))

@@ -6,6 +6,13 @@ import Testing
         arguments: [
             ("hostname: my_host", "invalid host name"), ("hostname: a-", "invalid host name"),
             ("hostname: localhost", "invalid host name"), ("hostname: [a]", "must be a string"),
+            ("users: [{name: -a}]", "invalid user"), ("users: [a, a]", "also listed"),
+            ("users: [{name: a, sudo: ALL}]", "must be a rule"),
+            (#"users: [{name: a, gecos: "a\nb"}]"#, "one line"),
+            ("runcmd: [echo a: b]", "quote a command"), ("timezone: ../a", "invalid time zone"),
+            ("ca_certs: {trusted: [a]}", "PEM"), ("swap: {size: much}", "must be a size"),
+            ("martlet: {update: {strategy: never}}", "must be one of"),
+            (#"martlet: {registries: [{host: 'a"b'}]}"#, "a registry is"),
             ("write_files: /a", "must be a list"),
             ("write_files: [{content: a}]", "'path' is missing"),
             ("write_files: [{path: a}]", "must start with '/'"),
@@ -17,9 +24,6 @@ import Testing
             ("write_files: [{path: /a, encoding: b64, content: '%'}]", "cannot be decoded"),
             ("write_files: [{path: /a, encoding: gz+b64, content: AAAA}]", "cannot be decoded"),
             ("write_files: [{path: /a, content: $public_ipv6}]", "no address is known"),
-            ("{write_files: [], write-files: []}", "duplicate key"),
-            ("ssh_authorized_keys: [ssh-rsa]", "not an SSH public key"),
-            (#"ssh_authorized_keys: ["ssh-rsa AAAA a\nb"]"#, "not an SSH public key"),
             ("coreos: {units: [{name: ../a.service}]}", "invalid unit name"),
             ("coreos: {units: [{name: web}]}", "invalid unit name"),
             ("coreos: {units: [{name: a.service, command: strat}]}", "did you mean 'start'?"),
@@ -47,7 +51,11 @@ import Testing
 
     @Test(
         arguments: [
-            ("hostnme: a", "did you mean 'hostname'?"), ("runcmd: [a]", "not supported yet"),
+            ("hostnme: a", "did you mean 'hostname'?"), ("packages: [a]", "not supported"),
+            ("hostname: __NAME__", "placeholder"), ("{hostname: a, hostname: b}", "duplicate key"),
+            ("{write_files: [], write-files: []}", "duplicate key"),
+            ("ssh_authorized_keys: [ssh-rsa]", "not an SSH public key"),
+            (#"ssh_authorized_keys: ["ssh-rsa AAAA a\nb"]"#, "not an SSH public key"),
             ("coreos: {write_files: []}", "it belongs at the top level"),
             ("write_files: [{path: /usr/bin/a}]", "read-only"),
             ("write_files: [{path: /a}, {path: //a}]", "the last wins"),
@@ -66,7 +74,6 @@ import Testing
     @Test(
         arguments: [
             ("", "is empty"), ("hostname: a", "first line must be"),
-            ("#!/bin/sh", "scripts are not"),
             ("#cloud-config\na: \u{1B}", "line 2: error: a control character"),
             ("#cloud-config\na:\n\tb: 1", "not tabs"),
             ("#cloud-config\na:\u{A0}1\nb: 2", "no-break space"),
@@ -94,11 +101,6 @@ import Testing
         let reading = read("write_files:\n" + item + String(repeating: "  - *a\n", count: 40))
         #expect(
             reading.config == nil && reading.lines.contains { $0.contains("larger than 32 MiB") })
-    }
-
-    @Test func aFileThatIsToBeAppendedToIsNotReplaced() {
-        let reading = read("write_files: [{path: /etc/hosts, append: true, content: a}]")
-        #expect(reading.config?.files == [] && reading.diagnostics.count == 2)
     }
 
     @Test(arguments: ["0644", "'0644'", "644", "0o644", "\"00644\""])

@@ -112,7 +112,8 @@ import Testing
         let pages = try ManPages.pages()
         let nouns = [
             "status", "top", "cluster", "machine", "unit", "secret", "template", "service", "dns",
-            "trace", "store", "keys", "provision", "cert", "token", "update", "update-server",
+            "trace", "store", "keys", "provision", "install", "cert", "token", "update",
+            "update-server",
             "release",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }

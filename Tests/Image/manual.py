@@ -226,6 +226,7 @@ def test_a_user_has_only_its_role(package):
 def test_machines_are_added_and_removed(package):
     step("cluster", "add")
     await_cluster([*MEMBERS, "m4"], [*MEMBERS, "m4", "w1"])
+    assert "from the cloud-config" in step("cluster", "tokens")
     step("cluster", "remove-member")
     await_cluster(MEMBERS, MACHINES)
     step("cluster", "remove-worker")

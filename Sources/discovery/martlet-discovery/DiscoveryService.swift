@@ -102,7 +102,7 @@ final class DiscoveryService: Service {
     }
 }
 
-/// Sockets from systemd's socket activation, used unless flags name other addresses.
+/// Sockets from systemd's socket activation, used unless flags name only other addresses.
 private struct ActivatedSockets {
     var http: [Int32] = []
     var dns: [Int32] = []
@@ -114,7 +114,10 @@ private struct ActivatedSockets {
             else { return false }
             return true
         }
-        if options.isUsual { http = streams.filter { !isOfNames($0) } }
+        let isListed = { (descriptor: Int32) in
+            SocketAddress(boundTo: descriptor).map { options.listen.contains($0.address) } == true
+        }
+        http = streams.filter { !isOfNames($0) && (options.isUsual || isListed($0)) }
         if options.dns.usesDefaultAddresses {
             dns = streams.filter(isOfNames) + Activation.datagrams()
         }

@@ -15,6 +15,8 @@ final class AccessController {
     private let client: Client
     private let users: StoreUsers
     private let log: Log
+    /// Of this member's own settings.
+    private let token: JoinToken
     private var replicas: [Replica] = []
     private var running: Set<String> = []
     /// Machines that need another pass, and who waits for it.
@@ -23,7 +25,8 @@ final class AccessController {
     private var needsSweep = false
     private var retry: Timer?
 
-    init(_ client: Client, _ log: Log) {
+    init(_ client: Client, token: JoinToken, _ log: Log) {
+        self.token = token
         self.client = client
         self.log = log
         users = StoreUsers(client: client)
@@ -96,10 +99,21 @@ final class AccessController {
                 self?.reconcile(String(user.dropFirst(prefix.count)))
             }
         }
-        inOrder([users.sharedRole(), list]) { [weak self] failure in
+        inOrder([users.sharedRole(), registerToken(), list]) { [weak self] failure in
             self?.needsSweep = failure != nil
             if failure != nil { self?.retry?.start(after: Limits.accessRetry) }
         }
+    }
+
+    /// Lets `martlet cluster token` list and revoke it.
+    private func registerToken() -> Action {
+        var record = TokenRecord(token, note: "from the cloud-config", created: MachineFiles.now)
+        record.isFromConfig = true
+        let key = TokenRecord.key(of: record.id)
+        let request = TxnRequest(
+            compare: [Compare(target: .mod, key: key, number: 0)],
+            success: [Operation(operation: .put(PutRequest(key: key, value: record.encoded)))])
+        return storeCall { [client] in client.transact(request, $0, then: $1) }
     }
 
     private func tryAgain() {

@@ -128,8 +128,8 @@ final class JoinService: Service {
         let client = context.connect(
             StoreSettings(endpoints: store, certificates: nil), keyring: keyring)
         server.registrar = Registrar(
-            client, listed: settings.members, certificateLifetime: certificateLifetime, context.log)
-        server.registrar?.register(settings.token)
+            client, listed: settings.members, token: settings.token,
+            certificateLifetime: certificateLifetime, context.log)
     }
 
     // MARK: Steps

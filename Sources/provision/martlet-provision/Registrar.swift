@@ -1,4 +1,3 @@
-import Base
 import Client
 import Daemon
 import Join
@@ -13,28 +12,18 @@ final class Registrar {
     private let listed: [ClusterMember]
     private let certificateLifetime: Int64
 
-    init(_ client: Client, listed: [ClusterMember], certificateLifetime: Int64, _ log: Log) {
+    init(
+        _ client: Client, listed: [ClusterMember], token: JoinToken, certificateLifetime: Int64,
+        _ log: Log
+    ) {
         self.client = client
         self.log = log
         self.listed = listed
         self.certificateLifetime = certificateLifetime
-        access = AccessController(client, log)
+        access = AccessController(client, token: token, log)
     }
 
     func close() { access.close() }
-
-    /// Lets `martlet cluster token` list and revoke the token of this member's own settings.
-    func register(_ token: JoinToken) {
-        var record = TokenRecord(token, note: "from the cloud-config", created: MachineFiles.now)
-        record.isFromConfig = true
-        let key = TokenRecord.key(of: record.id)
-        let request = TxnRequest(
-            compare: [Compare(target: .mod, key: key, number: 0)],
-            success: [Operation(operation: .put(PutRequest(key: key, value: record.encoded)))])
-        client.transact(
-            request, CallPolicy(timeout: .seconds(86_400), rounds: nil, mayRepeat: true)
-        ) { _ in }
-    }
 
     /// `check` gets the store's record of `token`.
     func admit(
