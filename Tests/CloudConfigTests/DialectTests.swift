@@ -1,3 +1,4 @@
+import Base
 import CloudConfig
 import Foundation
 import Testing

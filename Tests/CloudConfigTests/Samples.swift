@@ -46,6 +46,8 @@ extension Plan {
         case .file(let bytes, let mode):
             "\(String(mode, radix: 8)) \(owner) \(String(decoding: bytes, as: UTF8.self))"
         case .directory(let mode): "\(String(mode, radix: 8)) \(owner)"
+        case .link(let target): "link to \(target)"
+        case .absent: "absent"
         case .mask: "mask"
         case .noMask: "no mask"
         }

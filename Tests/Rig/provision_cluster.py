@@ -57,6 +57,9 @@ def test_mistakes_are_refused_before_any_machine_changes():
     member = FOLDER / "cluster" / "member.yaml"
     assert "'n4' is not one" in martlet("provision", "apply", member, "--machines", "all", code=1).stderr
     assert "no machine matches 'n9'" in martlet("provision", "apply", member, "--machines", "n1,n9", code=1).stderr
+    assert "no machine matches '!n9'" in martlet("provision", "status", "--machines", "!n9", code=1).stderr
+    typo = config("write_file: []")
+    assert "did you mean 'write_files'" in martlet("provision", "apply", typo, "--machines", "n4", code=1).stderr
     forged = node("n4", "martlet", "store", "put", "--base64", "AHByb3Zpc2lvbi9yZXF1ZXN0cy9uMQ==", "e30=", check=False)
     assert "permission" in forged.stderr, forged
 
@@ -99,6 +102,7 @@ def test_a_rollback_skips_reverted_generations():
 
 def test_tokens_expire_and_can_be_revoked():
     made = query("cluster", "token", "create", "--ttl", "1s", "--worker-config", FOLDER / "late.yaml")
+    martlet("cluster", "token", "create", "--worker-config", FOLDER / "late.yaml", code=1)
     first, second = query("cluster", "token", "list")
     assert second["id"] == made["id"] and first["expires"] is None
     martlet("cluster", "token", "revoke", first["id"])

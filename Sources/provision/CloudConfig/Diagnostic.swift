@@ -33,3 +33,10 @@ func quoted(_ text: String) -> String {
     let shown = text.unicodeScalars.prefix(Limits.quotedValue)
     return "'\(Substring(shown))\(shown.endIndex < text.endIndex ? "…" : "")'"
 }
+
+extension Diagnostic {
+    /// A key was ignored that resembles a known one.
+    package var isMisspelledKey: Bool {
+        message.hasPrefix("unknown key ") && message.contains("did you mean")
+    }
+}

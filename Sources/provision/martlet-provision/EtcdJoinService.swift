@@ -182,8 +182,8 @@ final class EtcdJoinService: Service {
         }
         let path = file == nil ? MachineFiles.workerMarker : MachineFiles.storeConfig(of: name)
         let hosts =
-            (store == nil ? [] : ["127.0.0.1"])
-            + bootstrap.others.prefix(Client.maximumEndpoints - 1)
+            (store == nil ? [] : ["127.0.0.1", bootstrap.address])
+            + bootstrap.others.prefix(Client.maximumEndpoints - 2)
         let actions: [Action] = [
             {
                 complete($0) { () throws(JoinFailure) in

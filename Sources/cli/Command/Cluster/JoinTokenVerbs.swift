@@ -43,6 +43,9 @@ package struct JoinTokenCreateVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        if let workerConfig, Descriptor.exists(workerConfig) {
+            throw .failed("'\(workerConfig)' already exists; move or delete it first")
+        }
         let now = Validity.now
         let expires = ttl == "never" ? nil : now + (try JoinTokenRevokeVerb.seconds(ttl, "--ttl"))
         guard let authority = try session.keyring()?.context.authorities.first else {

@@ -13,7 +13,7 @@ struct MachineSelector {
 
     private let text: String
     private var patterns: [(text: String, glob: Glob)] = []
-    private var exclusions: [Glob] = []
+    private var exclusions: [(text: String, glob: Glob)] = []
     private var requirements: [Requirement] = []
 
     init(_ text: String) throws(CommandError) {
@@ -27,7 +27,7 @@ struct MachineSelector {
                 if term.contains(where: "=<>".contains) {
                     requirements.append(try Requirement(term))
                 } else if term.hasPrefix("!") {
-                    exclusions.append(try Glob(Array(term.utf8.dropFirst())))
+                    exclusions.append((term, try Glob(Array(term.utf8.dropFirst()))))
                 } else {
                     patterns.append((term, try Glob(Array((term == "all" ? "*" : term).utf8))))
                 }
@@ -38,22 +38,24 @@ struct MachineSelector {
     }
 
     /// Sorted by name. A name or pattern that matches nothing is an error, because it may be misspelled.
-    func matches(in book: SchedulerState) throws(CommandError) -> [Match] {
+    /// `provisioned` names further machines: the scheduler forgets one that is offline and has no units.
+    func matches(in book: SchedulerState, provisioned: [String]) throws(CommandError) -> [Match] {
         let has = { (glob: Glob, name: String) in
             let bytes = Array(name.utf8)
             return glob.matches(bytes.span)
         }
-        let known = book.machineNames
+        let known = Set(book.machineNames + provisioned).sorted()
         let names = known.filter { name in
             let labels = (book.machines[name] ?? MachineRecord()).labels(marked: book.marks[name])
             return (patterns.isEmpty || patterns.contains { has($0.glob, name) })
-                && !exclusions.contains { has($0, name) }
+                && !exclusions.contains { has($0.glob, name) }
                 && requirements.allSatisfy { wanted in
                     wanted.isMet(by: labels.filter { $0.name == wanted.label }.map(\.value))
                 }
         }
-        let unmatched = patterns.first { pattern in !known.contains { has(pattern.glob, $0) } }?
-            .text
+        let unmatched = (patterns + exclusions).first { term in
+            !known.contains { has(term.glob, $0) }
+        }?.text
         guard unmatched == nil, !names.isEmpty else {
             throw .failed(
                 "no machine matches '\((unmatched ?? text).printable)'. Try 'martlet machine list'")

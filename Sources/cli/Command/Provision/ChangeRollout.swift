@@ -39,12 +39,17 @@ struct ChangeRollout {
         request.confirmationSeconds = Int64(revertAfter.nanoseconds / 1_000_000_000)
         var hasFailed = false
         for (index, machine) in order.enumerated() {
-            let report = try channel.send(request, text: data?.text, to: machine)
+            let progress = progress(done: order[..<index], rest: order[(index + 1)...])
+            let report: ChangeReport?
+            do {
+                report = try channel.send(request, text: data?.text, to: machine)
+            } catch {
+                throw action == .plan ? error : CommandError(error.kind, error.message + progress)
+            }
             print(report, of: machine, omitting: reading?.diagnostics ?? [])
             hasFailed = hasFailed || report?.state != .done
             guard report?.state != .done, action != .plan else { continue }
-            throw .failed(
-                halt(at: machine, report, done: order[..<index], rest: order[(index + 1)...]))
+            throw .failed(halt(at: machine, report) + progress)
         }
         if hasFailed { throw CommandError(.exited(1), "") }
     }
@@ -55,6 +60,10 @@ struct ChangeRollout {
             var outcome = Provisioner.Outcome(diagnostics: reading.diagnostics)
             outcome.isInvalid = true
             try ProvisionOutput(session).finish(outcome.json)
+        }
+        // What a misspelled section had created would be removed from every machine.
+        if let misspelled = reading.diagnostics.first(where: \.isMisspelledKey) {
+            throw .failed("\(misspelled) Correct or remove the key; no machine was changed")
         }
         guard text.count <= Limits.rolledOutConfig else {
             throw .failed(
@@ -100,10 +109,7 @@ struct ChangeRollout {
         session.terminal.flush()
     }
 
-    private func halt(
-        at machine: String, _ report: ChangeReport?, done: ArraySlice<String>,
-        rest: ArraySlice<String>
-    ) -> String {
+    private func halt(at machine: String, _ report: ChangeReport?) -> String {
         let what =
             switch report?.state {
             case .reverted: "has reverted the change"
@@ -111,12 +117,16 @@ struct ChangeRollout {
                 "has not reported back. It reverts by itself; see 'martlet provision status --machines \(machine)'"
             default: "could not make the change"
             }
+        return "the rollout halted: '\(machine)' \(what)".printable
+    }
+
+    private func progress(done: ArraySlice<String>, rest: ArraySlice<String>) -> String {
         let list = done.joined(separator: ",")
         let before =
             done.isEmpty
             ? ""
             : ". Done before it: \(list) (undo with 'martlet provision rollback --machines \(list)')"
         let after = rest.isEmpty ? "" : ". Not touched: \(rest.joined(separator: ","))"
-        return "the rollout halted: '\(machine)' \(what)\(before)\(after)".printable
+        return (before + after).printable
     }
 }

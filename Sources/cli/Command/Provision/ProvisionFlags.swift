@@ -3,6 +3,7 @@ internal import Base
 internal import CloudConfig
 internal import DataSources
 internal import Provisioner
+internal import Wire
 
 /// Where the user data comes from.
 package struct ProvisionSourceFlags: ParsableArguments {
@@ -62,8 +63,14 @@ package struct ProvisionTargetFlags: ParsableArguments {
     func selected(_ session: CommandContext) throws(CommandError) -> [MachineSelector.Match]? {
         guard let machines else { return nil }
         guard root == nil else { throw .usage("--root cannot be combined with --machines") }
-        return try MachineSelector(machines).matches(
-            in: session.clusterSnapshot(allNamespaces: true))
+        let selector = try MachineSelector(machines)
+        let snapshot = try session.clusterSnapshot(allNamespaces: true)
+        var provisioned: [String] = []
+        try session.scan(SystemKeys.provisioning, "list the machines") {
+            provisioned.append(
+                String(decoding: $0.key.dropFirst(SystemKeys.provisioning.count), as: UTF8.self))
+        }
+        return try selector.matches(in: snapshot, provisioned: provisioned)
     }
 
     func provisioner(_ session: CommandContext) throws(CommandError) -> Provisioner {

@@ -67,7 +67,9 @@ package struct Accounts: Equatable, Sendable {
 
     /// The result of `chown TEXT` on a file of root; nil when a name is unknown.
     func owner(_ text: String) -> Owner? {
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        let separator: Character = text.contains(":") || users[text] != nil ? ":" : "."
+        let parts = text.split(separator: separator, maxSplits: 1, omittingEmptySubsequences: false)
+            .map(String.init)
         let name = parts[0].isEmpty ? "root" : parts[0]
         guard let user = users[name]?.owner.user ?? UInt32(name), user != .max else { return nil }
         guard parts.count == 2 else { return Owner(user: user, group: 0) }

@@ -39,7 +39,7 @@ package enum StartResult: Equatable, Sendable {
     }
 
     package var problem: (kind: Diagnostic.Kind, text: String)? {
-        let hint = "see 'systemctl status' for it"
+        let hint = "see its log with 'journalctl -u' on that machine"
         return switch self {
         case .done: nil
         case .notLoaded("not-found"): (.error, "the unit does not exist")

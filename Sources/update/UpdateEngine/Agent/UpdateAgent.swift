@@ -141,9 +141,9 @@ package struct UpdateAgent: Sendable {
 
     /// An empty reason releases the hold. A hold also cancels a requested reboot.
     package mutating func hold(_ reason: String, at time: UInt64) {
+        if !reason.isEmpty { journal.rebootRequest = "" }
         guard reason != journal.hold else { return }
         journal.hold = String(reason.prefix(Limits.reason))
-        if !reason.isEmpty { journal.rebootRequest = "" }
         journal.note(reason.isEmpty ? "released the hold" : "put on hold: \(reason)", at: time)
     }
 
