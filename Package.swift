@@ -93,6 +93,7 @@ let package = Package(
         .target(name: "CCurl", path: "Sources/c/CCurl"),
         .target(name: "CChecksum", path: "Sources/c/CChecksum"),
         .target(name: "CLinux", path: "Sources/c/CLinux"),
+        .target(name: "CProcess", path: "Sources/c/CProcess"),
         .target(name: "CNFT", path: "Sources/c/CNFT"),
         .target(
             name: "CProtobuf", path: "Sources/c/CProtobuf",
@@ -114,6 +115,8 @@ let package = Package(
         library("protocol/RPC", ["EventLoop", "TLS", "Wire", "Base"]),
         library("protocol/Client", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         // host
+        library("host/Containers", ["Base"]),
+        library("host/Timeline", ["Wire", "Base"]),
         library("host/Roff", ["Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
@@ -169,14 +172,16 @@ let package = Package(
         // scheduler
         library("scheduler/Placement", ["UnitFiles", "Base"]),
         library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Base"]),
-        library("scheduler/Scheduling", ["Placement", "Records", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/Scheduling",
+            ["Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Tickets", ["UnitFiles", "Wire", "Base"]),
         library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
-        library("scheduler/Kubernetes", ["YAML", "UnitFiles", "Base"]),
+        library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         program(
             "scheduler/martlet-scheduler",
             [
-                "Scheduling",
+                "Scheduling", "Containers", "Timeline",
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
                 "Roff", "Base", "DaemonMain", argumentParser,
@@ -187,6 +192,7 @@ let package = Package(
         library("update/Omaha", ["CExpat", "Base"]),
         library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
+        library("update/Dashboard", ["Timeline", "OmahaServer", "UpdateEngine", "Wire", "Base"]),
         program(
             "update/martlet-update",
             [
@@ -197,6 +203,7 @@ let package = Package(
         program(
             "update/martlet-update-server",
             [
+                "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
                 "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "HTTP",
                 "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
@@ -225,7 +232,7 @@ let package = Package(
         library(
             "cli/Command",
             [
-                "KeyImport", "Fetch",
+                "KeyImport", "Fetch", "Timeline",
                 "Join",
                 "Client", "EventLoop", "TLS", "Wire", "Base", "Archive", "Disk", "Salvage", "DNS",
                 "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
@@ -235,10 +242,18 @@ let package = Package(
                 argumentParser,
             ]),
         program("cli/martlet", ["Command"]),
+        // compat
+        library("compat/Compat", ["Containers", "Base"]),
+        program(
+            "compat/martlet-container",
+            ["Compat", "Containers", "CProcess", "Daemon", "Fetch", "EventLoop", "Base"]),
         // testing
         program(
             "testing/martlet-load",
-            ["RPC", "EventLoop", "TLS", "Wire", "Base", "CLinux", argumentParser]),
+            [
+                "RPC", "Omaha", "ReleaseBundle", "Fetch", "EventLoop", "TLS", "Wire", "Base",
+                "CLinux", argumentParser,
+            ]),
         library("testing/Simulation", ["Store", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         library(
             "testing/ClusterSimulation",
@@ -288,9 +303,12 @@ let package = Package(
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
+        tests("CompatTests", ["Compat", "Containers", "Base"]),
+        tests("TimelineTests", ["Timeline", "Dashboard", "Wire", "Base"]),
         tests("YAMLTests", ["YAML"]),
         tests(
-            "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Base"], resources: ["Corpus"]),
+            "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Base"],
+            resources: ["Cases", "Corpus"]),
         tests("TLSTests", ["TLS", "Base"]),
         tests("RPCTests", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         tests("ClientTests", ["Client", "RPC", "EventLoop", "Wire", "Base"]),

@@ -111,10 +111,9 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try ManPages.pages()
         let nouns = [
-            "status", "top", "cluster", "machine", "unit", "secret", "template", "service", "dns",
-            "trace", "store", "keys", "provision", "install", "cert", "token", "update",
-            "update-server",
-            "release",
+            "status", "top", "events", "dashboard", "cluster", "machine", "run", "unit", "secret",
+            "template", "service", "dns", "trace", "store", "keys", "provision", "install", "cert",
+            "token", "update", "update-server", "release",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }
         #expect(pages.map(\.name) == names)

@@ -23,8 +23,8 @@ import Testing
     }
 
     @Test func validateExitsWithFourOnlyForErrors() {
-        #expect(run("validate", "users: []") == 0)
-        #expect(stage.out == "line 2: warning: 'users' is not supported yet and is ignored\n")
+        #expect(run("validate", "packages: []") == 0)
+        #expect(stage.out == "line 2: warning: 'packages' is not supported and is ignored\n")
         #expect(run("validate", "hostname: [a]", "--json") == 4)
         #expect(stage.out.hasPrefix(#"{"valid":false,"messages":[{"line":2,"kind":"error","#))
     }
@@ -58,12 +58,12 @@ import Testing
         #expect(stage.out == #"{"result":"unchanged","changes":[],"messages":[]}"# + "\n")
         #expect(try paths.map { try attribute(.systemFileNumber, of: $0) } == inodes)
         #expect(stage.run(["provision", "status", "--root", root], atHost: false) == 0)
-        #expect(stage.out.contains("result:  written\njoin:    not configured\n"))
+        #expect(stage.out.contains("result:      written\njoin:        not configured\n"))
     }
 
     @Test(
         arguments: [
-            ("{path: b}", 4), ("{path: /b, owner: core}", 1), ("{path: /folder}", 1),
+            ("{path: b}", 4), ("{path: /folder}", 1),
             ("{path: /loop/b}", 1),
         ] as [(String, Int32)])
     func oneBadFileStopsAllOthers(item: String, code: Int32) throws {

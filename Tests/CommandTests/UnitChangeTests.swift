@@ -172,7 +172,8 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
                 && stage.store.transactions.isEmpty)
         #expect(stage.run("unit \(verb) a b a --no-block") == 0, "\(stage.err)")
         #expect(stage.store.transactions.map { [$0.compare.count, $0.success.count] } == [[2, 2]])
-        #expect(stage.store.puts.isEmpty)
+        let request = String(decoding: stage.store.puts.flatMap(\.value), as: UTF8.self)
+        #expect(stage.store.puts.count == 1 && request.contains("asked to \(verb.prefix(4))"))
     }
 
     @Test func aConcurrentChangeIsNotOverwritten() {
@@ -281,6 +282,10 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.run("machine remove m1 --yes") == 1 && stage.err.contains("it is online"))
         stage.store.set(key(SystemKeys.machines, "m1"), nil)
         stage.store.set(SystemKeys.report(of: "a.service", by: "m1"), nil)
-        #expect(stage.run("machine remove m1 --yes") == 0 && stage.store.contents.isEmpty)
+        #expect(
+            stage.run("machine remove m1 --yes") == 0
+                && stage.store.contents.keys.allSatisfy {
+                    $0.starts(with: SystemKeys.key("events/"))
+                })
     }
 }

@@ -126,13 +126,14 @@ enum IterationRule {
 /// `services/` and the programs are two views of one list.
 enum ServiceRule {
     /// Programs that people run, not systemd.
-    static let tools: Set = ["martlet", "martlet-simulate", "martlet-load"]
-    /// Units without a program of ours; examples start whatever they like.
+    static let tools: Set = ["martlet", "martlet-simulate", "martlet-load", "martlet-container"]
+    /// Units without a program of ours; examples and the units of Container Linux start what they like.
     static let companions: Set = ["martlet-drain", "martlet-update-fallback"]
 
     static func violations(units: [SourceFile], programs: [String]) -> [String] {
         let services = units.filter {
             $0.path.hasSuffix(".service") && !$0.path.contains("/examples/")
+                && !$0.path.contains("/compat/")
                 && !companions.contains(program(of: $0.name))
         }
         let named = Set(services.map { program(of: $0.name) })

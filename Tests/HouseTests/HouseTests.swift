@@ -18,7 +18,10 @@ import Testing
         expectNone(MainFileRule.violations(Tree.sources))
     }
 
-    @Test func testsNeverSleep() { expectNone(SleepRule.violations(Tree.tests)) }
+    @Test func testsNeverSleep() {
+        // Cases are inputs, as users write them.
+        expectNone(SleepRule.violations(Tree.tests.filter { !$0.path.hasPrefix("Tests/Cases/") }))
+    }
 
     @Test func everyScenarioIsThere() {
         let pages = Tree.files("Tests/StoreTests/Scenarios.swift")

@@ -14,7 +14,7 @@ enum Layers {
         "Records", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
-        "UpdateEngine", "UpdateSimulation",
+        "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
     ]
 
     /// The system modules that all other targets may import.

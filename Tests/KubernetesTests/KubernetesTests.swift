@@ -59,20 +59,8 @@ import YAML
 
     @Test(arguments: [
         (
-            pod(top: "status: {phase: Running}"),
-            "line 4: 'status' is not supported: it is set by Kubernetes; remove it"
-        ),
-        (
-            pod(spec: "serviceAccountName: robot"),
-            "line 6: 'spec.serviceAccountName' is not supported: there is no Kubernetes API server; remove it"
-        ),
-        (
             pod(spec: "restartpolicy: Never"),
             "line 6: 'spec.restartpolicy' is not supported; did you mean 'restartPolicy'?"
-        ),
-        (
-            pod("envFrom: [{configMapRef: {name: x}}]"),
-            "line 10: 'spec.containers[0].envFrom[0].configMapRef' is not supported: set the values in 'env'"
         ),
         (
             pod("env: [{name: PORT, value: 80}]"),
@@ -104,11 +92,7 @@ import YAML
             "line 6: 'spec.volumes[0].nfs' is not supported: mount it with a separate unit and use 'hostPath'"
         ),
         (
-            pod("args: [$(HOST)]\n    env: [{name: HOST, value: h}]"),
-            "line 8: container 'a': the variable reference '$(HOST)' is not supported: use its value"
-        ),
-        (
-            pod("securityContext: {runAsNonRoot: true}"),
+            pod("securityContext: {runAsNonRoot: true, runAsUser: 0}"),
             "line 8: container 'a': 'runAsNonRoot' requires a non-zero 'runAsUser'"
         ),
         (
@@ -116,12 +100,8 @@ import YAML
             "line 8: container 'a': 'livenessProbe' needs exactly one handler, with a command or a known port"
         ),
         (
-            "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {ports: [{port: 80}]}",
-            "line 2: unsupported kind 'Service': expected one of Pod, Deployment, StatefulSet, DaemonSet, Job, CronJob"
-        ),
-        (
-            "apiVersion: extensions/v1beta1\nkind: Deployment\nmetadata: {name: a}\n",
-            "line 2: unsupported apiVersion 'extensions/v1beta1' for Deployment: use 'apps/v1'"
+            "apiVersion: example.com/v1\nkind: Deployment\nmetadata: {name: a}\n",
+            "line 2: unsupported apiVersion 'example.com/v1' for Deployment: use 'apps/v1'"
         ),
         ("- a", "line 1: the manifest must be a mapping"),
         ("", "the file contains no manifests"),

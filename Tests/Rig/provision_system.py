@@ -98,7 +98,7 @@ def test_what_is_no_longer_listed_is_undone():
 
 
 def test_the_old_units_exist_and_the_docker_api_answers():
-    text = (CASES / "03-built-in-units.yaml").read_text().replace("/usr/bin/etcdctl set", "/usr/bin/martlet keys set")
+    text = (CASES / "03-built-in-units.yaml").read_text()
     apply(text)
     assert "SubnetLen" in output("martlet", "keys", "get", "/coreos.com/network/config")
     assert output("curl", "-sS", "http://127.0.0.1:2375/_ping") == "OK"

@@ -44,7 +44,7 @@ def small_bundle(version, *options, mebibytes=3, key=KEY):
 
 
 def command(*words):
-    return [RIG, "outside", MARTLET, *map(str, words), "--config", str(FOLDER / "cluster" / "config")]
+    return [RIG, "outside", MARTLET, "--config", str(FOLDER / "cluster" / "config"), *map(str, words)]
 
 
 def martlet(*words, code=0):

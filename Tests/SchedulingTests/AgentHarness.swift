@@ -16,6 +16,8 @@ struct AgentHarness {
     var listFailure: BusFailure?
     var reloadFailure: BusFailure?
     private(set) var files: [String: String] = [:]
+    private(set) var pulls: [String: String] = [:]
+    private(set) var images: [String: String] = [:]
     private(set) var calls: [Agent.Call: StoreRequest] = [:]
     private(set) var published: [[UInt8]: [UInt8]] = [:]
     private(set) var isPublishing = false
@@ -150,7 +152,9 @@ struct AgentHarness {
             return .file(operation, .done([]))
         case .admission(let new): admission = new
         case .log(let line): log.append(line.text)
-        case .store, .monitor: break
+        case .image(.pull(let image, let unit)): pulls[unit] = image
+        case .image(.cancel(let unit)): pulls[unit] = nil
+        case .store, .monitor, .image: break
         }
         return nil
     }
@@ -178,7 +182,8 @@ struct AgentHarness {
             notes[unit] = desired
             markers.remove(unit)
         case .markStarted(let unit): markers.insert(unit)
-        case .findHostUnit, .findSecret, .writeSecret, .installFenceUnits: break
+        case .saveImage(let image, let unit, _): images[unit] = image
+        case .findHostUnit, .findSecret, .writeSecret, .installFenceUnits, .findImage: break
         }
     }
 }

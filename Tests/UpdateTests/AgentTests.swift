@@ -98,6 +98,14 @@ import Wire
         #expect(machine.next() == nil && machine.agent.progress.contains(reason))
     }
 
+    @Test func aRepeatedHoldCancelsARequestedReboot() {
+        var machine = Harness(journal: UpdateJournal(hold: "audit"))
+        machine.agent.requestReboot(machine.view)
+        #expect(!machine.agent.journal.rebootRequest.isEmpty)
+        machine.agent.hold("audit", at: 0)
+        #expect(machine.agent.journal.rebootRequest.isEmpty)
+    }
+
     @Test func aFallbackIsReportedWheneverItsReleaseIsOffered() throws {
         let failure = UpdateFailure(version: "2", booted: true)
         var machine = Harness(journal: UpdateJournal(rejected: ["2"], failure: failure))

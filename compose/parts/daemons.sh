@@ -81,6 +81,11 @@ start_update() {
 
 start_provision() { start_daemon "$1" provision "$3" --config /dev/null; }
 
+start_update-server() {
+    start_daemon "$1" update-server "$3" --config /dev/null --store "$(client_addresses "$2")" \
+        --listen "127.0.0.1:$(($2 - 2))" --dashboard "127.0.0.1:$(($2 - 1))" --packages "$1/update-server/packages"
+}
+
 has_spoken_of_keys() { grep -qs "serving the etcd API" "$1/discovery/log"; }
 
 # Where it serves the keys API; another program may have the usual ports.

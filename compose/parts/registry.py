@@ -28,10 +28,11 @@ import sys
 import tarfile
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
 REPOSITORY, TAG = "web", "1"
 BUSYBOX = pathlib.Path("/bin/busybox")
+APPLETS = ("cat", "hostname", "httpd", "nslookup", "sh", "sleep", "true", "wget")
 COMMAND = 'hostname >/www/index.html && exec httpd -f -p "$PORT" -h /www'
 # Seconds that the registry may take to listen, and to answer one request.
 TIMEOUT = 60
@@ -47,8 +48,8 @@ def digest(data: bytes) -> str:
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-def root_file_system() -> bytes:
-    """The image's only layer, as a tar archive without times and owners."""
+def root_file_system(applets: Sequence[str] = APPLETS, files: Mapping[str, bytes] | None = None) -> bytes:
+    """An image's only layer, as a tar archive without times and owners."""
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w", format=tarfile.USTAR_FORMAT) as tar:
 
@@ -57,23 +58,24 @@ def root_file_system() -> bytes:
             entry.type, entry.mode, entry.size, entry.linkname = kind, 0o755, len(content), target
             tar.addfile(entry, io.BytesIO(content))
 
-        for folder in ("bin", "www"):
+        for folder in ("bin", "tmp", "www"):
             add(folder, tarfile.DIRTYPE)
         add("bin/busybox", tarfile.REGTYPE, BUSYBOX.read_bytes())
-        for applet in ("cat", "hostname", "httpd", "nslookup", "sh", "sleep", "true", "wget"):
+        for applet in applets:
             add(f"bin/{applet}", tarfile.SYMTYPE, target="busybox")
+        for name, content in (files or {}).items():
+            add(name, tarfile.REGTYPE, content)
     return archive.getvalue()
 
 
-def image() -> tuple[bytes, list[bytes]]:
-    """The OCI manifest of the image, and the blobs that it names."""
-    files = root_file_system()
+def image(files: bytes, settings: Mapping[str, object]) -> tuple[bytes, list[bytes]]:
+    """The OCI manifest of an image, and the blobs that it names."""
     layer = gzip.compress(files, mtime=0)
     config = json.dumps(
         {
             "architecture": ARCHITECTURES.get(platform.machine(), platform.machine()),
             "os": "linux",
-            "config": {"Env": ["PATH=/bin", "PORT=8080"], "Cmd": ["sh", "-c", COMMAND]},
+            "config": settings,
             "rootfs": {"type": "layers", "diff_ids": [digest(files)]},
         }
     ).encode()
@@ -103,14 +105,14 @@ def request(
         return answer.getheader("Location", "")
 
 
-def push(address: str) -> str:
-    """Uploads the image, and returns its digest."""
-    manifest, blobs = image()
+def push(address: str, repository: str, tag: str, built: tuple[bytes, list[bytes]]) -> str:
+    """Uploads an image, and returns its digest."""
+    manifest, blobs = built
     for blob in blobs:
-        upload = urllib.parse.urlsplit(request(address, "POST", f"/v2/{REPOSITORY}/blobs/uploads/"))
+        upload = urllib.parse.urlsplit(request(address, "POST", f"/v2/{repository}/blobs/uploads/"))
         request(address, "PUT", f"{upload.path}?{upload.query}&digest={digest(blob)}", blob)
     kind = f"{MEDIA_TYPE}.manifest.v1+json"
-    request(address, "PUT", f"/v2/{REPOSITORY}/manifests/{TAG}", manifest, kind)
+    request(address, "PUT", f"/v2/{repository}/manifests/{tag}", manifest, kind)
     return digest(manifest)
 
 
@@ -170,7 +172,8 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         with serving(flags.address, flags.folder) as process:
-            print(f"{flags.address}/{REPOSITORY}:{TAG} {push(flags.address)}", flush=True)
+            web = image(root_file_system(), {"Env": ["PATH=/bin", "PORT=8080"], "Cmd": ["sh", "-c", COMMAND]})
+            print(f"{flags.address}/{REPOSITORY}:{TAG} {push(flags.address, REPOSITORY, TAG, web)}", flush=True)
             raise RegistryError(f"docker-registry exited with code {process.wait()}")
     except KeyboardInterrupt:
         return 0

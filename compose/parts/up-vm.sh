@@ -3,7 +3,7 @@
 # and bin/martlet, which runs the CLI on the machines' network with those credentials.
 
 vm_folder=$state/up-vm
-readonly vm_count=3 vm_health_limit=600 vm_progress_interval=10
+readonly vm_count=3 vm_health_limit=600 vm_progress_interval=10 vm_dashboard=127.0.0.1:2399
 
 # Whether the machines of compose/vm are those that compose/up booted.
 has_own_vms() {
@@ -61,6 +61,23 @@ await_vm_cluster() {
     done
 }
 
+# The server runs on the machines' network, and socat passes this host's connections to it.
+start_vm_dashboard() {
+    local outside=(env "MARTLET_STATE=$state" "MARTLET_VM=${MARTLET_VM:-$state/vm}" "$root/compose/vm" outside)
+    stop_vm_dashboard
+    as_root setsid --fork "${outside[@]}" "$binaries/martlet-update-server" --packages "$vm_folder/releases" \
+        --config /dev/null --listen 10.99.0.254 --dashboard "$vm_dashboard" --metrics-address none \
+        --store 10.99.0.1:2390,10.99.0.2:2390,10.99.0.3:2390 --ca-file "$vm_folder/pki/ca.crt" \
+        --cert-file "$vm_folder/pki/client-root.crt" --key-file "$vm_folder/pki/client-root.key" \
+        </dev/null &>"$vm_folder/dashboard.log"
+    printf '#!/bin/bash\nexec %s\n' "$(printf '%q ' "${outside[@]}" socat - "TCP:$vm_dashboard")" >"$vm_folder/bin/relay"
+    chmod 755 "$vm_folder/bin/relay"
+    as_root setsid --fork socat "TCP-LISTEN:${vm_dashboard#*:},bind=${vm_dashboard%:*},fork,reuseaddr" \
+        "EXEC:$vm_folder/bin/relay" </dev/null &>>"$vm_folder/dashboard.log"
+}
+
+stop_vm_dashboard() { as_root pkill -f -- "(--package[s] $vm_folder/releases|EXE[C]:$vm_folder/bin/relay)" || true; }
+
 up_vms() {
     ((EUID == 0)) || { have sudo && sudo -v; } || fail "--vm needs root or sudo, for the image and the network."
     if vms_are_up; then
@@ -72,11 +89,15 @@ up_vms() {
     fi
     write_vm_cli
     await_vm_cluster
+    start_vm_dashboard
     "$vm_folder/bin/martlet" status
     cat <<TEXT
 
+Dashboard: http://$vm_dashboard/
+
 To try:
   export PATH=$(printf %q "$vm_folder/bin"):\$PATH    # a 'martlet' that reaches these machines
+  martlet dashboard    # prints a link that signs you in
   martlet machine list
   martlet store put greeting hello
   martlet update status --machine n1
@@ -90,6 +111,7 @@ TEXT
 # The credentials are of no use without the disks.
 down_vms() {
     [[ -d $vm_folder ]] || return 0
+    stop_vm_dashboard
     if has_own_vms; then
         "$root/compose/vm" down
         say "stopped the virtual machines and deleted their disks"

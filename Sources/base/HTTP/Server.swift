@@ -93,9 +93,11 @@ package final class Server {
     }
 
     /// Serves a connection that another listener accepted, or closes it if too many are open.
-    package func accept(_ stream: EventLoop.Stream) {
+    package func accept(_ stream: EventLoop.Stream) { accept(stream, number: 0) }
+
+    package func accept(_ stream: EventLoop.Stream, number: Int) {
         guard !isClosed, openConnections.count < connections else { return stream.close() }
-        add(stream, 0)
+        add(stream, number)
     }
 
     private func add(_ stream: EventLoop.Stream, _ number: Int) {

@@ -40,6 +40,7 @@ package enum Command {
             let session = CommandContext(
                 terminal, verb.globalOptions, environment: environment, on: loop)
             defer { session.close() }
+            session.verbName = type(of: verb).configuration.commandName ?? ""
             try verb.perform(session)
             try session.finish()
             return 0

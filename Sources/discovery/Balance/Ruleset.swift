@@ -72,6 +72,8 @@ package struct Ruleset: Equatable, Sendable {
         "add map \(table) routes { type ipv4_addr . inet_proto . inet_service : verdict; }",
         // Strangers may not use that addresses of the loopback can pass.
         "add chain \(table) strangers { type filter hook prerouting priority -300; }",
+        // Containers reach the routes; see the image's container-network hook.
+        "add rule \(table) strangers iifname \"podman*\" ip daddr != 127.0.0.0/24 return",
         "add rule \(table) strangers iifname != \"lo\" ip daddr 127.0.0.0/8 drop",
         "add chain \(table) callers { type nat hook output priority -100; }",
         // A connection from before this table looks new to the kernel, and is none.

@@ -51,6 +51,9 @@ package struct NameResolver: Equatable, Sendable {
             return resolve(Array(labels), question, catalog)
         }
         if question.name.labels(below: skyDomain) != nil { return resolveSkyDNS(question, catalog) }
+        if let labels = question.name.labels(below: NameResolver.kubernetesDomain) {
+            return resolveKubernetes(Array(labels), question, catalog)
+        }
         if let address = IPAddress(reverse: question.name) {
             return resolveReverse(address, question, catalog)
         }
@@ -69,7 +72,7 @@ package struct NameResolver: Equatable, Sendable {
         return names
     }
 
-    private func isVisible(_ service: String) -> Bool {
+    func isVisible(_ service: String) -> Bool {
         visibleServices?.contains(service.lowercased()) ?? true
     }
 
@@ -103,6 +106,10 @@ package struct NameResolver: Equatable, Sendable {
 
     private func resolve(_ labels: [String], _ question: Question, _ catalog: Catalog) -> Outcome {
         guard let last = labels.last else { return .answer(apex(question), about: nil) }
+        // A zone may be called "route", too.
+        if labels.count == 2, last == "route", !NameResolver.kinds.contains(labels[0]) {
+            return route(labels[0], question, catalog)
+        }
         let isPlain = NameResolver.kinds.contains(last)
         let kind = isPlain ? last : labels.dropLast().last ?? ""
         let rest = Array(labels.dropLast(isPlain ? 1 : 2))
@@ -117,7 +124,7 @@ package struct NameResolver: Equatable, Sendable {
             return .answer(rest.isEmpty ? noData() : missing(), about: nil)
         default:
             guard labels != ["ns"] else { return .answer(records(addresses, question), about: nil) }
-            let isZone = labels.count == 1 && hasZone(last, catalog)
+            let isZone = labels.count == 1 && (last == "route" || hasZone(last, catalog))
             return .answer(isZone ? noData() : missing(), about: nil)
         }
     }
@@ -153,14 +160,14 @@ package struct NameResolver: Equatable, Sendable {
     /// NODATA: the name exists, but has no records of the requested type.
     private func noData() -> Answer { missing(.noError) }
 
-    private func missing(_ code: ResponseCode = .noSuchName) -> Answer {
+    func missing(_ code: ResponseCode = .noSuchName) -> Answer {
         let authority = authority(domain, ["ns"] + domain)
         return Answer(
             code: code, authority: [Record(domain, Limits.negative, .authority(authority))])
     }
 
     /// The addresses of the requested type, without duplicates.
-    private func records(_ addresses: [IPAddress], _ question: Question) -> Answer {
+    func records(_ addresses: [IPAddress], _ question: Question) -> Answer {
         let found = addresses.map { Record(question.name, Limits.timeToLive, .address($0)) }
             .filter { question.wants($0.content.type) }.normalized
         return found.isEmpty ? noData() : Answer(found)
@@ -226,7 +233,7 @@ package struct NameResolver: Equatable, Sendable {
         }
     }
 
-    private func spelled(_ name: String) -> String { spelling[name] ?? name }
+    func spelled(_ name: String) -> String { spelling[name] ?? name }
 
     private func answer(
         _ instances: [Instance], _ question: Question, _ catalog: Catalog

@@ -2,7 +2,8 @@
 ///
 /// - `NameResolver.resolve` maps a query and the catalog to an `Outcome`. The cluster's domain has
 ///   `NAME.service`, `TAG.NAME.service`, `_NAME._tcp.service` and `NAME.node`, each optionally
-///   followed by a zone, and `0A000001.addr`. The SkyDNS domain has the records in `SkyTree`.
+///   followed by a zone, `NAME.route` and `0A000001.addr`.
+///   `NAME.NAMESPACE.svc.cluster.local` is the route of an imported Service. The SkyDNS domain has the records in `SkyTree`.
 /// - `AnswerCache` keeps encoded local answers until their subject changes.
 /// - `UpstreamCache` keeps upstream responses until their TTL expires.
 /// - `UpstreamServers` orders the upstream servers by whether they respond.

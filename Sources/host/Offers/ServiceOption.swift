@@ -36,7 +36,9 @@ package struct ServiceOption: Sendable {
             values: nameSyntax, default: "the unit's name up to the first '@' or '.'"
         ) { $0.assign(ServiceRegistration.isName($2) ? $2 : nil, to: \.name) },
         ServiceOption(
-            "Port", "The port that the service listens on.",
+            "Port",
+            "The port that the service listens on. With 'auto', the scheduler allocates one and "
+                + "passes it in $MARTLET_PORT, or in $MARTLET_PORT_ADMIN for [X-Service admin].",
             values: "a port from 1 to 65535", default: nil
         ) { $0.assign(UInt16($2).flatMap { $0 > 0 ? $0 : nil }, to: \.port) },
         ServiceOption(

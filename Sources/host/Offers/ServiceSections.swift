@@ -34,6 +34,8 @@ package struct ServiceSections {
         var place: (file: String, line: Int)
         var isBroken = false
         var hasCheck = false
+        /// The port is in a drop-in that the scheduler writes.
+        var hasAutomaticPort = false
     }
     private var sections: [Section] = []
     private var placeByTitle: [String: Int] = [:]
@@ -49,6 +51,7 @@ package struct ServiceSections {
 
     private mutating func finish(_ section: Section) {
         var offer = section.service
+        if section.hasAutomaticPort, offer.port == 0 { return }
         if !section.hasCheck, offer.transport == .udp { offer.check = .none }
         let why: String?
         if offer.port == 0 {
@@ -103,6 +106,10 @@ package struct ServiceSections {
     ) {
         var complaint: String? = "expected 'Option=value'"
         if let (key, value) = UnitLines.assignment(line) {
+            if key == "Port", value == HostPorts.automatic {
+                sections[index].hasAutomaticPort = true
+                return
+            }
             complaint = sections[index].service.set(key, UnitName.expand(value, of: unit))
             if key == "Check" { sections[index].hasCheck = true }
         }

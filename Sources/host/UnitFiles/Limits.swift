@@ -29,6 +29,8 @@ package enum Limits {
     package static let priority = 100
     /// Letters of a namespace's or a secret's name.
     package static let word = 63
+    /// Bytes of an image reference.
+    static let image = 512
     /// Bytes of a schedule.
     static let calendar = 256
     package static let attempts = 1_000

@@ -223,6 +223,14 @@ package struct SchedulingOption: Sendable {
             values: "a list of names of up to \(Limits.word) letters, digits and '-'",
             defaultValue: "none", example: "db-password"),
         SchedulingOption(
+            name: "Image",
+            meaning: """
+                Pull this container image before the unit is started or restarted, and pass it in \
+                $MARTLET_IMAGE. All instances of one version of the unit file get the same digest.
+                """,
+            values: "an image reference", defaultValue: "Image= of [Container], or none",
+            example: "nginx:1.27"),
+        SchedulingOption(
             name: "Namespace",
             meaning: """
                 Require the unit to be in this namespace, which is the prefix of its name, as in \

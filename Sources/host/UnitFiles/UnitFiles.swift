@@ -1,7 +1,7 @@
 /// Parses systemd unit names, unit files, and the scheduling options in them.
 ///
-/// Only the sections `[X-Fleet]`, `[X-Martlet]` and `[Install]` are interpreted. All other settings
-/// are left to systemd.
+/// Only the sections `[X-Fleet]`, `[X-Martlet]` and `[Install]` are interpreted, and the image and
+/// ports in `[Container]`. All other settings are left to systemd and podman.
 ///
 /// - `UnitName` is a valid unit name; it distinguishes templates, instances and namespaces.
 /// - `UnitFile` is a file's settings with their line numbers, following systemd.syntax(7).
@@ -11,6 +11,8 @@
 /// - `SchedulingOption` is the table of those options, shared by the parser and the man page.
 /// - `UnitWarnings` finds likely mistakes in a valid file, and `UnitCost` refuses a file that would
 ///   stall the scheduler. Both apply at submission, never to a stored unit.
+/// - `Quadlet` is a file with a `[Container]` section, `UnitImage` the image that the agent pulls for a
+///   unit, and `HostPorts` the ports that it allocates.
 /// - `Calendar` computes when a scheduled job is due.
 ///
 /// Invariants:
@@ -49,8 +51,9 @@ package struct UnitName: Hashable, Comparable, Sendable, CustomStringConvertible
         "service", "socket", "timer", "path", "mount", "automount", "target", "slice",
     ]
 
-    /// `web` stands for `web.service`.
+    /// `web` and `web.container` stand for `web.service`.
     package init(_ text: String) throws(UnitFault) {
+        let text = Quadlet.serviceName(text)
         let end = text.lastIndex(of: ".").map { String(text[text.index(after: $0)...]) }
         let name = end.map(UnitName.kinds.contains) == true ? text : text + ".service"
         guard text.utf8.count <= Limits.name else {

@@ -46,6 +46,8 @@ package struct UnitSpec: Equatable, Sendable {
     package var drain = 1
     /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
     package var secrets: [String] = []
+    /// The container image that the agent pulls before it starts the unit.
+    package var image: String?
     /// The unit's namespace, which is the prefix of its name: "shop:web.service".
     package var namespace: String?
     /// Runs to completion and is not started again after it succeeds.
@@ -67,7 +69,8 @@ package struct UnitSpec: Equatable, Sendable {
     /// a value with `%i` cannot be judged yet, and is no error.
     package init(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
         faults += file.faults
-        let options = file.settings.filter(\.isSchedulingOption)
+        let implied = Quadlet(file, of: name)?.impliedOptions ?? []
+        let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
@@ -79,8 +82,12 @@ package struct UnitSpec: Equatable, Sendable {
 
     /// Parses the options of a file that was validated before.
     package init(_ text: String, of name: UnitName) {
+        self.init(UnitFile(text), of: name)
+    }
+
+    package init(_ file: UnitFile, of name: UnitName) {
         var faults: [UnitFault] = []
-        self.init(UnitFile(text), of: name, &faults)
+        self.init(file, of: name, &faults)
     }
 
     /// Whether this is a template whose instances have different options.
@@ -174,6 +181,7 @@ package struct UnitSpec: Equatable, Sendable {
         case "Drain": drain = try Policy.number(value, 0...Limits.count)
         case "Secret":
             for word in UnitSpec.splitList(value) { secrets.append(try UnitSpec.parseName(word)) }
+        case "Image": image = value.isEmpty ? nil : try UnitSpec.parseImage(value)
         case "Namespace": namespace = value.isEmpty ? nil : try UnitSpec.parseName(value)
         case "Job": isJob = try Policy.flag(value)
         case "Schedule":
@@ -260,7 +268,7 @@ package struct UnitSpec: Equatable, Sendable {
         _ text: String, of owner: String?
     ) throws(UnitFault) -> [Glob] {
         var patterns: [Glob] = []
-        for word in UnitSpec.splitList(text).prefix(Limits.list + 1) {
+        for word in UnitSpec.splitList(text).prefix(Limits.list + 1).map(Quadlet.serviceName) {
             let word = owner == nil || word.contains(":") ? word : "\(owner!):\(word)"
             do throws(Glob.Fault) {
                 patterns.append(try Glob(Array(word.utf8)))
@@ -325,6 +333,16 @@ package struct UnitSpec: Equatable, Sendable {
             throw UnitFault(
                 "invalid name '\(text)': expected 1 to \(Limits.word) letters, digits or '-'"
             )
+        }
+        return text
+    }
+
+    private static func parseImage(_ text: String) throws(UnitFault) -> String {
+        let isPlain = text.allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "._-/:@[]".contains($0))
+        }
+        guard isPlain, !text.hasPrefix("-"), text.utf8.count <= Limits.image else {
+            throw UnitFault("invalid image '\(text)': expected [REGISTRY/]NAME[:TAG][@DIGEST]")
         }
         return text
     }

@@ -4,10 +4,13 @@ internal import Base
 package enum UnitWarnings {
     private static let systemdSections = [
         "Unit", "Install", "Service", "Socket", "Timer", "Path", "Mount", "Automount", "Slice",
+        "Container",
     ]
     private static let ownSections = ["X-Martlet", "X-Fleet", "X-Service"]
     /// Our option names that systemd has too.
     private static let sharedOptions = ["Conflicts", "Priority"]
+    /// And those that Quadlet has.
+    private static let containerOptions = ["Image", "Secret", "Memory", "Retry"]
     private static let falseValues = ["", "false", "no", "0", "off", "f", "n"]
 
     /// At most `Limits.faults` warnings, in the order of the file.
@@ -50,7 +53,8 @@ package enum UnitWarnings {
     private static func misplaced(_ setting: UnitFile.Setting) -> String? {
         let key = SchedulingOption.currentNames[setting.key] ?? setting.key
         guard systemdSections.contains(setting.section), !sharedOptions.contains(key),
-            SchedulingOption.martletNames.contains(key)
+            SchedulingOption.martletNames.contains(key),
+            setting.section != "Container" || !containerOptions.contains(key)
         else { return nil }
         return "\(setting.key)= has no effect in [\(setting.section)]; move it to [X-Martlet]"
     }
@@ -85,7 +89,7 @@ package enum UnitWarnings {
     private static func matchesNoUnit(_ pattern: String) -> Bool {
         if pattern.contains(",") { return true }
         guard !pattern.contains(where: "*?[%\\".contains) else { return false }
-        return (try? UnitName(pattern))?.description != pattern
+        return (try? UnitName(pattern))?.description != Quadlet.serviceName(pattern)
     }
 
     private static func policies(_ spec: UnitSpec) -> [String] {

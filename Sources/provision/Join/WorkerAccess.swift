@@ -79,6 +79,9 @@ package struct WorkerAccess: Equatable, Sendable {
         let claim = WorkerAccess.prefix(SystemKeys.unitLocks + Array("\(unit)/".utf8), .readWrite)
         if unitSpec.isExclusive || held[claim.key] != nil { add(claim) }
         guard assignment.target != .gone else { return }
+        if let image = UnitImage(unitSpec, text: assignment.text, of: unit) {
+            add(WorkerAccess.single(SystemKeys.key(image.pinKey), .readWrite))
+        }
         let owner = unit.namespace.map { $0 + ":" } ?? ""
         for secret in unitSpec.secrets {
             add(WorkerAccess.single(SystemKeys.secrets + Array((owner + secret).utf8), .read))

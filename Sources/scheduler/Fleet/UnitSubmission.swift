@@ -19,6 +19,7 @@ package struct UnitSubmission {
         text = wish.text
         file = UnitFile(text)
         spec = UnitSpec(file, of: name, &faults)
+        if let fault = Quadlet(file, of: name)?.fault { faults.append(fault) }
         guard faults.isEmpty else { return }
         let count = name.isTemplate ? wish.instanceCount(spec) ?? 0 : 0
         do throws(UnitFault) {

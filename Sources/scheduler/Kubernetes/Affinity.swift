@@ -1,4 +1,5 @@
 internal import UnitFiles
+internal import YAML
 
 /// Where a Pod goes, and beside whom.
 struct Affinity: ManifestPart {
@@ -82,7 +83,23 @@ struct Affinity: ManifestPart {
 
 struct Selector: ManifestPart {
     var labels: [Pair] = []
-    mutating func fill(_ coder: inout MappingCoder) { coder.pairs("matchLabels", &labels) }
+
+    /// Of `matchExpressions` only those for one value are kept. A selector is used only to tell whether
+    /// it means the workload's own Pods.
+    mutating func fill(_ coder: inout MappingCoder) {
+        coder.pairs("matchLabels", &labels)
+        guard coder.isReading else { return }
+        var rules: [YAML] = []
+        coder.many("matchExpressions", &rules)
+        for rule in rules where rule["operator"].flatMap({ String($0) }) == "In" {
+            let values = (rule["values"]?.items ?? []).compactMap { String($0) }
+            guard let key = rule["key"].flatMap({ String($0) }), values.count == 1,
+                let pair = Pair("\(key)=\(values[0])"),
+                !labels.contains(where: { $0.name == pair.name })
+            else { continue }
+            labels.append(pair)
+        }
+    }
 }
 
 struct Spread: ManifestPart {
@@ -93,7 +110,7 @@ struct Spread: ManifestPart {
     mutating func fill(_ coder: inout MappingCoder) {
         coder.one("maxSkew", &skew)
         coder.requiredField("topologyKey", &topology)
-        coder.choice("whenUnsatisfiable", &otherwise, ["ScheduleAnyway"])
+        coder.choice("whenUnsatisfiable", &otherwise, ["ScheduleAnyway", "DoNotSchedule"])
         coder.part("labelSelector", &selector)
     }
 }

@@ -2,7 +2,7 @@ internal import UnitFiles
 
 /// Labels of machines, and neighbours: what a Pod says of where it wants to be.
 extension Workload {
-    private static let host = "kubernetes.io/hostname"
+    fileprivate static let host = "kubernetes.io/hostname"
 
     mutating func exchangePlace(_ unit: inout PodmanUnit, _ names: WorkloadNames) {
         var template = template
@@ -25,7 +25,7 @@ extension Workload {
     /// What a manifest wants that has no counterpart is refused here; see `MappingCoder`.
     func checkPlace(_ coder: inout MappingCoder, _ line: Int) {
         let pod = template.pod
-        let own = template.meta.labels
+        let own = kind == .pod ? meta.labels : template.meta.labels
         for pair in pod.labels where !Affinity.isPlain(pair.word) || pair.value.isEmpty {
             coder.reject(
                 "invalid label '\(pair.word)' in 'nodeSelector': expected a value without "
@@ -55,10 +55,7 @@ extension Workload {
         let apart = pod.affinity.apart
         let neighbours = apart.needed + apart.preferred.map(\.neighbour)
         for neighbour in neighbours {
-            let isOwn =
-                !neighbour.selector.labels.isEmpty
-                && neighbour.selector.labels.allSatisfy(own.contains)
-            if !isOwn || neighbour.topology != Workload.host {
+            if !neighbour.isOwn(own) {
                 coder.reject(
                     "'podAntiAffinity' must select the template's own labels, with the "
                         + "'topologyKey' '\(Workload.host)'",
@@ -116,4 +113,12 @@ extension Affinity.Rule {
     }
 
     fileprivate var positive: String { values.map { "\(label)=\($0)" }.joined(separator: " ") }
+}
+
+extension Affinity.Neighbour {
+    /// Whether it means Pods with these labels on the same machine.
+    func isOwn(_ labels: [Pair]) -> Bool {
+        !selector.labels.isEmpty && selector.labels.allSatisfy(labels.contains)
+            && topology == Workload.host
+    }
 }

@@ -1,3 +1,5 @@
+internal import YAML
+
 /// One container of a Pod, as a manifest has it.
 struct Container: ManifestPart {
     var name = ""
@@ -43,40 +45,6 @@ struct Container: ManifestPart {
     }
 }
 
-struct Variable: ManifestPart {
-    /// What is known only where it runs.
-    struct Source: ManifestPart {
-        struct Field: ManifestPart {
-            var path: String?
-            mutating func fill(_ coder: inout MappingCoder) {
-                coder.choice(
-                    "fieldPath", &path, ["metadata.name", "metadata.namespace", "spec.nodeName"])
-            }
-        }
-        var field: Field?
-        mutating func fill(_ coder: inout MappingCoder) { coder.optional("fieldRef", &field) }
-    }
-    var name = ""
-    var value: String?
-    var source: Source?
-
-    mutating func fill(_ coder: inout MappingCoder) {
-        coder.requiredField("name", &name)
-        coder.one("value", &value)
-        coder.optional("valueFrom", &source)
-    }
-}
-
-/// A secret of the cluster whose text is lines as "NAME=value".
-struct VariableSource: ManifestPart {
-    struct Secret: ManifestPart {
-        var name = ""
-        mutating func fill(_ coder: inout MappingCoder) { coder.requiredField("name", &name) }
-    }
-    var secret: Secret?
-    mutating func fill(_ coder: inout MappingCoder) { coder.optional("secretRef", &secret) }
-}
-
 struct Port: ManifestPart {
     var number: Int?
     var name: String?
@@ -117,12 +85,24 @@ struct Action: ManifestPart {
         mutating func fill(_ coder: inout MappingCoder) { coder.many("command", &words) }
     }
     struct Request: ManifestPart {
+        struct Header: ManifestPart {
+            var name = ""
+            var value: String?
+            mutating func fill(_ coder: inout MappingCoder) {
+                coder.requiredField("name", &name)
+                coder.one("value", &value)
+            }
+        }
         var path: String?
         var port: Reference?
         var scheme: String?
+        var host: String?
+        var headers: [Header] = []
         mutating func fill(_ coder: inout MappingCoder) {
             coder.one("path", &path)
             coder.one("port", &port)
+            coder.one("host", &host)
+            coder.parts("httpHeaders", &headers)
             coder.choice("scheme", &scheme, ["HTTP", "HTTPS"], usual: "HTTP")
         }
     }
@@ -138,6 +118,12 @@ struct Action: ManifestPart {
         coder.optional("exec", &command)
         coder.optional("httpGet", &request)
         coder.optional("tcpSocket", &socket)
+        guard coder.isReading, socket == nil else { return }
+        var call: YAML?
+        coder.one("grpc", &call)
+        guard let call else { return }
+        socket = Socket(port: call["port"].flatMap { Reference($0) })
+        coder.warn("a 'grpc' probe only checks that its port accepts connections", call.line)
     }
 }
 
@@ -215,11 +201,18 @@ struct Mount: ManifestPart {
     var path = ""
     var isReadOnly: Bool?
     var inner: String?
+    var propagation: String?
+
+    /// With podman's options.
+    static let propagations = ["HostToContainer": "rslave", "Bidirectional": "rshared"]
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.requiredField("name", &volume)
         coder.requiredField("mountPath", &path)
         coder.flag("readOnly", &isReadOnly)
         coder.one("subPath", &inner)
+        coder.choice(
+            "mountPropagation", &propagation, ["None"] + Mount.propagations.keys.sorted(),
+            usual: "None")
     }
 }

@@ -1,4 +1,3 @@
-internal import Base
 internal import YAML
 
 /// A container as a command of podman within a service of systemd.
@@ -11,7 +10,6 @@ extension Container {
         var pod: Pod
 
         var podman: String { names.podman(part) }
-        var isHostNetwork: Bool { pod.hasHostNetwork == true }
     }
 
     mutating func exchange(_ unit: inout PodmanUnit, _ context: PodContext) {
@@ -26,9 +24,7 @@ extension Container {
         var hooks: Lifecycle? = lifecycle == Lifecycle() ? nil : lifecycle
         unit.preserved("Lifecycle", &hooks)
         lifecycle = hooks ?? Lifecycle()
-        unit.deriveHealth(self, context)
-        unit.deriveHooks(lifecycle, context)
-        exchangeOperands(&unit)
+        unit.deriveHooks(self, context)
     }
 
     private mutating func exchangeProgram(_ unit: inout PodmanUnit, _ context: PodContext) {
@@ -38,56 +34,12 @@ extension Container {
                 Container.pulls.keys.sorted().first { Container.pulls[$0] == word }
             })
         unit.text("--workdir", &folder)
-        let names = context.names
-        unit.many(
-            "--env", &environment, write: { $0.flag(names) }, read: { Variable(flag: $0, names) })
-        let isNamed = environment.contains { $0.source?.field?.path == "metadata.namespace" }
-        unit.derived(
-            "Service/Environment", isNamed ? ["NAMESPACE=\(names.namespace ?? "default")"] : [])
-        unit.many("--env-file", &sources, write: \.flag, read: VariableSource.init(flag:))
-        let secrets = sources.compactMap(\.secret?.name)
-        unit.derived("X-Martlet/Secret", secrets.isEmpty ? [] : [secrets.joined(separator: " ")])
+        exchangeProcess(&unit, context.names)
         unit.flag("--interactive", &hasInput)
         unit.flag("--tty", &hasTerminal)
     }
 
     private static let pulls = ["Always": "always", "IfNotPresent": "missing", "Never": "never"]
-
-    /// The image, and what is said to it. Words before its own arguments are its entry point.
-    private mutating func exchangeOperands(_ unit: inout PodmanUnit) {
-        var entry = command.isEmpty ? nil : JSON.array(command.map { .string($0) }).line
-        unit.text("--entrypoint", &entry)
-        let full = Container.fullName(image)
-        var short = image == full ? nil : image
-        unit.preserved("Image", &short)
-        guard unit.isReading else {
-            unit.operands = [Literal.escape(full)] + arguments.map(Literal.escape)
-            return
-        }
-        if let entry { command = Container.words(entry) }
-        let texts = unit.operands.map(Literal.unescape)
-        for (word, text) in zip(unit.operands, texts) where text == nil {
-            unit.reject("the argument '\(word)' has no equivalent in Kubernetes")
-        }
-        image = (texts.first ?? nil) ?? ""
-        if let short, Container.fullName(short) == image { image = short }
-        arguments = texts.dropFirst().compactMap { $0 }
-        if image.isEmpty { unit.reject("the podman command has no image") }
-    }
-
-    /// Kubernetes takes images without a registry from Docker's; podman wants to be told.
-    private static func fullName(_ image: String) -> String {
-        let parts = image.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2 else { return "docker.io/library/" + image }
-        let isRegistry = parts[0] == "localhost" || parts[0].contains(".") || parts[0].contains(":")
-        return isRegistry ? image : "docker.io/" + image
-    }
-
-    private static func words(_ entry: String) -> [String] {
-        guard entry.hasPrefix("["), case .array(let items)? = try? JSON(parsing: Array(entry.utf8))
-        else { return [entry] }
-        return items.compactMap(\.text)
-    }
 
     // MARK: Rights
 
@@ -155,51 +107,6 @@ extension Container {
                 return mount.flag(source, pod)
             },
             read: { Mount($0, pod, context.names) })
-    }
-}
-
-// MARK: Variables
-
-extension Variable {
-    /// What is known only where it runs, in systemd's words. A Pod is called as its host, "web-1"; outside of
-    /// an instance `%i` is nothing, and tells the name from a text.
-    private static func fields(_ names: WorkloadNames) -> [(path: String, text: String)] {
-        [
-            ("spec.nodeName", "%H"), ("metadata.namespace", "${NAMESPACE}"),
-            ("metadata.name", names.name + (names.isTemplate ? "-%i" : "%i")),
-        ]
-    }
-
-    /// "NAME=value"
-    fileprivate func flag(_ names: WorkloadNames) -> String {
-        let field = Variable.fields(names).first { $0.path == source?.field?.path }?.text
-        return Literal.escape(name) + "=" + (field ?? Literal.escape(value ?? ""))
-    }
-
-    fileprivate init?(flag: String, _ names: WorkloadNames) {
-        guard let pair = Pair(flag), let name = Literal.unescape(pair.name) else { return nil }
-        self.name = name
-        if let field = Variable.fields(names).first(where: { $0.text == pair.value }) {
-            source = Source()
-            source?.field = Source.Field()
-            source?.field?.path = field.path
-        } else {
-            guard let text = Literal.unescape(pair.value) else { return nil }
-            value = text
-        }
-    }
-}
-
-extension VariableSource {
-    /// Where systemd puts what the cluster keeps for a unit.
-    private static let folder = "%d/"
-
-    fileprivate var flag: String { VariableSource.folder + (secret?.name ?? "") }
-
-    fileprivate init?(flag: String) {
-        guard flag.hasPrefix(VariableSource.folder) else { return nil }
-        secret = Secret()
-        secret?.name = String(flag.dropFirst(VariableSource.folder.count))
     }
 }
 
@@ -278,9 +185,11 @@ extension Mount {
     fileprivate func flag(_ source: String, _ pod: Pod) -> String {
         let isNamed = !source.hasPrefix("/") && !source.hasPrefix("%t/")
         // Files of a volume that podman made belong to whoever uses it.
+        let hasFiles = pod.volumes.contains { $0.name == volume && $0.files != nil }
         let options =
-            (isReadOnly == true ? ["ro"] : [])
+            (isReadOnly == true || hasFiles ? ["ro"] : [])
             + (isNamed && pod.security.filesGroup != nil ? ["U"] : [])
+            + (Mount.propagations[propagation ?? ""].map { [$0] } ?? [])
         let inner = inner.map { "/" + Literal.escape($0) } ?? ""
         return source + inner + ":" + Literal.escape(path)
             + (options.isEmpty ? "" : ":" + options.joined(separator: ","))
@@ -292,7 +201,9 @@ extension Mount {
             return nil
         }
         let options = parts.count == 3 ? parts[2].split(separator: ",").map(String.init) : []
-        guard options.allSatisfy({ ["ro", "rw", "z", "Z", "U"].contains($0) }) else { return nil }
+        let allowed = ["ro", "rw", "z", "Z", "U"] + Mount.propagations.values
+        guard options.allSatisfy(allowed.contains) else { return nil }
+        propagation = Mount.propagations.filter { options.contains($0.value) }.keys.min()
         let within = pod.volumes.filter { volume in
             let source = volume.source(names, pod)
             return parts[0] == source || parts[0].utf8.starts(with: (source + "/").utf8)

@@ -1,15 +1,15 @@
 /// Converts Kubernetes manifests to units that run podman, and back.
 ///
 /// - `Manifests` is the entry point: YAML to units, and units to YAML.
+/// - `Import` joins workloads with their `Service`s and `Configuration`s.
 /// - `Workload`, `Pod`, `Container` and their parts are a decoded manifest.
 /// - `MappingCoder` reads or writes a YAML mapping, and `PodmanUnit` a unit file that runs podman. Each part
 ///   lists its fields once, and the same function converts in both directions.
 ///
 /// Invariants:
-/// - Importing a manifest and exporting the units gives the same manifest. The same holds for the
-///   round trip that starts with imported units.
-/// - An unsupported field is rejected with its name and line. A field without effect is preserved,
-///   with a warning.
+/// - Exporting imported units and importing the result gives the same units.
+/// - A field without which the workload would run wrongly is rejected with its name and line. One
+///   without effect gets a warning, unless it is a default; see `IgnoredFields`.
 /// - On export, a setting that is derived from others (such as a published port) is checked against
 ///   them.
 ///
@@ -18,8 +18,7 @@
 /// ordinary service with systemd's limits, restarts and journal. An image store in Martlet itself
 /// would be a reason to revisit this.
 ///
-/// Imports: `YAML`, `UnitFiles`, `Base`. Never: the store, the file system, running podman.
-internal import Base
+/// Imports: `Containers`, `YAML`, `UnitFiles`, `Base`. Never: the store, the file system, running podman.
 package import UnitFiles
 internal import YAML
 
@@ -37,45 +36,25 @@ package enum Manifests {
     /// What became of a file of manifests.
     package struct Imported: Equatable, Sendable {
         package var units: [Unit] = []
+        package var secrets: [Secret] = []
         /// All that is wrong, by the file's lines; with one of them there are no units.
         package var faults: [UnitFault] = []
-        /// What is kept for the way back, and does nothing here.
+        /// Warnings about what has no effect here.
         package var remarks: [UnitFault] = []
     }
 
-    package static func units(from manifests: [UInt8]) -> Imported {
-        var imported = Imported()
-        let text: [UInt8]
-        do throws(TextFile.Fault) {
-            text = try TextFile.decode(manifests)
-        } catch {
-            imported.faults = [UnitFault(error.description)]
-            return imported
-        }
-        do throws(YAML.Fault) {
-            let documents = try YAML.documents(text).flatMap(Manifests.items)
-            if documents.isEmpty { imported.faults = [UnitFault("the file contains no manifests")] }
-            if documents.count > Limits.manifests {
-                imported.faults = [
-                    UnitFault("the file contains more than \(Limits.manifests) manifests")
-                ]
-            }
-            for document in documents.prefix(Limits.manifests) { imported.take(document) }
-        } catch {
-            imported.faults = [UnitFault(error.message, line: error.line)]
-        }
-        if !imported.faults.isEmpty { imported.units = [] }
-        imported.faults = Array(imported.faults.prefix(Limits.faults))
-        return imported
+    /// A ConfigMap or a Secret, for `martlet secret put`.
+    package struct Secret: Equatable, Sendable {
+        package var name: String
+        package var value: [UInt8]
     }
 
-    /// A list of manifests is as good as several documents.
-    private static func items(_ document: YAML) -> [YAML] {
-        guard document["kind"].flatMap({ String($0) }) == "List",
-            case .list(let items)? = document["items"]?.content
-        else { return [document] }
-        return items
+    package static func units(from manifests: [UInt8]) -> Imported {
+        Import([manifests]).results[0]
     }
+
+    /// Converts files together, with one result for each.
+    package static func units(fromFiles files: [[UInt8]]) -> [Imported] { Import(files).results }
 
     // MARK: Back
 
@@ -94,16 +73,20 @@ package enum Manifests {
     package static func manifests(of units: [Unit], onHosts: Bool = false) -> Exported {
         var exported = Exported()
         var documents: [YAML] = []
+        var services: [Service] = []
         for family in families(units) {
             let outcome = read(family)
             if let workload = outcome.workload {
                 documents.append(MappingCoder.write(workload))
+                services += workload.template.pod.services.filter { !services.contains($0) }
             } else if onHosts {
                 documents += family.map { HostPod.manifest($0) }
             } else {
                 exported.refused.append(Refusal(unit: family[0].name, faults: outcome.faults))
             }
         }
+        let type = [YAML.Entry("apiVersion", .text("v1")), YAML.Entry("kind", .text("Service"))]
+        documents += services.map { .map(type + (MappingCoder.write($0).entries ?? [])) }
         exported.manifests = YAML.file(documents)
         return exported
     }
@@ -155,34 +138,5 @@ package enum Manifests {
             return (nil, [UnitFault("the unit does not run a podman container")])
         }
         return found.faults.isEmpty ? (found.workload, []) : (nil, found.faults)
-    }
-}
-
-extension Manifests.Imported {
-    fileprivate mutating func take(_ document: YAML) {
-        if let unit = HostPod.unit(of: document) { return add(unit, document.line) }
-        let (workload, coder): (Workload, MappingCoder) = MappingCoder.read(document)
-        remarks += coder.warnings
-        faults += coder.faults
-        guard coder.faults.isEmpty else { return }
-        for (name, text) in workload.files() {
-            do throws(UnitFault) {
-                add(Manifests.Unit(try UnitName(name), text), document.line)
-            } catch {
-                faults.append(UnitFault(error.message, line: document.line))
-            }
-        }
-    }
-
-    private mutating func add(_ unit: Manifests.Unit, _ line: Int) {
-        var found: [UnitFault] = []
-        _ = UnitSpec(UnitFile(unit.text), of: unit.name, &found)
-        faults += found.map {
-            UnitFault("cannot create unit '\(unit.name)': \($0.message)", line: line)
-        }
-        if units.contains(where: { $0.name == unit.name }) {
-            faults.append(UnitFault("duplicate unit '\(unit.name)'", line: line))
-        }
-        units.append(unit)
     }
 }

@@ -6,6 +6,8 @@ package enum Limits {
     package static let faults = 20
     /// Containers of a Pod; units follow from them.
     package static let containers = 32
+    /// Ports of a Service.
+    static let servicePorts = 16
     /// Letters of a name.
     package static let name = 200
     /// Of all numbers; two of them can be multiplied.

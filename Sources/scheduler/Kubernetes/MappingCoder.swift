@@ -18,7 +18,7 @@ struct MappingCoder {
     private var isTaken: [Bool] = []
     private var names: [String] = []
     private(set) var faults: [UnitFault] = []
-    /// Warnings about fields that are preserved for export but have no effect.
+    /// Warnings about fields that have no effect.
     private(set) var warnings: [UnitFault] = []
 
     /// Creates an encoder.
@@ -63,6 +63,12 @@ struct MappingCoder {
 
     private mutating func rejectUnused() {
         for (place, entry) in entries.enumerated() where !isTaken[place] && !entry.value.isNothing {
+            if let reason = IgnoredFields.reason(entry) {
+                if !reason.isEmpty {
+                    warn("'\(here(entry.key))' is ignored: \(reason)", entry.line)
+                }
+                continue
+            }
             let advice =
                 UnsupportedFieldHints.byField[entry.key].map { ": \($0)" }
                 ?? Suggestion.question(entry.key, among: names)
@@ -73,6 +79,13 @@ struct MappingCoder {
     mutating func reject(_ message: String, _ line: Int) {
         if faults.count < Limits.faults { faults.append(UnitFault(message, line: line)) }
     }
+
+    mutating func warn(_ message: String, _ line: Int) {
+        if warnings.count < Limits.faults { warnings.append(UnitFault(message, line: line)) }
+    }
+
+    /// The field as it is written, without taking it.
+    func peek(_ name: String) -> YAML? { entries.first { $0.key == name }?.value }
 
     /// Rejects the whole mapping with one error, without reporting its fields.
     mutating func rejectMapping(_ message: String, _ line: Int) {
@@ -237,30 +250,14 @@ struct MappingCoder {
 /// What to do instead, for fields that are not supported.
 enum UnsupportedFieldHints {
     static let byField = [
-        "status": "it is set by Kubernetes; remove it",
-        "uid": "it is set by Kubernetes; remove it",
-        "resourceVersion": "it is set by Kubernetes; remove it",
-        "generation": "it is set by Kubernetes; remove it",
-        "creationTimestamp": "it is set by Kubernetes; remove it",
-        "managedFields": "it is set by Kubernetes; remove it",
-        "ownerReferences": "import the owning object instead",
-        "serviceAccountName": "there is no Kubernetes API server; remove it",
-        "serviceAccount": "there is no Kubernetes API server; remove it",
-        "imagePullSecrets": "put the registry credentials in '/etc/containers/auth.json'",
         "ephemeralContainers": "use 'podman exec' instead",
-        "configMapKeyRef": "set 'value' instead",
-        "configMapRef": "set the values in 'env'",
-        "secretKeyRef": "use 'envFrom' with a 'secretRef' to a secret of NAME=value lines",
-        "configMap": "render the file with a martlet-discovery template and use 'hostPath'",
-        "secret": "use 'envFrom' with a 'secretRef' to a secret of NAME=value lines",
-        "resourceFieldRef": "set 'value' instead",
+        "projected": "use a 'secret' or 'configMap' volume for each source",
+        "externalName": "use the external name itself",
         "downwardAPI": "use 'env' with 'fieldRef'",
         "nfs": "mount it with a separate unit and use 'hostPath'",
         "csi": "mount it with a separate unit and use 'hostPath'",
         "awsElasticBlockStore": "mount it with a separate unit and use 'hostPath'",
         "gcePersistentDisk": "mount it with a separate unit and use 'hostPath'",
-        "sizeLimit": "an 'emptyDir' is kept in memory; limit the container's memory instead",
-        "ephemeral-storage": "disk usage cannot be limited; remove it",
         "timeZone": "schedules are always in UTC",
     ]
 }

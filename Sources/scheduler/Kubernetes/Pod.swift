@@ -22,6 +22,8 @@ struct Pod: ManifestPart {
     var security = PodSecurity()
     var wantsToken: Bool?
     var wantsLinks: Bool?
+    /// The Services that select it. They are manifests of their own.
+    var services: [Service] = []
 
     /// Seconds between being told to end and being ended.
     static let usualGrace = 30
@@ -53,9 +55,8 @@ struct Pod: ManifestPart {
         let line = coder.line("automountServiceAccountToken")
         coder.one("automountServiceAccountToken", &wantsToken)
         if coder.isReading, wantsToken == true {
-            coder.reject(
-                "'automountServiceAccountToken' is not supported: there is no Kubernetes API "
-                    + "server",
+            coder.warn(
+                "'automountServiceAccountToken' has no effect: there is no Kubernetes API server",
                 line)
         }
         coder.one("enableServiceLinks", &wantsLinks, isIdle: true)
@@ -142,7 +143,12 @@ struct Volume: ManifestPart {
         mutating func fill(_ coder: inout MappingCoder) {
             coder.requiredField("path", &path)
             coder.choice(
-                "type", &type, ["", "Directory", "DirectoryOrCreate", "File", "Socket"], usual: "")
+                "type", &type,
+                [
+                    "", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket",
+                    "CharDevice",
+                    "BlockDevice",
+                ], usual: "")
         }
     }
     struct Scratch: ManifestPart {
@@ -155,15 +161,52 @@ struct Volume: ManifestPart {
         var claim = ""
         mutating func fill(_ coder: inout MappingCoder) { coder.requiredField("claimName", &claim) }
     }
+    /// The keys of a ConfigMap or a Secret as files.
+    struct Files: ManifestPart {
+        struct Item: ManifestPart {
+            var key = ""
+            var path = ""
+            var mode: Int?
+            mutating func fill(_ coder: inout MappingCoder) {
+                coder.requiredField("key", &key)
+                coder.requiredField("path", &path)
+                coder.one("mode", &mode)
+            }
+        }
+        var configMapName: String?
+        var secretName: String?
+        var items: [Item] = []
+        var mode: Int?
+        var isOptional: Bool?
+
+        var name: String { secretName ?? configMapName ?? "" }
+
+        mutating func fill(_ coder: inout MappingCoder) {
+            coder.one("name", &configMapName)
+            coder.one("secretName", &secretName)
+            coder.parts("items", &items)
+            coder.one("defaultMode", &mode)
+            coder.flag("optional", &isOptional)
+        }
+    }
     var name = ""
     var host: Host?
     var scratch: Scratch?
     var claimed: Claimed?
+    var secret: Files?
+    var configMap: Files?
+
+    var files: Files? { secret ?? configMap }
+    var sourceCount: Int {
+        [host != nil, scratch != nil, claimed != nil, secret != nil, configMap != nil].count { $0 }
+    }
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.requiredField("name", &name)
         coder.optional("hostPath", &host)
         coder.optional("emptyDir", &scratch)
         coder.optional("persistentVolumeClaim", &claimed)
+        coder.optional("secret", &secret)
+        coder.optional("configMap", &configMap)
     }
 }

@@ -8,6 +8,7 @@ extension Pod {
     /// What has to be known before the containers can be read.
     mutating func exchangeHead(_ unit: inout PodmanUnit, _ names: WorkloadNames) {
         unit.preserved("Volume", &volumes)
+        unit.preserved("Service", &services)
         var rights: PodSecurity? = security == PodSecurity() ? nil : security
         unit.preserved("PodSecurity", &rights)
         security = rights ?? PodSecurity()
@@ -38,8 +39,14 @@ extension Pod {
         self.resolver = resolver ?? Resolver()
         let options = self.resolver.options.map { $0.name + ($0.value.map { ":\($0)" } ?? "") }
         unit.derived("--dns", self.resolver.servers.map(Literal.escape))
-        unit.derived("--dns-search", self.resolver.domains.map(Literal.escape))
-        unit.derived("--dns-option", options.map(Literal.escape))
+        let isInCluster = nameService != "None" && nameService != "Default"
+        let domains = ["\(names.namespace ?? "default").svc.", "svc.", ""].map {
+            $0 + "cluster.local"
+        }
+        unit.derived(
+            "--dns-search", (isInCluster ? domains : []) + self.resolver.domains.map(Literal.escape)
+        )
+        unit.derived("--dns-option", (isInCluster ? ["ndots:5"] : []) + options.map(Literal.escape))
         unit.preserved("HostAlias", &aliases)
         let hosts = aliases.flatMap { alias in alias.names.map { "\($0):\(alias.address)" } }
         unit.derived("--add-host", hosts.map(Literal.escape))
@@ -69,28 +76,16 @@ extension Pod {
         }
     }
 
-    /// What follows from the containers; `preparations` are those of the only one.
-    func exchangeTail(
-        _ unit: inout PodmanUnit, _ names: WorkloadNames, _ preparations: [String] = []
-    ) {
+    /// The ports of all containers, and the services that they provide.
+    func derivePorts(_ unit: inout PodmanUnit, _ names: WorkloadNames) {
+        let automatic = deriveServices(&unit, names)
         let ports = containers.flatMap(\.ports)
         let isHost = hasHostNetwork == true
-        unit.derived("--publish", isHost ? [] : ports.compactMap(\.publication))
+        unit.derived("--publish", isHost ? [] : ports.compactMap(\.publication) + automatic)
         let outside = ports.compactMap { isHost ? $0.outside ?? $0.number : $0.outside }
         unit.derived(
             "X-Martlet/Ports",
             outside.isEmpty ? [] : [outside.map(String.init).joined(separator: " ")])
-        let scratch = volumes.filter { $0.scratch != nil }.map { $0.folder(names) }
-        let folders = scratch.isEmpty ? [] : [names.runtimeDirectory] + scratch
-        unit.derived(
-            "Service/RuntimeDirectory", folders.isEmpty ? [] : [folders.joined(separator: " ")])
-        unit.derived("Service/RuntimeDirectoryMode", folders.isEmpty ? [] : ["0777"])
-        // It stays while containers crash, and goes with the Pod.
-        unit.derived("Service/RuntimeDirectoryPreserve", folders.isEmpty ? [] : ["restart"])
-        let made = volumes.compactMap { $0.host?.type == "DirectoryOrCreate" ? $0.host?.path : nil }
-        unit.derived(
-            "Service/ExecStartPre",
-            made.map { "/usr/bin/mkdir -p " + Quoting.quote(Literal.escape($0)) } + preparations)
     }
 }
 
@@ -98,8 +93,9 @@ extension Port {
     /// "127.0.0.1:80:8080/udp"; nil when nobody outside is to reach it.
     fileprivate var publication: String? {
         guard let outside, let number else { return nil }
+        let host = address.map { $0.contains(":") && !$0.hasPrefix("[") ? "[\($0)]" : $0 }
         let kind = transport.map { "/" + $0.lowercased() } ?? ""
-        return (address.map { "\($0):" } ?? "") + "\(outside):\(number)\(kind)"
+        return (host.map { $0 + ":" } ?? "") + "\(outside):\(number)\(kind)"
     }
 }
 
@@ -110,7 +106,9 @@ extension PodmanUnit {
         integration("--replace", "")
         integration("--rm", "")
         integration("--cgroups", "split")
-        integration("--log-driver", "passthrough")
+        // Not 'passthrough': a program cannot open /dev/stdout when that is the journal's socket.
+        integration("--log-driver", endsByItself ? "none" : "journald")
+        integration("X-Kubernetes/Format", "2")
         if isReading || !endsByItself { integration("--detach", "") }
         integration("--sdnotify", endsByItself ? "ignore" : "conmon")
         integration("Service/Type", endsByItself ? "oneshot" : "notify")

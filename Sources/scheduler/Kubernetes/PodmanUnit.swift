@@ -173,6 +173,11 @@ struct PodmanUnit {
 
 extension PodmanUnit {
     private static let sections = ["Unit", "Service", "Install", "X-Martlet", "X-Kubernetes"]
+    /// The beginnings of the keys that were derived differently before `Format=2`.
+    private static let changedKeys = [
+        "--health-", "--dns-search", "--dns-option", "--publish", "X-Martlet/Health",
+        "Service/ExecStartP", "Service/ExecStopPost", "Service/RuntimeDirectory",
+    ]
 
     /// Parses a unit file; nil if it does not run podman.
     init?(_ file: UnitFile) {
@@ -189,6 +194,9 @@ extension PodmanUnit {
                 Setting(key: "\(section)/\(setting.key)", value: setting.value, line: setting.line))
         }
         takeCommand(Array(words.dropFirst()), start.line)
+        let isImported = ["Kind", "Place"].contains { file.value("X-Kubernetes", $0) != nil }
+        guard isImported, file.value("X-Kubernetes", "Format") == nil else { return }
+        lines.removeAll { line in PodmanUnit.changedKeys.contains { line.key.hasPrefix($0) } }
     }
 
     private mutating func takeCommand(_ words: [String], _ line: Int) {
@@ -221,7 +229,11 @@ extension PodmanUnit {
     /// The generated unit file.
     var text: String {
         var out = ""
-        for section in PodmanUnit.sections {
+        var sections = PodmanUnit.sections
+        for line in lines where line.key.hasPrefix("X-Service ") && line.key.hasSuffix("/Port") {
+            sections.insert(String(line.key.dropLast("/Port".count)), at: sections.count - 1)
+        }
+        for section in sections {
             var body = ""
             if section == "Service" { body += "ExecStart=\(command)\n" }
             for line in lines where line.key.hasPrefix("\(section)/") {

@@ -45,6 +45,19 @@ extension Bool: Scalar {
     var yaml: YAML { .word(self ? "true" : "false") }
 }
 
+/// A quantity such as "1.5Gi", "129e6" or "250m", times `scale` and rounded up.
+private func quantity(_ yaml: YAML, scale: Double, atMost limit: Int) -> Int? {
+    guard case .scalar(let text, _) = yaml.content else { return nil }
+    let suffixes = ByteCount.units.map { ($0.0, Double($0.1)) } + [("m", 0.001), ("", 1)]
+    let (suffix, factor) = suffixes.first { text.hasSuffix($0.0) }!
+    let digits = text.dropLast(suffix.count)
+    guard digits.allSatisfy("0123456789.eE+-".contains), let number = Double(digits), number >= 0
+    else { return nil }
+    // A decimal fraction may be slightly above its value as a Double.
+    let amount = (number * factor * scale - 1e-6).rounded(.up)
+    return amount <= Double(limit) ? max(0, Int(amount)) : nil
+}
+
 /// Thousandths of a core.
 struct Cores: Scalar {
     static let kind = "a CPU amount, such as '2' or '250m'"
@@ -53,11 +66,10 @@ struct Cores: Scalar {
     init(_ thousandths: Int) { self.thousandths = thousandths }
 
     init?(_ yaml: YAML) {
-        guard case .scalar(let text, _) = yaml.content, let cores = try? UnitSpec.parseCPU(text)
-        else {
+        guard let amount = quantity(yaml, scale: 1_000, atMost: UnitFiles.Limits.cpu) else {
             return nil
         }
-        thousandths = cores
+        thousandths = amount
     }
 
     /// "250m", "2"
@@ -87,17 +99,13 @@ struct ByteCount: Scalar {
     var bytes: Int
 
     init?(_ yaml: YAML) {
-        guard case .scalar(let text, _) = yaml.content else { return nil }
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let unit = String(text.dropFirst(digits.utf8.count))
-        guard let number = Int(digits),
-            let scale = unit.isEmpty ? 1 : ByteCount.units.first(where: { $0.0 == unit })?.1,
-            number <= UnitFiles.Limits.memory / scale
-        else { return nil }
-        bytes = number * scale
+        guard let amount = quantity(yaml, scale: 1, atMost: UnitFiles.Limits.memory) else {
+            return nil
+        }
+        bytes = amount
     }
 
-    private static let units = [
+    fileprivate static let units = [
         ("Ti", 1 << 40), ("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10),
         ("T", 1_000_000_000_000), ("G", 1_000_000_000), ("M", 1_000_000), ("k", 1_000),
     ]

@@ -1,3 +1,4 @@
+internal import Containers
 internal import UnitFiles
 
 /// What each word of a manifest allows, and all of them together do not.
@@ -9,13 +10,6 @@ extension Workload {
             coder.reject(
                 "invalid 'metadata.namespace': use lower-case letters, digits and '-'",
                 coder.line("metadata"))
-        }
-        if template.meta.name != nil || template.meta.namespace != nil
-            || cron.template.meta.name != nil
-        {
-            coder.reject(
-                "'name' and 'namespace' are not supported in a template's 'metadata': remove them",
-                line)
         }
         checkKind(&coder, line)
         checkPlace(&coder, line)
@@ -51,9 +45,9 @@ extension Workload {
                     "'restartPolicy' must be 'Always' in a \(kind.rawValue)",
                     line)
             }
-            if selector.isEmpty || !selector.allSatisfy(own.contains) {
+            if !selector.allSatisfy(own.contains) {
                 coder.reject(
-                    "'selector.matchLabels' must be set and match the template's labels", line)
+                    "'selector.matchLabels' must match the template's labels", line)
             }
         }
         guard endsByItself else { return }
@@ -89,13 +83,16 @@ extension Workload {
             coder.reject("a claim in 'volumeClaimTemplates' has a missing or invalid name", line)
         }
         for volume in pod.volumes {
-            let kinds = [volume.host != nil, volume.scratch != nil, volume.claimed != nil].count {
-                $0
+            if volume.sourceCount != 1 {
+                coder.reject("volume '\(volume.name)' must have exactly one source", line)
             }
-            if kinds != 1 {
-                coder.reject(
-                    "volume '\(volume.name)' must have exactly one of 'hostPath', 'emptyDir' and "
-                        + "'persistentVolumeClaim'", line)
+            if let files = volume.files,
+                !Name.isSound(files.name)
+                    || !files.items.allSatisfy({
+                        KeyedSecret.isKey($0.key) && Workload.isSubPath($0.path)
+                    })
+            {
+                coder.reject("volume '\(volume.name)' has an invalid name, key or path", line)
             }
             if !Name.isSound(volume.name) || !names.insert(volume.name).inserted {
                 coder.reject("invalid or duplicate volume name '\(volume.name)'", line)
@@ -151,6 +148,10 @@ extension Workload {
         }
     }
 
+    static func isSubPath(_ path: String) -> Bool {
+        isPath("/" + path) && !path.isEmpty && !path.contains("..")
+    }
+
     /// Podman separates by ':' and ','.
     static func isPath(_ path: String) -> Bool {
         path.hasPrefix("/")
@@ -173,21 +174,27 @@ extension Container {
         {
             complain(&coder, "invalid image '\(image)'")
         }
-        let variables = environment.map(\.name)
         for variable in environment where !Container.isVariable(variable.name) {
             complain(&coder, "invalid environment variable name '\(variable.name)'")
         }
-        let texts = command + arguments + environment.compactMap(\.value)
-        for known in variables where texts.contains(where: { $0.contains("$(\(known))") }) {
-            complain(&coder, "the variable reference '$(\(known))' is not supported: use its value")
+        for variable in environment {
+            guard let reference = variable.source?.keyReference else { continue }
+            if !Variable.isShellName(variable.name) || !Name.isSound(reference.name)
+                || !KeyedSecret.isKey(reference.key)
+            {
+                complain(
+                    &coder, "the variable '\(variable.name)' or its source has an invalid name")
+            }
         }
-        for source in sources where !Name.isSound(source.secret?.name ?? "") {
-            complain(&coder, "'envFrom' needs a 'secretRef' with a valid name")
+        for source in sources
+        where !Name.isSound((source.secret ?? source.configMap)?.name ?? "")
+            || source.prefix.map(Container.isVariable) == false
+        {
+            complain(&coder, "'envFrom' needs a 'secretRef' or a 'configMapRef' with a valid name")
         }
         for mount in mounts
         where !Workload.isPath(mount.path)
-            || mount.inner.map({ !Workload.isPath("/" + $0) || $0.isEmpty || $0.contains("..") })
-                == true
+            || mount.inner.map(Workload.isSubPath) == false
         {
             complain(
                 &coder,
@@ -211,7 +218,12 @@ extension Container {
     private func checkRights(_ coder: inout MappingCoder, _ pod: Pod) {
         let user = security.user ?? pod.security.user
         let mustNotBeRoot = security.isNotRoot ?? pod.security.isNotRoot ?? false
-        if mustNotBeRoot, (user ?? 0) == 0 {
+        if mustNotBeRoot, user == nil {
+            coder.warn(
+                "container '\(name)': 'runAsNonRoot' is not checked without 'runAsUser'",
+                source.line)
+        }
+        if mustNotBeRoot, user == 0 {
             coder.reject(
                 "container '\(name)': 'runAsNonRoot' requires a non-zero 'runAsUser'", source.line
             )
@@ -222,37 +234,20 @@ extension Container {
     }
 
     private func checkProbes(_ coder: inout MappingCoder, _ pod: Pod) {
-        let probes = [
-            ("livenessProbe", liveness), ("readinessProbe", readiness), ("startupProbe", startup),
-        ]
         for (kind, probe) in probes {
-            guard let probe else { continue }
-            if probe.action.command(self) == nil || probe.action.count != 1 {
+            if probe.converted(kind, self) == nil {
                 coder.reject(
-                    "container '\(name)': '\(kind)' needs exactly one handler, with a "
+                    "container '\(name)': '\(kind.rawValue)Probe' needs exactly one handler, with a "
                         + "command or a known port",
                     source.line)
             }
-            if let path = probe.action.request?.path,
-                !path.hasPrefix("/")
-                    || !path.utf8.allSatisfy({ Action.isPlain($0) && $0 != 0x27 })
+            let request = probe.action.request
+            let url = (request?.host ?? "") + (request?.path ?? "")
+            if !url.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
+                || request?.headers.allSatisfy({ Container.isVariable($0.name) }) == false
             {
-                coder.reject("container '\(name)': invalid 'httpGet' path '\(path)'", source.line)
+                coder.reject("container '\(name)': invalid 'httpGet' path or header", source.line)
             }
-        }
-        if let startup, startup.action != liveness?.action {
-            coder.reject(
-                "container '\(name)': 'startupProbe' must have the same handler as "
-                    + "'livenessProbe'",
-                source.line)
-        }
-        let isAlone = liveness == nil || liveness?.action == readiness?.action
-        if let readiness, !isAlone, readiness.action.words(self) == nil {
-            coder.reject(
-                "container '\(name)': a 'readinessProbe' that differs from 'livenessProbe' "
-                    + "cannot have arguments with spaces or special characters: move the command "
-                    + "into a script",
-                source.line)
         }
         for hook in [lifecycle.begun, lifecycle.ending]
         where hook != nil && hook?.command?.words.isEmpty != false {
@@ -260,10 +255,6 @@ extension Container {
                 "container '\(name)': a lifecycle hook must be 'exec' with a command", source.line)
         }
     }
-}
-
-extension Action {
-    fileprivate var count: Int { [command != nil, request != nil, socket != nil].count { $0 } }
 }
 
 /// A line number in a manifest. It is ignored when values are compared.

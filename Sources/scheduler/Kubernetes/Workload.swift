@@ -36,13 +36,17 @@ struct Workload: ManifestPart {
         if coder.isReading { (version, name) = (nil, nil) }
         coder.one("apiVersion", &version)
         coder.one("kind", &name)
-        guard let found = name.flatMap(Kind.init(rawValue:)) else {
+        // Their Pods are updated too, which they would not be in Kubernetes.
+        let isReplicated = name == "ReplicationController" || name == "ReplicaSet"
+        guard let found = isReplicated ? .deployment : name.flatMap(Kind.init(rawValue:)) else {
             let kinds = Kind.allCases.map(\.rawValue).joined(separator: ", ")
             return coder.rejectMapping(
-                "unsupported kind '\(name ?? "")': expected one of \(kinds)", line)
+                "unsupported kind '\(name ?? "")': expected one of \(kinds), Service, ConfigMap, Secret",
+                line)
         }
         kind = found
-        if version != kind.version {
+        let group = version?.split(separator: "/").first ?? ""
+        if version != kind.version, !["v1", "apps", "batch", "extensions"].contains(group) {
             coder.reject(
                 "unsupported apiVersion '\(version ?? "")' for \(kind.rawValue): use "
                     + "'\(kind.version)'",
@@ -62,7 +66,9 @@ struct Workload: ManifestPart {
         case .job: coder.part("spec", &job)
         case .cron: coder.part("spec", &cron)
         }
-        if coder.isReading { check(&coder) }
+        guard coder.isReading else { return }
+        applyDefaults(&coder)
+        check(&coder)
     }
 
     /// Where its containers are described.
@@ -123,6 +129,11 @@ struct Meta: ManifestPart {
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.one("name", &name)
+        if coder.isReading {
+            var prefix: String?
+            coder.one("generateName", &prefix)
+            name = name ?? prefix.map { $0.hasSuffix("-") ? String($0.dropLast()) : $0 }
+        }
         coder.one("namespace", &namespace)
         coder.pairs("labels", &labels)
         coder.pairs("annotations", &annotations)
@@ -180,7 +191,13 @@ struct Deployment: ManifestPart {
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.one("replicas", &replicas)
-        coder.part("selector", &selector)
+        // That of a ReplicationController is a plain mapping.
+        if coder.peek("selector")?.entries?.contains(where: { !$0.key.hasPrefix("match") }) == true
+        {
+            coder.pairs("selector", &selector.labels)
+        } else {
+            coder.part("selector", &selector)
+        }
         coder.part("template", &template)
         coder.optional("strategy", &strategy)
         coder.one("minReadySeconds", &settled)
@@ -298,7 +315,7 @@ struct CronJob: ManifestPart {
     mutating func fill(_ coder: inout MappingCoder) {
         coder.requiredField("schedule", &schedule)
         if coder.isReading, let known = Schedule(cron: schedule) { schedule = known.cron }
-        coder.choice("concurrencyPolicy", &overlap, ["Forbid"])
+        coder.choice("concurrencyPolicy", &overlap, ["Forbid", "Allow", "Replace"])
         coder.one("startingDeadlineSeconds", &late, isIdle: true)
         coder.one("successfulJobsHistoryLimit", &good, isIdle: true)
         coder.one("failedJobsHistoryLimit", &bad, isIdle: true)

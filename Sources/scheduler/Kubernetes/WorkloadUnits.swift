@@ -36,8 +36,8 @@ extension Workload {
         let context = podContext(names, nil)
         container.exchange(&unit, context)
         if unit.isReading { template.pod.containers = [container] }
-        template.pod.exchangeTail(
-            &unit, names, container.mounts.compactMap { $0.preparation(names, context.pod) })
+        template.pod.derivePorts(&unit, names)
+        context.pod.deriveFiles(&unit, names, container)
         deriveStay(&unit, names)
     }
 
@@ -80,7 +80,8 @@ extension Workload {
         unit.integration("Service/ExecStop", "\(Podman.path) rm --force --ignore \(names.podman())")
         unit.integration("Service/Restart", "always")
         unit.operands = ["/:O", "/usr/bin/sleep", "infinity"]
-        template.pod.exchangeTail(&unit, names)
+        template.pod.derivePorts(&unit, names)
+        template.pod.deriveFiles(&unit, names, nil)
         deriveStay(&unit, names)
     }
 
@@ -109,10 +110,7 @@ extension Workload {
         unit.derived("--stop-timeout", ["\(pod.patience)"])
         let context = podContext(names, container.name)
         container.exchange(&unit, context)
-        unit.derived(
-            "Service/ExecStartPre",
-            container.mounts.compactMap { $0.preparation(names, context.pod) }
-        )
+        context.pod.deriveFiles(&unit, names, container, part: container.name)
     }
 
     /// What ties a container to its Pod: the machine, the network, and who begins first.

@@ -93,6 +93,8 @@ package struct Controller: Equatable, Sendable {
     var runs: [String: Run] = [:]
     /// Why a unit has used up its retries on a machine ("MACHINE/UNIT"), while that is reported.
     var failureReasons: [String: String] = [:]
+    /// The last of those reasons for each unit, until it is up somewhere.
+    private var lastFailures: [String: String] = [:]
     package var reboots = RebootLocks()
     /// Decisions for the next plan.
     private var news: [Decision] = []
@@ -159,9 +161,11 @@ package struct Controller: Equatable, Sendable {
         if condition == .hopeless, !reason.isEmpty {
             let kept = String(reason.unicodeScalars.prefix(Limits.reasonLength))
             failureReasons["\(machine)/\(unit)"] = kept == reason ? kept : kept + "..."
+            lastFailures[unit.description] = failureReasons["\(machine)/\(unit)"]
         } else if !failureReasons.isEmpty {
             failureReasons["\(machine)/\(unit)"] = nil
         }
+        if condition == .up, !lastFailures.isEmpty { lastFailures[unit.description] = nil }
         placement.heard(unit, on: machine, condition, version: version)
     }
 
@@ -183,6 +187,9 @@ package struct Controller: Equatable, Sendable {
     package mutating func set(
         unit name: UnitName, _ desired: DesiredState?, at now: Instant
     ) -> UnitFault? {
+        if desired == nil, !lastFailures.isEmpty {
+            lastFailures = lastFailures.filter { !$0.key.hasPrefix(name.prefix) }
+        }
         let id = name.description
         guard let desired else {
             end(id)
@@ -282,7 +289,10 @@ package struct Controller: Equatable, Sendable {
                 // Should it come back there, it comes with what is wanted then.
                 rollouts[unit]?.rollout.drop(machine)
                 decisions.append(.release(unit, from: machine))
-            case .explain(let unit, let reason): decisions.append(.explain(unit, reason))
+            case .explain(let unit, let reason):
+                let failure = reason?.contains("failed to run") == true ? lastFailures[unit] : nil
+                let suffix = failure.map { "; last failure: \($0)" } ?? ""
+                decisions.append(.explain(unit, reason.map { $0 + suffix }))
             }
         }
         due = min(due, placement.due)

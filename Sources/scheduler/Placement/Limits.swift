@@ -25,7 +25,7 @@ package enum Limits {
     static let failures = 100
     /// Failed instances of a job whose machine and reason are kept, and Unicode scalars per reason.
     static let failedAttempts = 10
-    static let reasonLength = 300
+    static let reasonLength = 500
     /// Decisions of one plan; the next goes on.
     package static let plan = 4_096
     /// What is weighed against how full a machine is, 1 being full: a wish that it meets, each sibling there,

@@ -153,6 +153,8 @@ package struct Reconciler: Equatable, Sendable {
         var attempts = 0
         var due = Instant.zero
         var trouble = ""
+        /// Why its container last failed to start. It is reported while the unit keeps failing.
+        var cause = ""
         var told: Report?
         /// The store has no such order.
         var isStray = false
@@ -208,7 +210,7 @@ package struct Reconciler: Equatable, Sendable {
 
         /// It is tried again after a pause, each time a longer one.
         mutating func failed(at now: Instant) {
-            if steady != .never, now.since(steady) >= Limits.steady { attempts = 0 }
+            if steady != .never, now.since(steady) >= Limits.steady { (attempts, cause) = (0, "") }
             steady = .never
             attempts += 1
             let pause = runtimeOptions.retry.pause.nanoseconds << UInt64(min(attempts - 1, 10))
@@ -327,6 +329,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.attempts = 0
             entry.due = .zero
             entry.trouble = ""
+            entry.cause = ""
             if entry.desired?.text != desired.text {
                 entry.runtimeOptions = RuntimeOptions(desired.text, of: name)
             }
@@ -414,6 +417,12 @@ package struct Reconciler: Equatable, Sendable {
             return
         }
         change(name) { $0.found(health, at: now) }
+    }
+
+    /// The cause of the unit's last failure was found in its journal; empty if it was not.
+    package mutating func explain(_ name: String, _ cause: String) {
+        guard entries[name]?.desired?.target == .running else { return }
+        change(name) { $0.cause = cause }
     }
 
     /// Nobody else runs it, and nobody will while this machine keeps its claim.
@@ -825,11 +834,13 @@ package struct Reconciler: Equatable, Sendable {
             isStarted && entry.desired?.target == .running && entry.state.active == "inactive"
         // The process of the previous unit file must not pass for a healthy new one.
         let isOutdated = entry.hasStartFailure && entry.state.isUp
+        let isFailing = entry.state.active == "failed" || entry.state.sub == "auto-restart"
         let hash = entry.trouble.isEmpty ? entry.installed : entry.desired?.hash
         let report = Report(
             state: entry.state, health: isOutdated ? .unwell(entry.trouble) : entry.health,
             hash: isNew ? hash ?? 0 : entry.told?.hash ?? 0,
-            trouble: entry.trouble, isHopeless: entry.isHopeless, hasEnded: hasEnded,
+            trouble: entry.cause.isEmpty || !isFailing ? entry.trouble : entry.cause,
+            isHopeless: entry.isHopeless, hasEnded: hasEnded,
             restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
         guard entry.told != report else { return }
         entry.told = report

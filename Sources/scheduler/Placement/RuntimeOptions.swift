@@ -7,6 +7,9 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var health: HealthPolicy?
     package var isExclusive = false
     package var secrets: [String] = []
+    package var image: UnitImage?
+    /// Its journal may have an error of podman.
+    package var runsContainers = false
 
     /// How long the unit may run without passing a check before it is restarted. The checks of
     /// `[X-Service]` never restart it.
@@ -23,5 +26,11 @@ package struct RuntimeOptions: Equatable, Sendable {
         health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
         isExclusive = unitSpec.isExclusive
         secrets = unitSpec.secrets
+        image = UnitImage(unitSpec, text: text, of: name)
+        runsContainers = file.settings.contains { setting in
+            setting.section == "Container"
+                || setting.key.hasPrefix("ExecStart")
+                    && ["podman ", "docker ", "rkt "].contains { setting.value.contains($0) }
+        }
     }
 }

@@ -43,7 +43,8 @@ final class AgentHost {
         case .startPublishing: records.begin()
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
-        case .monitor: break
+        case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))
+        case .monitor, .image: break
         case .admission(let admission): world.note("\(node.name): \(admission)")
         case .log(let line): world.note("\(node.name): \(line.text)")
         }
@@ -61,7 +62,7 @@ final class AgentHost {
         case .installFenceUnits:
             let wasInstalled = exchange(&systemd.fences.isInstalled, with: true)
             return wasInstalled ? [] : FenceUnits.templates(isUser: false).map(\.name)
-        case .findHostUnit, .findSecret, .writeSecret: break
+        case .findHostUnit, .findSecret, .writeSecret, .findImage, .saveImage: break
         }
         return []
     }

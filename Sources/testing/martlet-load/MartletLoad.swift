@@ -4,7 +4,7 @@
 /// `Fanout` the watch workload and `Expiry` the lease workload. Each connection is a `LoadClient`, for
 /// the native protocol or for etcd's gRPC API.
 ///
-/// Imports: `RPC`, `Wire`, `TLS`, `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never:
+/// Imports: `RPC`, `Wire`, `TLS`, `Omaha`, `ReleaseBundle`, `Fetch`, `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never:
 /// `Store`, or the `Client` library.
 import ArgumentParser
 import Base
@@ -29,6 +29,7 @@ struct MartletLoad: ParsableCommand {
               martlet-load mixed --connections 10 --rate 20000
               martlet-load put --connections 64 --depth 16 --plot put.svg --compare 127.0.0.1:2379
               martlet-load put --ca ca.crt --cert client-a.crt --key client-a.key
+              martlet-load omaha --machines 10000
             """)
 
     @Argument(
@@ -36,10 +37,17 @@ struct MartletLoad: ParsableCommand {
             "One of: put, get, get-serializable, range (1,000 keys), txn, mixed (nine gets per put), "
                 + "fill (put each key once), plan (transactions of 4,096 assignments), failover (puts that "
                 + "tolerate member failures), lease-grant (grant each lease once), lease-keepalive, watch, "
-                + "lease (mass expiry).", valueName: "workload"
+                + "lease (mass expiry), omaha (clients of the update server at --host).",
+            valueName: "workload"
         )
     )
     var shape = "put"
+
+    @Option(help: "For omaha: the number of machines.")
+    var machines = 1_000
+
+    @Option(help: "For omaha: their group.")
+    var group = "stable"
 
     @Option(help: "Protocol: martlet, or etcd (gRPC).")
     var codec = "martlet"
@@ -128,6 +136,10 @@ struct MartletLoad: ParsableCommand {
     var json = false
 
     func validate() throws {
+        guard (1...1_000_000).contains(machines) else {
+            throw ValidationError("invalid --machines: expected 1 to 1000000")
+        }
+        guard shape != "omaha" else { return }
         guard let kind = LoadWorkload(rawValue: shape) else {
             let known = LoadWorkload.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("unknown workload '\(shape)'; valid workloads: \(known)")
@@ -166,6 +178,15 @@ struct MartletLoad: ParsableCommand {
     }
 
     func run() throws {
+        guard shape != "omaha" else {
+            // The default is the store's port.
+            let server =
+                host == "127.0.0.1:2390"
+                ? "127.0.0.1:2388" : host.contains(":") ? host : host + ":2388"
+            return try OmahaLoad(
+                url: "http://\(server)/v1/update", machines: machines, group: group
+            ).run()
+        }
         var plan = Plan()
         plan.shape = LoadWorkload(rawValue: shape)!
         plan.codec = LoadCodec(rawValue: codec)!

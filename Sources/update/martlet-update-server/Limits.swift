@@ -9,4 +9,25 @@ enum Limits {
     static let expiryInterval = Instant.Span.seconds(3_600)
     /// Bytes of a package that are read at a time.
     static let block = 256 << 10
+
+    static let dashboardPort: UInt16 = 2389
+    static let dashboardConnections = 200
+    static let streams = 100
+    /// Commands that run at once, including those that follow a log.
+    static let commands = 24
+    static let sessions = 1_000
+    static let sessionLifetime = Instant.Span.seconds(12 * 3_600)
+    /// Between checks of a session's password and permissions.
+    static let permissionInterval = Instant.Span.seconds(10)
+    static let permissionTimeout = Instant.Span.seconds(3)
+    static let memberInterval = Instant.Span.seconds(2)
+    static let changeInterval = Instant.Span.seconds(1)
+    static let query = Instant.Span.seconds(15)
+    static let action = Instant.Span.seconds(600)
+    static let requestBody = 8 << 10
+    /// Bytes of an uploaded file and of one of its parts, and the number of files.
+    static let upload = 1 << 30
+    static let uploadPart = 1 << 20
+    static let uploads = 64
+    static let freeAfterUpload = 256 << 20
 }

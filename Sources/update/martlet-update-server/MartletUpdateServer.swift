@@ -1,15 +1,18 @@
 import ArgumentParser
+import Client
 import Daemon
 import DaemonMain
 import EventLoop
 import Roff
+import TLS
 
-/// martlet-update-server: answers Omaha clients. `OmahaServer` makes the decisions.
+/// martlet-update-server: answers Omaha clients, and serves the dashboard. `OmahaServer` and `Dashboard`
+/// make the decisions.
 @main
 struct MartletUpdateServer: DaemonCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-update-server",
-        abstract: "Offer releases to Omaha clients, in stages.",
+        abstract: "Serve the dashboard, and offer releases to Omaha clients in stages.",
         discussion: """
             Its applications, channels and groups are in the store, and are managed with \
             'martlet update-server'. Any number of servers may share them.
@@ -18,7 +21,8 @@ struct MartletUpdateServer: DaemonCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The HTTP port for clients, which are not authenticated.", valueName: "host:port"))
+            "The HTTP port for clients, which are not authenticated; or 'none'.",
+            valueName: "host:port"))
     var listen = "0.0.0.0:\(Limits.port)"
 
     @Option(
@@ -31,6 +35,20 @@ struct MartletUpdateServer: DaemonCommand {
             "The most clients that are recorded. Further ones are answered, but not counted.",
             valueName: "count"))
     var maxMachines = 100_000
+
+    @Option(
+        help: ArgumentHelp(
+            "The dashboard's port, or 'none'. Beyond the loopback it uses TLS. Default: 127.0.0.1:\(Limits.dashboardPort).",
+            valueName: "host:port"))
+    var dashboard: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The dashboard's TLS certificate. Default: that of --cert-file.", valueName: "file"))
+    var dashboardCertFile: String?
+
+    @Option(help: ArgumentHelp("The key of --dashboard-cert-file.", valueName: "file"))
+    var dashboardKeyFile: String?
 
     @OptionGroup var store: StoreFlags
     @OptionGroup var daemon: DaemonFlags
@@ -54,14 +72,55 @@ struct MartletUpdateServer: DaemonCommand {
     }
 
     func start(_ context: DaemonContext) throws -> any Service {
-        let address = try Address(flag: listen, defaultPort: Limits.port)
+        let address = listen == "none" ? nil : try Address(flag: listen, defaultPort: Limits.port)
         let settings = try store.settings()
-        let mirror = StoreMirror(
-            context.connect(settings, keyring: try context.keyring(settings)), context.log)
+        let keyring = try context.keyring(settings)
+        let client = context.connect(settings, keyring: keyring)
+        let mirror = StoreMirror(client, context.log)
         let service = OmahaService(
             mirror, PackageFiles(folder: packages, on: context.loop), capacity: maxMachines,
             on: context.loop)
-        context.ready("serving Omaha clients on \(try service.open(address))")
+        var served = try address.map { ["Omaha clients on \(try service.open($0))"] } ?? []
+        do {
+            service.dashboard = try startDashboard(context, settings, keyring, client, mirror)
+        } catch let failure as LoopFailure where dashboard == nil && address != nil {
+            // Another server on this machine may have the default port.
+            context.log.warning("not serving the dashboard: \(failure)")
+        }
+        if let url = service.dashboard?.url {
+            served.append("the dashboard on \(url)")
+            context.log.info("serving the dashboard on \(url)")
+        }
+        context.ready("serving " + served.joined(separator: " and "))
         return service
+    }
+
+    private func startDashboard(
+        _ context: DaemonContext, _ settings: StoreSettings, _ keyring: Keyring?, _ client: Client,
+        _ mirror: StoreMirror
+    ) throws -> DashboardServer? {
+        guard dashboard != "none" else { return nil }
+        let address = try Address(flag: dashboard ?? "127.0.0.1", defaultPort: Limits.dashboardPort)
+        guard (dashboardCertFile == nil) == (dashboardKeyFile == nil) else {
+            throw ValidationError(
+                "--dashboard-cert-file and --dashboard-key-file must be set together")
+        }
+        let own = address.isLoopback ? nil : settings.certificates.map { ($0.certificate, $0.key) }
+        let certificates = dashboardCertFile.map { ($0, dashboardKeyFile ?? "") } ?? own
+        guard address.isLoopback || certificates != nil else {
+            throw ValidationError(
+                "--dashboard beyond the loopback needs TLS: set --dashboard-cert-file and --dashboard-key-file"
+            )
+        }
+        let server = try DashboardServer(at: address, certificates: certificates, client)
+        let sessions = Sessions(client) {
+            Client(
+                on: context.loop, client.addresses, software: context.software, keyring: keyring,
+                credentials: $0)
+        }
+        server.api = DashboardAPI(
+            ClusterMirror(client, mirror), sessions, CommandRunner(settings, on: context.loop),
+            Uploads(folder: packages), on: context.loop)
+        return server
     }
 }

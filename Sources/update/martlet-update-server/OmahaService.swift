@@ -14,6 +14,7 @@ final class OmahaService: Service {
     private let capacity: Int
     private var server: Server!
     private var checkIns = 0
+    var dashboard: DashboardServer?
 
     init(_ mirror: StoreMirror, _ files: PackageFiles, capacity: Int, on loop: Loop) {
         self.mirror = mirror
@@ -37,6 +38,7 @@ final class OmahaService: Service {
     }
 
     func stop(then done: @escaping () -> Void) {
+        dashboard?.close()
         server.drain(within: .seconds(1)) { [mirror] in mirror.writeInstances(then: done) }
     }
 

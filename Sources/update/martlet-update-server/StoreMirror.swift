@@ -9,6 +9,7 @@ import Wire
 final class StoreMirror {
     /// Nil until the store has been read once. While the store is unreachable, the last state is served.
     var database: OmahaDatabase?
+    var onChange: () -> Void = {}
     private let client: Client
     private let log: Log
     private var replica: Replica?
@@ -22,6 +23,7 @@ final class StoreMirror {
         replica = client.replica(OmahaKeys.all, to: SystemKeys.end(of: OmahaKeys.all)) {
             [unowned self] in
             $0.replay(reset: { database = OmahaDatabase() }, apply: { database?.apply($0, $1) })
+            onChange()
         }
         timers = [
             Timer(on: client.loop) { [unowned self] _ in

@@ -9,7 +9,7 @@ spec:
       hostNetwork: true
       hostPID: true
       dnsPolicy: ClusterFirstWithHostNet
-      nodeSelector: {kubernetes.io/os: linux}
+      nodeSelector: {role: monitored}
       containers:
         - name: exporter
           image: quay.io/prometheus/node-exporter:v1.8.2

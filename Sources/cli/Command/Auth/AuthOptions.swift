@@ -2,6 +2,7 @@ package import ArgumentParser
 package import Base
 internal import Client
 internal import Fleet
+internal import Timeline
 package import Wire
 
 /// The options that specify a new password.
@@ -75,14 +76,22 @@ package struct PermissionOptions: ParsableArguments {
             valueName: "kind[=prefix]"))
     package var machineAccess: String?
 
+    @Flag(
+        help: """
+            Apply to what the dashboard shows instead of a key range: machines, units, services, \
+            updates and events, but no secrets. Writing them gives root on the machines.
+            """)
+    package var clusterState = false
+
     /// A hidden alias of `--machine-access`.
     @Option(help: .hidden) package var call: String?
 
     package init() {}
 
-    /// Returns one permission, or several for `--machine-access`.
+    /// Returns one permission, or several for `--machine-access` and `--cluster-state`.
     package func permissions() throws(CommandError) -> [Permission] {
         let isAlone = mode == nil && selection.key == nil && !selection.all && !tree
+        if clusterState { return try clusterStatePermissions() }
         if let call = machineAccess ?? call {
             guard isAlone, right == nil else {
                 throw .usage("--machine-access cannot be combined with --right or a key range")
@@ -92,6 +101,21 @@ package struct PermissionOptions: ParsableArguments {
         guard let right else { return [try range()] }
         guard isAlone else { throw .usage("--right cannot be combined with a key range") }
         return [Permission(space: .cluster, right: PermissionOptions.right(right))]
+    }
+
+    private func clusterStatePermissions() throws(CommandError) -> [Permission] {
+        guard let mode, mode != .write, selection.key == nil, !selection.all, !tree, right == nil,
+            machineAccess == nil
+        else { throw .usage("--cluster-state takes only 'read' or 'readwrite'") }
+        let shared =
+            Timeline.clusterState + [SystemKeys.reboots]
+            + (mode == .read ? [] : [SystemKeys.tickets])
+        let schedulers =
+            [SystemKeys.assignments, SystemKeys.nodes] + SchedulerState.progressPrefixes(of: nil)
+        return shared.map { Permission(prefix: $0, mode == .read ? .read : .readWrite) }
+            + schedulers.map { Permission(prefix: $0, .read) } + [
+                Permission(space: .cluster, right: .inspect)
+            ]
     }
 
     /// Returns the permission to write tickets of this kind, followed by those to list units and

@@ -193,10 +193,13 @@ package struct RoleRevokeVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         // What it may look at it may still need for others.
-        let request = RoleRevokeRequest(
-            name: name, permission: try permissionOptions.permissions()[0])
-        let answer: RoleResponse = try session.call("revoke the permission from role '\(name)'") {
-            $0.revokePermission(request, session.retryPolicy, then: $1)
+        let all = try permissionOptions.permissions()
+        var answer = RoleResponse()
+        for permission in permissionOptions.clusterState ? all : [all[0]] {
+            let request = RoleRevokeRequest(name: name, permission: permission)
+            answer = try session.call("revoke the permission from role '\(name)'") {
+                $0.revokePermission(request, session.retryPolicy, then: $1)
+            }
         }
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
     }

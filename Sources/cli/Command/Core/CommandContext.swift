@@ -10,6 +10,8 @@ package final class CommandContext {
     package let loop: Loop
     package let globalOptions: GlobalOptions
     private let environment: [String: String]
+    /// The last word of the command's name.
+    var verbName = ""
     private var cachedClient: Client?
     /// Those that `client` has authenticated with.
     private(set) var usedCredentials: Client::Credentials?
@@ -45,10 +47,12 @@ package final class CommandContext {
 
     var userConfigPath: String? { ClientConfig.userPath(environment) }
 
-    func keyring() throws(CommandError) -> Keyring? {
+    func tlsFiles() throws(CommandError) -> ClientTLSFiles? {
         try ClientTLSFiles(
-            globalOptions, environment, ClientConfig.find(globalOptions, environment))?.keyring()
+            globalOptions, environment, ClientConfig.find(globalOptions, environment))
     }
+
+    func keyring() throws(CommandError) -> Keyring? { try tlsFiles()?.keyring() }
 
     /// The store's addresses: from `--host`, `MARTLET_HOST` or the config file, in that order.
     /// Without any of them, the local socket.

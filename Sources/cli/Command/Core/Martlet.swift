@@ -29,10 +29,12 @@ package struct Martlet: ParsableCommand {
             CommandGroup(
                 name: "Cluster",
                 subcommands: [
-                    StatusVerb.self, ClusterTopVerb.self, ClusterNoun.self, MachineNoun.self,
+                    StatusVerb.self, ClusterTopVerb.self, EventsVerb.self, DashboardVerb.self,
+                    ClusterNoun.self, MachineNoun.self,
                 ]),
             CommandGroup(
-                name: "Workload", subcommands: [UnitNoun.self, SecretNoun.self, TemplateNoun.self]),
+                name: "Workload",
+                subcommands: [RunVerb.self, UnitNoun.self, SecretNoun.self, TemplateNoun.self]),
             CommandGroup(
                 name: "Service discovery",
                 subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self]),

@@ -14,7 +14,8 @@ extension Descriptor {
 
     /// The first line of a file, which need not be valid UTF-8.
     static func readFirstLine(path: String) throws(CommandError) -> [UInt8] {
-        let bytes = try readAll(path: path)
+        let bytes =
+            path == "-" ? try readAll(from: 0, name: "standard input") : try readAll(path: path)
         do {
             let text = TextFile.normalizingLineEnds(try TextFile.removingByteOrderMark(bytes))
             return Array(text.prefix { $0 != 0x0A })

@@ -1,6 +1,7 @@
 internal import Base
 internal import CloudConfig
 internal import DataSources
+internal import EventLoop
 internal import Join
 internal import Provisioner
 internal import Wire
@@ -40,6 +41,10 @@ struct ChangeRollout {
         var hasFailed = false
         for (index, machine) in order.enumerated() {
             let progress = progress(done: order[..<index], rest: order[(index + 1)...])
+            if action != .plan {
+                session.recordRequest(
+                    "change the configuration", machine: machine, at: Loop.wallClock)
+            }
             let report: ChangeReport?
             do {
                 report = try channel.send(request, text: data?.text, to: machine)

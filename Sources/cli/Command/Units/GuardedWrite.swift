@@ -1,4 +1,5 @@
 internal import Client
+internal import EventLoop
 internal import Records
 internal import Wire
 
@@ -62,7 +63,7 @@ extension CommandContext {
 
     /// Returns false, with nothing changed, if another client has written first.
     func commit(_ what: String, _ writes: [GuardedWrite]) throws(CommandError) -> Bool {
-        let requests = GuardedWrite.transactions(writes)
+        let (requests, time) = (GuardedWrite.transactions(writes), Loop.wallClock)
         if requests.count > 1 {
             note("the change is too large for one transaction, and is made in \(requests.count)")
         }
@@ -74,6 +75,7 @@ extension CommandContext {
                 "cannot \(what): another client made a conflicting change after \(index) of "
                     + "\(requests.count) transactions. Check 'martlet unit list-files'")
         }
+        recordRequest(what, changing: writes.filter { $0.operation != nil }.map(\.key), at: time)
         return true
     }
 }

@@ -1,5 +1,6 @@
 package import ArgumentParser
 internal import Base
+internal import Daemon
 internal import Kubernetes
 internal import UnitFiles
 internal import Wire
@@ -14,20 +15,21 @@ package struct UnitImportVerb: Verb {
         entry(
             "import", "Convert Kubernetes manifests to units and start them.",
             more: """
-                Supports Pod, Deployment, StatefulSet, DaemonSet, Job and CronJob. Each container \
-                becomes a service that runs podman, which must be installed on the machines \
-                ('apt-get install podman'). A container with an HTTP or TCP probe needs curl or \
-                nc in its image. An emptyDir volume is held in memory and deleted with the Pod. A \
-                persistent volume claim becomes a podman volume on the machine where the Pod \
-                first started, and pins the Pod to that machine. Nothing is dropped silently: an \
-                unsupported field is an error with its line number. 'martlet unit export \
-                kubernetes' converts the units back to the same manifests.
+                Supports Pod, Deployment, ReplicaSet, ReplicationController, StatefulSet, DaemonSet, \
+                Job, CronJob, Service, ConfigMap and Secret. Each container becomes a unit that runs \
+                podman. A Service becomes a service with a route, and must be imported together with \
+                the workloads that it selects. ConfigMaps and Secrets are stored as secrets. An \
+                emptyDir volume is held in memory. A persistent volume claim becomes a podman volume \
+                on the machine where the Pod first started, and pins the Pod to that machine. What has \
+                no effect here gets a warning; what would run wrongly is an error with its line \
+                number. 'martlet unit export kubernetes' converts the units back to manifests.
                 """)
     }
     @Option(
         name: [.customShort("f"), .long],
         help: ArgumentHelp(
-            "A manifest file, or '-' for standard input. May be repeated.", valueName: "path"))
+            "A manifest file, a directory of them, or '-' for standard input. May be repeated.",
+            valueName: "path"))
     package var file: [String] = []
     @Flag(help: "Print the units without submitting them.") package var dryRun = false
     @Option(
@@ -42,31 +44,52 @@ package struct UnitImportVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard !file.isEmpty else { throw .usage("specify a manifest file with -f") }
-        var units: [Manifests.Unit] = []
-        for path in file { units += try session.units(ofManifests: path) }
-        if dryRun { return session.show(units) }
-        if let directory = outputDir ?? into { return try session.write(units, into: directory) }
+        let imported = try session.convert(manifests: file)
+        let (units, secrets) = (imported.flatMap(\.units), imported.flatMap(\.secrets))
+        if dryRun {
+            for secret in secrets { session.note("would store the secret '\(secret.name)'") }
+            return session.show(units)
+        }
+        if let directory = outputDir ?? into {
+            return try session.write(units, secrets, into: directory)
+        }
         let drafts = units.map {
             LocalUnitFile(name: $0.name, path: $0.name.description, text: $0.text)
+        }
+        for draft in drafts { _ = try draft.check() }
+        for secret in secrets {
+            try session.putSecret(secret.name, secret.value)
+            session.note("stored the secret '\(secret.name)'")
         }
         try session.apply(drafts, noBlock: noBlock)
     }
 }
 
 extension CommandContext {
-    fileprivate func units(ofManifests path: String) throws(CommandError) -> [Manifests.Unit] {
-        let bytes =
-            path == "-"
-            ? try Descriptor.readAll(from: 0, name: "standard input")
-            : try Descriptor.readAll(path: path)
-        let imported = Manifests.units(from: bytes)
-        for remark in imported.remarks { note("\(path): \(remark)") }
-        guard imported.faults.isEmpty else {
-            throw .failed(
-                "cannot import '\(path)':\n"
-                    + imported.faults.map { "  \($0)" }.joined(separator: "\n"))
+    fileprivate func convert(manifests arguments: [String]) throws(CommandError) -> [Manifests
+        .Imported]
+    {
+        let paths = arguments.flatMap { path in
+            let names = (try? SmallFile.names(in: path))?.filter { name in
+                [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
+            }
+            return names?.map { "\(path)/\($0)" } ?? [path]
         }
-        return imported.units
+        guard !paths.isEmpty else { throw .failed("no .yaml, .yml or .json files found") }
+        let files = try paths.map { (path) throws(CommandError) in
+            path == "-"
+                ? try Descriptor.readAll(from: 0, name: "standard input")
+                : try Descriptor.readAll(path: path)
+        }
+        let results = Manifests.units(fromFiles: files)
+        var lines: [String] = []
+        for (path, imported) in zip(paths, results) {
+            for remark in imported.remarks { note("warning: \(path): \(remark)") }
+            guard !imported.faults.isEmpty else { continue }
+            lines += ["cannot import '\(path)':"] + imported.faults.map { "  \($0)" }
+        }
+        guard lines.isEmpty else { throw .failed(lines.joined(separator: "\n")) }
+        return results
     }
 
     fileprivate func show(_ units: [Manifests.Unit]) {
@@ -83,20 +106,26 @@ extension CommandContext {
     }
 
     /// Writes nothing if one of the files already exists.
-    fileprivate func write(_ units: [Manifests.Unit], into folder: String) throws(CommandError) {
+    fileprivate func write(
+        _ units: [Manifests.Unit], _ secrets: [Manifests.Secret], into folder: String
+    )
+        throws(CommandError)
+    {
         try Descriptor.makeFolder(folder)
         let base = folder.hasSuffix("/") ? folder : folder + "/"
-        for unit in units where Descriptor.exists(base + unit.name.description) {
-            throw .failed(
-                "'\(base)\(unit.name)' already exists; move or delete it first")
+        let paths = units.map { "\(base)\($0.name)" } + secrets.map { "\(base)\($0.name).secret" }
+        for path in paths where Descriptor.exists(path) {
+            throw .failed("'\(path)' already exists; move or delete it first")
         }
-        for unit in units {
-            try Descriptor.writeNew(
-                base + unit.name.description, Array(unit.text.utf8), mode: 0o644)
+        for (path, unit) in zip(paths, units) {
+            try Descriptor.writeNew(path, Array(unit.text.utf8), mode: 0o644)
+        }
+        for (path, secret) in zip(paths.dropFirst(units.count), secrets) {
+            try Descriptor.writeNew(path, secret.value, mode: 0o600)
+            note("store it before the units start: martlet secret put \(secret.name) \(path)")
         }
         print(
-            .array(units.map { .string(base + $0.name.description) }),
-            or: units.map { "wrote \(base)\($0.name)" }.joined(separator: "\n"))
+            .array(paths.map(JSON.string)), or: paths.map { "wrote \($0)" }.joined(separator: "\n"))
     }
 }
 

@@ -51,7 +51,7 @@ extension CommandContext {
     private static func unitFiles(at path: String) throws(CommandError) -> [String] {
         guard let names = try? SmallFile.names(in: path) else { return [path] }
         let units = names.sorted().filter { name in
-            UnitName.kinds.contains { name.hasSuffix("." + $0) }
+            name.hasSuffix(Quadlet.suffix) || UnitName.kinds.contains { name.hasSuffix("." + $0) }
         }
         guard !units.isEmpty else { throw .failed("no unit files found in '\(path)'") }
         return units.map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
@@ -59,6 +59,14 @@ extension CommandContext {
 }
 
 extension LocalUnitFile {
+    /// The Quadlet file for `path`, if it was asked for or there is no `.service` file.
+    static func preferringQuadlet(_ path: String, isAsked: Bool = false) -> String {
+        guard path.hasSuffix(".service") else { return path }
+        let quadlet = path.dropLast(".service".count) + Quadlet.suffix
+        return isAsked || !Descriptor.exists(path) && Descriptor.exists(String(quadlet))
+            ? String(quadlet) : path
+    }
+
     /// Reads a file, and checks it as the scheduler would.
     init(_ path: String, as name: UnitName) throws(CommandError) {
         self.init(name: name, path: path, text: try LocalUnitFile.text(at: path))

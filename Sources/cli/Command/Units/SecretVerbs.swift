@@ -34,6 +34,18 @@ extension CommandContext {
         }
         return SystemKeys.secrets + Array(name.utf8)
     }
+
+    func putSecret(_ name: String, _ value: [UInt8]) throws(CommandError) {
+        let key = try key(ofSecret: name)
+        guard (1...Limits.secret).contains(value.count) else {
+            throw .failed(
+                "cannot store secret '\(name)': its size must be 1 to \(Limits.secret) bytes, "
+                    + "not \(value.count)")
+        }
+        let _: PutResponse = try call("store secret '\(name)'") {
+            $0.put(PutRequest(key: key, value: value), retryPolicy, then: $1)
+        }
+    }
 }
 
 package struct SecretPutVerb: Verb {
@@ -59,21 +71,14 @@ package struct SecretPutVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let key = try session.key(ofSecret: name)
+        _ = try session.key(ofSecret: name)
         let value: [UInt8]
         if let file {
             value = try Descriptor.readAll(path: file)
         } else {
             value = try Descriptor.readAll(from: 0, name: "standard input")
         }
-        guard (1...Limits.secret).contains(value.count) else {
-            throw .failed(
-                "cannot store secret '\(name)': its size must be 1 to \(Limits.secret) bytes, "
-                    + "not \(value.count)")
-        }
-        let _: PutResponse = try session.call("store secret '\(name)'") {
-            $0.put(PutRequest(key: key, value: value), session.retryPolicy, then: $1)
-        }
+        try session.putSecret(name, value)
         session.print(.string(name), or: "stored secret '\(name)'")
     }
 }

@@ -60,9 +60,11 @@ private struct SystemdAnalyzer {
 
     init(_ session: CommandContext) { self.session = session }
 
-    /// The problems that systemd reports; empty if systemd is not installed.
+    /// The problems that systemd reports; empty if systemd is not installed, and for a Quadlet file.
     func problems(of draft: LocalUnitFile) throws(CommandError) -> [String] {
-        guard Descriptor.exists(SystemdAnalyzer.program) else { return [] }
+        guard Descriptor.exists(SystemdAnalyzer.program),
+            Quadlet(UnitFile(draft.text), of: draft.name) == nil
+        else { return [] }
         let folder = try Descriptor.makeTemporaryFolder()
         // A template is verified as its first instance.
         let name = draft.name.isTemplate ? draft.name.instance(1) : draft.name

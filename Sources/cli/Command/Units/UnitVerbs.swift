@@ -27,7 +27,7 @@ package struct UnitArguments: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
             "Unit names, such as 'web.service' or 'web@1.service', or paths of unit files. "
-                + "The suffix '.service' is optional.",
+                + "The suffix '.service' is optional. The Quadlet file 'web.container' is 'web.service'.",
             valueName: "unit"))
     package var units: [String] = []
     package init() {}
@@ -68,7 +68,9 @@ extension CommandContext {
     func unitFile(_ word: String) throws(CommandError) -> (name: UnitName, path: String) {
         let base = word.split(separator: "/").last.map(String.init) ?? word
         let plain = try CommandContext.unitName(base, of: nil)
-        let path = String(word.dropLast(base.count)) + plain.description
+        let path = LocalUnitFile.preferringQuadlet(
+            String(word.dropLast(base.count)) + plain.description,
+            isAsked: word.hasSuffix(Quadlet.suffix))
         guard namespace == nil, plain.namespace == nil, Descriptor.exists(path) else {
             return (try unitName(base), path)
         }
@@ -129,8 +131,9 @@ extension CommandContext {
             return text
         }
         let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
-        guard Descriptor.exists(folder + template.own) else { return nil }
-        let file = try LocalUnitFile(folder + template.own, as: name)
+        let local = LocalUnitFile.preferringQuadlet(folder + template.own)
+        guard Descriptor.exists(local) else { return nil }
+        let file = try LocalUnitFile(local, as: name)
         try admit(file)
         return file.text
     }
@@ -455,7 +458,19 @@ package struct UnitDestroyVerb: Verb {
             }
             return writes
         }
+        for change in changes { forgetDigests(of: change, session) }
         try session.finish(changes, .destroyed, noBlock: arguments.noBlock)
+    }
+
+    /// A unit that is created again then gets the present image of its tag. A user who may change only a
+    /// namespace's units cannot delete them.
+    private func forgetDigests(of change: UnitChange, _ session: CommandContext) {
+        guard let text = change.old?.spec.text, text.contains("Image") else { return }
+        let prefix = SystemKeys.key(UnitImage.pinPrefix(of: change.name))
+        let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        let write = GuardedWrite(
+            key: prefix, operation: Operation(operation: .deleteRange(request)))
+        _ = try? session.commit("delete the image digests", [write])
     }
 
     /// The store audits writes but not reads, so it is a write that must be refused. This one

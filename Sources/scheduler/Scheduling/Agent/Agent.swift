@@ -68,6 +68,7 @@ package struct Agent: Core {
         case .store(let event): handle(event, at: now)
         case .bus(let event): handle(event, at: now)
         case .file(let operation, let result): handle(result, of: operation, at: now)
+        case .image(let event): handle(event, at: now)
         case .health(let unit, let health):
             if case .unwell(let reason) = health {
                 effects.log(.warning, "'\(unit)' is unhealthy: \(reason)")
@@ -154,6 +155,7 @@ package struct Agent: Core {
         case .lock(let unit): fence.handleLock(unit, reply, at: now, &effects)
         case .unlock(let unit): fence.handleUnlock(unit, &effects)
         case .readSecret(let unit): handleSecret(reply, of: unit, at: now)
+        case .pinImage(let unit): handlePin(reply, of: unit)
         case .deleteReport(let unit) where reply.failure == nil: deleteAssignment(unit)
         case .deleteReport(let unit), .deleteAssignment(let unit):
             if let failure = reply.failure { postponeRemoval(unit, failure, at: now) }
@@ -168,6 +170,8 @@ package struct Agent: Core {
         case (.findHostUnit(let unit), .failed): accept(unit, hostUnit: nil)
         case (.writeSecret(_, let unit, _), _), (.findSecret(_, let unit), _):
             handleSecret(result, of: unit, at: now)
+        case (.findImage(let unit, _), _), (.saveImage(_, let unit, _), _):
+            handleImage(result, of: unit, at: now)
         case (.install(let unit, _), .done(let links)):
             for link in links {
                 effects.log(

@@ -7,6 +7,7 @@ extension Agent {
         case store(StoreEvent<Call>)
         case bus(BusEvent)
         case file(FileOperation, FileResult)
+        case image(ImageEvent)
         case health(String, Reconciler.Health)
         case load(Machine.Load)
     }
@@ -20,6 +21,7 @@ extension Agent {
         case bus(BusEffect)
         /// Performed before the next effect, and completed by `file`.
         case file(FileOperation)
+        case image(ImageEffect)
         /// Starts or stops the health checks and the load samples of a unit.
         case monitor(String, isUp: Bool, HealthPolicy?)
         case admission(Admission)
@@ -33,6 +35,7 @@ extension Agent {
         case lock(String)
         case unlock(String)
         case readSecret(String)
+        case pinImage(String)
         case deleteReport(String)
         case deleteAssignment(String)
     }
@@ -90,6 +93,9 @@ package enum FileOperation: Equatable, Sendable {
     case writeSecret(String, of: String, [UInt8])
     /// Its result lists the secret if the unit has a copy of it.
     case findSecret(String, of: String)
+    /// Its result lists the image that was saved for this version of the unit.
+    case findImage(of: String, version: String)
+    case saveImage(String, of: String, version: String)
     /// Writes `FenceUnits.templates`. Its result lists those that have changed.
     case installFenceUnits
 }

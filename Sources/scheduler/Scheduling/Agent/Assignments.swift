@@ -104,6 +104,12 @@ extension Agent {
 
     private mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool)
     {
+        if let pull = jobs.pending[name]?.pull,
+            assignment.target != .running
+                || RuntimeOptions(assignment.text, of: name).image != pull.image
+        {
+            withdrawPull(for: name)
+        }
         reconciler.setDesired(name, assignment.desiredUnit)
         // A restored store may have a lock that this machine released after the backup.
         if isFromSnapshot, assignment.target == .gone || isExclusive(name) {

@@ -14,7 +14,13 @@ extension Agent {
         case .listed(.failure(let failure)):
             disconnect("cannot list the units: \(failure.message)", at: now)
         case .listed(.success(let units)): synchronize(units, at: now)
-        case .changed(let unit): if connection == .ready { update(unit, at: now) }
+        case .changed(let unit):
+            guard connection == .ready else { return }
+            update(unit, at: now)
+            let hasFailed = unit.state.active == "failed" || unit.state.sub == "auto-restart"
+            if hasFailed, reconciler.runtimeOptions(of: unit.name)?.runsContainers == true {
+                effects.append(.image(.explain(unit.name)))
+            }
         case .changesMissed: effects.append(.bus(.listUnits))
         case .reloaded(.fence, let failure): fence.handleReload(failure, at: now, &effects)
         case .reloaded(.units, let failure): handleReload(failure, at: now)

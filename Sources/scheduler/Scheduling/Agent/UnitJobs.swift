@@ -3,7 +3,8 @@ internal import Placement
 internal import UnitFiles
 internal import Wire
 
-/// The jobs that the agent has requested for its units, and those that wait for secrets.
+/// The jobs that the agent has requested for its units, and those that wait for secrets or
+/// an image.
 struct UnitJobs {
     struct PendingStart {
         var kind: SystemdJob.Kind
@@ -11,6 +12,7 @@ struct UnitJobs {
         var secrets: ArraySlice<String>
         /// Why the store did not return that one.
         var failure: String?
+        var pull: ImagePull?
     }
 
     var pending: [String: PendingStart] = [:]
@@ -22,7 +24,7 @@ struct UnitJobs {
 }
 
 extension Agent {
-    /// Fetches the unit's secrets, then starts or restarts it.
+    /// Fetches the unit's secrets and its image, then starts or restarts it.
     mutating func prepareStart(_ kind: SystemdJob.Kind, _ unit: String, at now: Instant) {
         let secrets = reconciler.runtimeOptions(of: unit)?.secrets ?? []
         jobs.forget(unit)
@@ -32,14 +34,21 @@ extension Agent {
     private mutating func continueStart(
         _ unit: String, _ start: UnitJobs.PendingStart, at now: Instant
     ) {
+        jobs.pending[unit] = start
         if let secret = start.secrets.first {
-            jobs.pending[unit] = start
             // A unit in a namespace gets the secrets of that namespace.
             let owner = (try? UnitName(unit))?.namespace.map { $0 + ":" } ?? ""
             let key = SystemKeys.secrets + Array((owner + secret).utf8)
             return effects.append(.store(.call(.readSecret(unit), .getOncePermitted(key))))
         }
-        jobs.pending[unit] = nil
+        guard let image = reconciler.runtimeOptions(of: unit)?.image else {
+            return finishStart(unit, at: now)
+        }
+        beginPull(image, for: unit)
+    }
+
+    mutating func finishStart(_ unit: String, at now: Instant) {
+        guard let start = jobs.pending.removeValue(forKey: unit) else { return }
         // The timer may have fired while the secrets were fetched, or while this process was paused.
         guard !isExclusive(unit) || fence.mayStart(unit, at: now) else {
             reconciler.startWithdrawn(unit)
@@ -58,7 +67,10 @@ extension Agent {
 
     /// The reconciler requests the jobs again once it knows systemd's state.
     mutating func abandonJobs() {
-        effects += jobs.pending.keys.sorted().map { .store(.cancel(.readSecret($0))) }
+        for unit in jobs.pending.keys.sorted() {
+            withdrawPull(for: unit)
+            effects.append(.store(.cancel(.readSecret(unit))))
+        }
         jobs.pending = [:]
         jobs.last = [:]
     }
@@ -90,7 +102,7 @@ extension Agent {
         continueStart(unit, start, at: now)
     }
 
-    private mutating func failStart(_ unit: String, _ reason: String, at now: Instant) {
+    mutating func failStart(_ unit: String, _ reason: String, at now: Instant) {
         jobs.pending[unit] = nil
         effects.log(.warning, "'\(unit)': \(reason)")
         reconciler.answered(unit, reason, at: now)

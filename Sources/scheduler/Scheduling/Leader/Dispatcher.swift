@@ -85,6 +85,8 @@ package struct Dispatcher: Core {
     package func isPresent(_ machine: String) -> Bool { state.records[machine] != nil }
 
     /// When the next plan is due if nothing changes.
+    package var isLeading: Bool { if case .leading = phase { true } else { false } }
+
     package var controllerDue: Instant { state.controller.due }
 
     package var due: Instant {

@@ -15,6 +15,7 @@ final class AgentShell {
     private let runner: CoreRunner<Agent>
     private let store: StoreShell<Agent.Call>
     private let bus: BusShell
+    private let images: ImageShell
     private let records: LeasedRecords
     private let healthChecker: HealthChecker
     private let loadSampler: LoadSampler
@@ -34,6 +35,7 @@ final class AgentShell {
         self.runner = runner
         store = StoreShell(client) { runner.send(.store($0)) }
         bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
+        images = ImageShell(on: loop, of: options.owner) { runner.send(.image($0)) }
         records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
         healthChecker = HealthChecker(client, options) { runner.send(.health($0, $1)) }
         loadSampler = LoadSampler(
@@ -49,7 +51,7 @@ final class AgentShell {
     private static func openDirectories(
         _ options: Options, _ log: Log
     ) throws(StartFailure) -> (UnitInstaller, [SavedUnit]) {
-        do throws(SmallFile.Fault) {
+        do {
             let installer = try UnitInstaller(options)
             return (installer, try installer.savedUnits(log))
         } catch {
@@ -78,6 +80,7 @@ final class AgentShell {
         case .publish(let key, let value): records.set(key, value)
         case .startPublishing: records.resume()
         case .bus(let effect): bus.perform(effect)
+        case .image(let effect): images.perform(effect)
         case .file(let operation): runner.send(.file(operation, perform(operation)))
         case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
         case .admission(let admission):
@@ -89,7 +92,7 @@ final class AgentShell {
 
     private func perform(_ operation: FileOperation) -> FileResult {
         memoryTrimmer.postpone()
-        do throws(SmallFile.Fault) {
+        do {
             return .done(try installer.perform(operation, options))
         } catch {
             return .failed("\(error)")
@@ -107,6 +110,7 @@ final class AgentShell {
         runner.close()
         store.close()
         bus.perform(.disconnect)
+        images.close()
         records.close()
         healthChecker.close()
         loadSampler.close()

@@ -1,5 +1,6 @@
 import Base
 import Client
+import Daemon
 import EventLoop
 import Offers
 import Placement
@@ -28,6 +29,7 @@ final class HealthChecker {
     private let client: Client
     private let loop: Loop
     private let prober: Prober
+    private let unitDirectory: String
     private let onChange: (_ unit: String, Reconciler.Health) -> Void
     private var registrations: LocalServices
     private var serviceUnits: [String: ServiceUnit] = [:]
@@ -43,6 +45,7 @@ final class HealthChecker {
         self.client = client
         self.onChange = onChange
         loop = client.loop
+        unitDirectory = options.units
         prober = Prober(on: loop, agent: "martlet-scheduler/\(Options.version)")
         registrations = LocalServices(
             Host(machine: options.machine, address: options.record.address),
@@ -63,7 +66,9 @@ final class HealthChecker {
     private func checks(of unit: String, _ policy: HealthPolicy?) -> [ServiceRegistration] {
         guard let policy else { return [] }
         if let text = policy.serviceSections {
-            let sections = ServiceSections([(unit, Array(text.utf8))], unit: unit)
+            let ports = UnitInstaller.text(at: ContainerFiles.dropIn(of: unit, in: unitDirectory))
+            let sections = ServiceSections(
+                [text, ports ?? ""].map { (unit, Array($0.utf8)) }, unit: unit)
             serviceUnits[unit] = ServiceUnit(
                 upSince: Loop.wallClock, isFaulty: !sections.faults.isEmpty,
                 failing: Set(sections.services.map { registrations.id(of: $0, unit) }))

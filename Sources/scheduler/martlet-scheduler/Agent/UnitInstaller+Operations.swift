@@ -8,7 +8,7 @@ import Wire
 /// The agent's file operations.
 extension UnitInstaller {
     /// Reads what an earlier process left, and converts the files of earlier releases.
-    func savedUnits(_ log: Log) throws(SmallFile.Fault) -> [SavedUnit] {
+    func savedUnits(_ log: Log) throws -> [SavedUnit] {
         var units: [SavedUnit] = []
         for (name, assignment) in try savedAssignments() {
             guard let desired = assignment?.desiredUnit else {
@@ -25,8 +25,7 @@ extension UnitInstaller {
         return units
     }
 
-    func perform(_ operation: FileOperation, _ options: Options) throws(SmallFile.Fault) -> [String]
-    {
+    func perform(_ operation: FileOperation, _ options: Options) throws -> [String] {
         switch operation {
         case .install(let name, let text): return try install(name, text)
         case .remove(let name): try remove(name)
@@ -35,6 +34,10 @@ extension UnitInstaller {
         case .findHostUnit(let name): return hostUnit(of: name).map { [$0] } ?? []
         case .writeSecret(let secret, let unit, let value): try writeSecret(secret, of: unit, value)
         case .findSecret(let secret, let unit): return hasSecret(secret, of: unit) ? [secret] : []
+        case .findImage(let unit, let version):
+            return containers.image(of: unit, version: version).map { [$0] } ?? []
+        case .saveImage(let image, let unit, let version):
+            try containers.save(image: image, of: unit, version: version)
         case .installFenceUnits: return try installFenceUnits(options)
         }
         return []

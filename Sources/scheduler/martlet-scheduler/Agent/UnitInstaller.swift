@@ -15,6 +15,7 @@ struct UnitInstaller {
     /// systemd's directory of transient units.
     private let transient: String
     private let hostUnitDirectories: [String]
+    let containers: ContainerFiles
 
     static let maximumFileSize = 2 * UnitFiles.Limits.file
 
@@ -29,6 +30,7 @@ struct UnitInstaller {
             options.owner == .user
             ? ["/etc/systemd/user", "/usr/lib/systemd/user"]
             : ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map { $0 + "/systemd/system" }
+        containers = try ContainerFiles(options, runtimeDirectory: runtimeDirectory)
         for folder in [stateDirectory, units, "\(runtimeDirectory)/taken"] {
             try SmallFile.makeFolder(folder)
         }
@@ -64,9 +66,11 @@ struct UnitInstaller {
     // MARK: Units
 
     /// The unit file that was installed since the last boot.
-    func installed(_ name: String) -> String? { UnitInstaller.text(at: "\(units)/\(name)") }
+    func installed(_ name: String) -> String? {
+        containers.source(of: name) ?? UnitInstaller.text(at: "\(units)/\(name)")
+    }
 
-    private static func text(at path: String) -> String? {
+    static func text(at path: String) -> String? {
         (try? SmallFile.read(path, limit: maximumFileSize)).map {
             String(decoding: $0, as: UTF8.self)
         }
@@ -83,10 +87,11 @@ struct UnitInstaller {
         return nil
     }
 
-    /// Writes the unit file byte for byte, with its links and credentials. The file comes last, so that an
-    /// interrupted installation is repeated. Returns the links that were not made because their name is taken.
+    /// Writes the unit file byte for byte (or the service of a Quadlet file), with its links and credentials.
+    /// The file comes last, so that an interrupted installation is repeated.
+    /// Returns the links that were not made because their name is taken.
     @discardableResult
-    func install(_ name: String, _ text: String) throws(SmallFile.Fault) -> [String] {
+    func install(_ name: String, _ text: String) throws -> [String] {
         let terms = RuntimeOptions(text, of: name)
         // An exclusive unit starts only with its claim, never because another unit wants it.
         let wanted = terms.isExclusive ? [] : InstallLink.all(in: text, of: name)
@@ -101,7 +106,9 @@ struct UnitInstaller {
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
         }
-        try SmallFile.replace("\(units)/\(name)", Array(text.utf8))
+        try containers.install(name, text) {
+            try SmallFile.replace("\(units)/\(name)", Array($0.utf8))
+        }
         return refused
     }
 
@@ -126,6 +133,7 @@ struct UnitInstaller {
 
     func remove(_ name: String) throws(SmallFile.Fault) {
         try removeLinks(of: name)
+        try containers.remove(name)
         if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
         for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
             try SmallFile.remove(path)
@@ -149,7 +157,7 @@ struct UnitInstaller {
 
     /// Installs the submitted file of a unit that an earlier release ran as a transient unit, or from a file
     /// without `[Install]` and carriage returns. The unit keeps running. True if systemd has to reload.
-    func upgrade(_ name: String, _ order: Reconciler.DesiredUnit) throws(SmallFile.Fault) -> Bool {
+    func upgrade(_ name: String, _ order: Reconciler.DesiredUnit) throws -> Bool {
         if let file = installed(name) {
             // A unit is saved as started only after its file was written, so the file came from
             // this text.

@@ -27,7 +27,7 @@ struct ExecSupervisor {
         }
     }
 
-    private let target: ExecTarget
+    private var target: ExecTarget
     private var cgroup = ""
     private var hangUpTime: Int?
 
@@ -42,6 +42,7 @@ struct ExecSupervisor {
         unsafe sigemptyset(&signals)
         for number in ExecSupervisor.handledSignals { unsafe _ = sigaddset(&signals, number) }
         unsafe _ = sigprocmask(SIG_BLOCK, &signals, nil)
+        if target.isUnit { target.enterContainer() }
         cgroup = target.isUnit ? target.cgroup : ExecTarget.ownCgroup
         if target.isUnit, unsafe mkdir(cgroup, 0o755) != 0, errno != EEXIST {
             return ExecTarget.printError("cannot create a cgroup in the unit", 126)

@@ -1,4 +1,5 @@
 import CLinux
+import Containers
 import Daemon
 import Glibc
 
@@ -43,6 +44,24 @@ struct ExecTarget {
         // Use the name: the file may have been replaced, or be the multi-call binary that this name
         // links to.
         return (text.lastIndex(of: "/").map { String(text[...$0]) } ?? "") + "martlet-scheduler"
+    }
+
+    /// If the unit runs a container, makes the command run in it. The container's runtime applies its
+    /// namespaces, user and system call filter; it is started beside the container's monitor.
+    mutating func enterContainer() {
+        let unit = String(cgroup[..<(cgroup.lastIndex(of: "/") ?? cgroup.endIndex)])
+        for candidate in [unit, unit + "/runtime"].flatMap(ExecTarget.processes) {
+            let words = ExecTarget.read("/proc/\(candidate)/cmdline", in: AT_FDCWD)
+                .split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+            let value = { (flag: String) in words.drop { $0 != flag }.dropFirst().first }
+            guard words.first?.hasSuffix("/conmon") == true, !words.contains("-e"),
+                let id = value("-c")
+            else { continue }
+            process = candidate
+            let runtime = value("-r") ?? ContainerPaths.runtime
+            command = [runtime, "exec"] + (hasTerminal ? ["--tty"] : []) + [id] + command
+            return
+        }
     }
 
     // MARK: Namespaces

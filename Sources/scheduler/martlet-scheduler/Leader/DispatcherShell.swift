@@ -8,6 +8,7 @@ final class DispatcherShell {
     private let runner: CoreRunner<Dispatcher>
     private let store: StoreShell<Dispatcher.Call>
     private let prober: ReachabilityProber
+    private let timeline: TimelineWriter
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -17,6 +18,7 @@ final class DispatcherShell {
         runner = CoreRunner(core, on: client.loop)
         store = StoreShell(client) { [runner] in runner.send(.store($0)) }
         prober = ReachabilityProber(client)
+        timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
         self.log = log
         runner.perform = { [weak self] in self?.perform($0) }
         runner.send(.start)
@@ -38,6 +40,7 @@ final class DispatcherShell {
     }
 
     func close(then: @escaping () -> Void) {
+        timeline.close()
         onStopped = then
         runner.send(.stop)
     }

@@ -1,0 +1,72 @@
+import Base
+import Compat
+import Containers
+import Daemon
+import Glibc
+
+/// Pulls images for the scheduler, and deletes unused ones.
+enum Images {
+    private static let storage = "/var/lib/containers"
+    /// Where units, and the images that the scheduler has resolved for them, are kept.
+    private static let unitFolders = [
+        "/etc/systemd/system", "/run/systemd/system", "/run/systemd/generator",
+        "/run/systemd/transient", "/etc/containers/systemd", "/usr/lib/systemd/system",
+    ]
+
+    /// Prints the digest if the image came from its registry. A local copy serves when that fails.
+    static func pull(_ image: String) throws(Failure) {
+        let reference = ImageReference(image)
+        let local = try Podman.inspect("image", image)
+        let names = (local?["RepoTags"]?.items ?? []).compactMap(\.text)
+        let repository = reference.repository.hasPrefix("localhost/") ? "" : "localhost/"
+        let isOwn = names.contains(
+            "\(repository)\(reference.repository):\(reference.tag ?? "latest")")
+        if local != nil, reference.digest != nil || isOwn { return }
+        // A failure here must not hide the pull's own.
+        try? collect(isForced: false)
+        let pulled = try Process.capture(Podman.command(["pull", "--quiet", "--", image]))
+        guard pulled.code == 0 else {
+            if local == nil { throw Failure("") }
+            return
+        }
+        Process.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
+    }
+
+    private static var usedPercent: Int {
+        var facts = statvfs()
+        guard unsafe statvfs(storage, &facts) == 0 else { return 0 }
+        let used = facts.f_blocks - facts.f_bfree
+        return Int(used * 100 / max(1, used + facts.f_bavail))
+    }
+
+    static func collect(isForced: Bool) throws(Failure) {
+        guard isForced || usedPercent >= ImageCollection.highPercent else { return }
+        var collection = ImageCollection()
+        for folder in unitFolders { keepImages(namedBelow: folder, &collection) }
+        let images = try Podman.list(["images"])
+        for id in collection.candidates(among: images) {
+            guard isForced || usedPercent >= ImageCollection.lowPercent else { return }
+            // Without --force podman keeps an image that a container has begun to use.
+            let names =
+                images.first { $0["Id"]?.text == id }?["Names"]?.items?.compactMap(\.text) ?? []
+            let words = Podman.command(["rmi", "--"] + (names.count > 1 ? names : [id]))
+            if try Process.capture(words).code == 0 {
+                Process.printError("deleted the unused image \(names.first ?? id)")
+            }
+        }
+    }
+
+    private static func keepImages(namedBelow folder: String, _ collection: inout ImageCollection) {
+        for name in (try? SmallFile.names(in: folder)) ?? [] {
+            let path = "\(folder)/\(name)"
+            if name.hasSuffix(".d") { keepImages(namedBelow: path, &collection) }
+            guard let text = Process.text(at: path) else { continue }
+            collection.keepImages(namedIn: text)
+            for line in text.split(whereSeparator: \.isNewline)
+            where line.hasPrefix("EnvironmentFile=") {
+                let file = String(line.drop { $0 != "/" })
+                collection.keepImages(namedIn: Process.text(at: file) ?? "")
+            }
+        }
+    }
+}

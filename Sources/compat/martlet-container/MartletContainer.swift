@@ -1,0 +1,48 @@
+import Compat
+import Glibc
+
+/// martlet-container is `docker`, `rkt`, `etcdctl` or `fleetctl` when it is called by that name. Under
+/// its own name it has the commands that the scheduler and generated units call.
+@main
+enum MartletContainer {
+    private static let usage = """
+        usage: martlet-container pull IMAGE                 pull an image, and print its digest
+               martlet-container gc [--force]               delete unused images if space is short
+               martlet-container probe CONTAINER PROBES     run a container's probes until it exits
+               martlet-container env FILE VARIABLE=SECRET/KEY...
+               martlet-container files DIRECTORY SECRET [KEY=PATH...]
+        """
+
+    static func main() {
+        let name = String(CommandLine.arguments.first?.split(separator: "/").last ?? "")
+        let words = Array(CommandLine.arguments.dropFirst())
+        do throws(Failure) {
+            switch name {
+            case "docker": exit(try Docker.run(words))
+            case "rkt": exit(try Rkt.run(words))
+            case "etcdctl": exit(try Etcdctl.run(words))
+            case "fleetctl": exit(try Fleetctl.run(words))
+            default: try helper(words.first ?? "", Array(words.dropFirst()))
+            }
+        } catch {
+            let prefix = name == "etcdctl" ? "Error:  " : "Error: "
+            if !error.message.isEmpty { Process.printError(prefix + error.message) }
+            exit(error.exitCode)
+        }
+    }
+
+    private static func helper(_ verb: String, _ words: [String]) throws(Failure) {
+        switch (verb, words.count) {
+        case ("pull", 1): try Images.pull(words[0])
+        case ("gc", _) where words.isEmpty || words == ["--force"]:
+            try Images.collect(isForced: !words.isEmpty)
+        case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
+        case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
+        case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
+        case ("--help", 0): Process.print(usage)
+        default:
+            Process.printError(usage)
+            throw Failure("", exitCode: 2)
+        }
+    }
+}

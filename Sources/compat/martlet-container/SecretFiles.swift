@@ -1,0 +1,61 @@
+import Compat
+import Containers
+import Daemon
+
+/// Turns the ConfigMaps and Secrets among a unit's credentials into variables and volumes.
+enum SecretFiles {
+    private static func secret(_ name: String) throws(Failure) -> KeyedSecret {
+        let path = "\(Process.variable("CREDENTIALS_DIRECTORY") ?? "")/\(name)"
+        return KeyedSecret(
+            parsing: try Process.files("read the secret '\(name)'") {
+                try SmallFile.read(path, limit: 1 << 20)
+            })
+    }
+
+    private static func value(_ key: String, in secret: KeyedSecret, _ name: String) throws(Failure)
+        -> [UInt8]
+    {
+        guard let value = secret[key] else {
+            throw Failure(
+                "the secret '\(name)' has no key '\(key)'; it needs a line '\(key)=VALUE'")
+        }
+        return value
+    }
+
+    /// Writes an `EnvironmentFile=`.
+    static func writeEnvironment(_ path: String, _ assignments: [String]) throws(Failure) {
+        var text: [UInt8] = []
+        for assignment in assignments {
+            let (variable, source) = assignment.halves(at: "=")
+            let (name, key) = (source ?? "").halves(at: "/")
+            let quoted = try value(key ?? "", in: secret(name), name).flatMap { byte -> [UInt8] in
+                "\"\\$`".utf8.contains(byte) ? [0x5C, byte] : [byte]
+            }
+            text += Array("\(variable)=\"".utf8) + quoted + Array("\"\n".utf8)
+        }
+        try Process.files("write '\(path)'") { try SmallFile.replace(path, text, mode: 0o600) }
+    }
+
+    /// An item is `KEY=PATH`, `KEY=PATH:MODE`, or `:MODE` for all that follow. Without a key, every key
+    /// becomes a file.
+    static func writeVolume(_ folder: String, _ name: String, _ items: [String]) throws(Failure) {
+        let secret = try secret(name)
+        var usual: UInt32 = 0o644
+        let hasKeys = items.contains { !$0.hasPrefix(":") }
+        try Process.files("create '\(folder)'") { try SmallFile.makeFolder(folder) }
+        for item in items + (hasKeys ? [] : secret.keys.map { "\($0)=\($0)" }) {
+            let (assignment, digits) = item.halves(at: ":")
+            let mode = digits.flatMap { UInt32($0, radix: 8) } ?? usual
+            let (key, relative) = assignment.halves(at: "=")
+            guard let relative else {
+                usual = mode
+                continue
+            }
+            let (path, bytes) = ("\(folder)/\(relative)", try value(key, in: secret, name))
+            try Process.files("write '\(path)'") {
+                try SmallFile.makeFolder(String(path[..<path.lastIndex(of: "/")!]))
+                try SmallFile.replace(path, bytes, mode: mode & 0o777)
+            }
+        }
+    }
+}

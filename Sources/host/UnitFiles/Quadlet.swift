@@ -1,0 +1,154 @@
+internal import Base
+
+/// A unit file with a `[Container]` section; see podman-systemd.unit(5). In the cluster and in systemd,
+/// `web.container` is `web.service`.
+package struct Quadlet {
+    /// One port of `PublishPort=`.
+    private struct Publication {
+        var hasAddress: Bool
+        /// Nil lets podman choose.
+        var host: UInt16?
+        var container: UInt16?
+    }
+
+    /// A port of `[X-Service]`, and how other machines reach it.
+    package struct ServicePort: Equatable, Sendable {
+        package var section: String
+        package var container: UInt16
+        /// Nil: the agent allocates one.
+        package var host: UInt16?
+        var isPublished: Bool
+        var isUDP: Bool
+    }
+
+    package static let suffix = ".container"
+    private let file: UnitFile
+    private let name: UnitName
+
+    /// Nil for any other unit.
+    package init?(_ file: UnitFile, of name: UnitName) {
+        guard name.kind == "service", file.settings.contains(where: { $0.section == "Container" }),
+            file.value("Service", "ExecStart") == nil
+        else { return nil }
+        self.file = file
+        self.name = name
+    }
+
+    /// `web.service` for `web.container`; any other text is unchanged.
+    package static func serviceName(_ text: String) -> String {
+        text.hasSuffix(suffix) ? text.dropLast(suffix.count) + ".service" : text
+    }
+
+    private func values(_ key: String) -> [String] {
+        file.settings.filter { $0.section == "Container" && $0.key == key }.map(\.value)
+    }
+
+    private var hasOwnNetwork: Bool {
+        file.value("Container", "Pod") == nil
+            && !values("Network").contains {
+                ["host", "none"].contains($0) || $0.hasPrefix("container:")
+            }
+    }
+
+    private var publications: [Publication] {
+        values("PublishPort").map { value in
+            let text = name.expand(value).prefix { $0 != "/" }
+            let parts = text.split(separator: ":", omittingEmptySubsequences: false)
+            return Publication(
+                hasAddress: parts.count > 2, host: parts.dropLast().last.flatMap { UInt16($0) },
+                container: parts.last.flatMap { UInt16($0) })
+        }
+    }
+
+    /// The ports of `[X-Service]` that are the container's, not already the host's.
+    package var servicePorts: [ServicePort] {
+        guard hasOwnNetwork else { return [] }
+        let publications = publications
+        return file.settings.filter { $0.isServiceOption && $0.key == "Port" }.prefix(Limits.list)
+            .compactMap { setting in
+                guard let port = UInt16(name.expand(setting.value)),
+                    !publications.contains(where: { $0.host == port })
+                else { return nil }
+                let publication = publications.first { $0.container == port }
+                return ServicePort(
+                    section: setting.section, container: port,
+                    host: publication == nil ? port : publication?.host,
+                    isPublished: publication?.host != nil,
+                    isUDP: file.value(setting.section, "Protocol")?.lowercased() == "udp")
+            }
+    }
+
+    /// The image, unless it is not to be pulled or is only known when the unit starts.
+    private var pulledImage: String? {
+        guard let image = file.value("Container", "Image"), !image.contains("$"),
+            !image.hasSuffix(".image"), !image.hasSuffix(".build"),
+            !name.expand(image).contains("%"), file.value("Container", "Pull") != "never"
+        else { return nil }
+        return image
+    }
+
+    /// `Image=` and `Ports=` of `[X-Martlet]`, where the file does not have them.
+    var impliedOptions: [UnitFile.Setting] {
+        let published = hasOwnNetwork ? publications.filter { !$0.hasAddress } : []
+        let all = published.compactMap(\.host) + servicePorts.compactMap(\.host)
+        let ports = Set(all).sorted().filter { $0 > 0 }.prefix(Limits.list)
+        let options = [
+            ("Image", pulledImage),
+            ("Ports", ports.isEmpty ? nil : ports.map(String.init).joined(separator: " ")),
+        ]
+        return options.compactMap { key, value in
+            guard let value, file.value("X-Martlet", key) == nil else { return nil }
+            return UnitFile.Setting(section: "X-Martlet", key: key, value: value, line: 0)
+        }
+    }
+
+    /// What podman's generator would refuse on every machine.
+    package var fault: UnitFault? {
+        file.value("Container", "Image") == nil && file.value("Container", "Rootfs") == nil
+            ? UnitFault("[Container] has no Image=") : nil
+    }
+
+    /// The input of podman's generator. `hostPorts` has the allocated ports by section.
+    package func source(hostPorts: [String: UInt16]) -> String {
+        var lines: [(section: String, line: String)] = file.settings
+            .filter { $0.section != "Install" }.map { ($0.section, "\($0.key)=\($0.value)") }
+        func addDefault(_ section: String, _ key: String, _ value: String) {
+            if file.value(section, key) == nil { lines.append((section, "\(key)=\(value)")) }
+        }
+        let spec = UnitSpec(file, of: name)
+        let container = String(name.stem.map { $0 == "@" ? "-" : ":\\".contains($0) ? "_" : $0 })
+        addDefault("Container", "ContainerName", container)
+        addDefault("Service", "TimeoutStartSec", "15min")
+        if spec.image != nil { lines.append(("Container", "Image=${\(UnitSpec.imageVariable)}")) }
+        if spec.isJob { addDefault("Service", "Type", "oneshot") }
+        if !spec.isJob, file.value("Service", "Type") != "oneshot",
+            file.value("Service", "Restart") == nil
+        {
+            // How a container ends on SIGTERM and SIGKILL.
+            lines += [("Service", "Restart=always"), ("Service", "SuccessExitStatus=137 143")]
+        }
+        for port in servicePorts where !port.isPublished {
+            guard let host = port.host ?? hostPorts[port.section] else { continue }
+            lines.append(
+                ("Container", "PublishPort=\(host):\(port.container)\(port.isUDP ? "/udp" : "")"))
+        }
+        if !spec.secrets.isEmpty { lines += Quadlet.secretLines(in: "containers/\(container)") }
+        var (text, current) = ("", "")
+        for (section, line) in lines {
+            if section != current { text += "[\(section)]\n" }
+            current = section
+            text += line + (line.hasSuffix("\\") ? " \n" : "\n")
+        }
+        return text
+    }
+
+    /// The container gets a copy that any of its users can read, in a directory that only root can enter.
+    private static func secretLines(in folder: String) -> [(section: String, line: String)] {
+        [
+            ("Service", "RuntimeDirectory=\(folder)"), ("Service", "RuntimeDirectoryMode=0700"),
+            ("Service", "ExecStartPre=/bin/cp -rT --no-preserve=mode %d %t/\(folder)/secrets"),
+            ("Container", "Volume=%t/\(folder)/secrets:/run/secrets:ro"),
+            ("Container", "Environment=CREDENTIALS_DIRECTORY=/run/secrets"),
+        ]
+    }
+}

@@ -1,0 +1,102 @@
+import Daemon
+import SystemdBus
+import UnitFiles
+
+/// The files that the agent adds for a unit's image and host ports, and the service of a Quadlet file.
+struct ContainerFiles {
+    private let units: String
+    /// The submitted Quadlet files.
+    private let sources: String
+    /// A file for each allocated port, with the name of its unit.
+    private let ports: String
+    /// An environment file for each unit with `Image=`. It survives a reboot, so that the unit can start
+    /// without the store and the registry.
+    private let images: String
+    private let generator: QuadletGenerator
+
+    init(_ options: Options, runtimeDirectory: String) throws(SmallFile.Fault) {
+        units = options.units
+        sources = runtimeDirectory + "/quadlets"
+        ports = runtimeDirectory + "/ports"
+        images = options.data + "/.images"
+        generator = QuadletGenerator(
+            folder: runtimeDirectory + "/generator", isUser: options.owner == .user)
+        for folder in [sources, ports, images] { try SmallFile.makeFolder(folder) }
+    }
+
+    static func dropIn(of name: String, in units: String) -> String {
+        "\(units)/\(name).d/martlet-container.conf"
+    }
+
+    func source(of name: String) -> String? { UnitInstaller.text(at: "\(sources)/\(name)") }
+
+    /// Writes the drop-in, and passes the text for systemd to `write`.
+    func install(_ name: String, _ text: String, write: (String) throws -> Void) throws {
+        let (unit, file) = (try UnitName(name), UnitFile(text))
+        try releasePorts(of: name)
+        let isTaken = { (port: UInt16) in FileStamp(of: "\(ports)/\(port)") != nil }
+        guard let hostPorts = HostPorts(file, of: unit, isTaken: isTaken) else {
+            throw QuadletGenerator.Failure(description: "all automatic ports are in use")
+        }
+        var settings = hostPorts.settings
+        if let image = UnitSpec(file, of: unit).image {
+            settings +=
+                "[Service]\nEnvironment=\(UnitSpec.imageVariable)=\(image)\n"
+                + "EnvironmentFile=-\(images)/\(name.replacing("\\", with: "\\\\"))\n"
+        }
+        try writeDropIn(of: name, settings)
+        for port in hostPorts.allocated {
+            try SmallFile.replace("\(ports)/\(port)", Array(name.utf8))
+        }
+        guard let quadlet = Quadlet(file, of: unit) else {
+            try write(text)
+            return try SmallFile.remove("\(sources)/\(name)")
+        }
+        try write(
+            try generator.service(from: quadlet.source(hostPorts: hostPorts.ports), for: unit))
+        try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
+    }
+
+    func remove(_ name: String) throws(SmallFile.Fault) {
+        try releasePorts(of: name)
+        try writeDropIn(of: name, "")
+        for folder in [sources, images] { try SmallFile.remove("\(folder)/\(name)") }
+    }
+
+    private func writeDropIn(of name: String, _ settings: String) throws(SmallFile.Fault) {
+        let path = ContainerFiles.dropIn(of: name, in: units)
+        guard !settings.isEmpty else { return try SmallFile.remove(path) }
+        try SmallFile.makeFolder("\(units)/\(name).d")
+        try SmallFile.replace(path, Array(settings.utf8))
+    }
+
+    private func releasePorts(of name: String) throws(SmallFile.Fault) {
+        guard let text = UnitInstaller.text(at: ContainerFiles.dropIn(of: name, in: units)) else {
+            return
+        }
+        for setting in UnitFile(text).settings where setting.key == "Port" {
+            let path = "\(ports)/\(setting.value)"
+            if UnitInstaller.text(at: path) == name { try SmallFile.remove(path) }
+        }
+    }
+
+    // MARK: Images
+
+    private static func header(_ version: String) -> String {
+        "# \(version)\n\(UnitSpec.imageVariable)="
+    }
+
+    func image(of name: String, version: String) -> String? {
+        let header = ContainerFiles.header(version)
+        guard let text = UnitInstaller.text(at: "\(images)/\(name)"), text.hasPrefix(header) else {
+            return nil
+        }
+        return String(text.dropFirst(header.count).prefix { !$0.isNewline })
+    }
+
+    func save(image: String, of name: String, version: String) throws(SmallFile.Fault) {
+        guard self.image(of: name, version: version) != image else { return }
+        try SmallFile.replace(
+            "\(images)/\(name)", Array("\(ContainerFiles.header(version))\(image)\n".utf8))
+    }
+}

@@ -1,0 +1,202 @@
+import Base
+import Dashboard
+import EventLoop
+import HTTP
+import OmahaServer
+import Wire
+
+/// The routes under /api/; see docs/dashboard.md.
+final class DashboardAPI {
+    private struct Request {
+        let exchange: Exchange
+        let path: [String]
+        let query: [String: String]
+        let token: String
+
+        init(_ exchange: Exchange) throws(Refusal) {
+            func decode(_ text: Substring) throws(Refusal) -> String {
+                guard let bytes = try? Escape.decode(Array(text.utf8)[...], plusIsBlank: false),
+                    !bytes.contains(0)
+                else { throw Refusal(400, "invalid escape in the URL") }
+                return String(decoding: bytes, as: UTF8.self)
+            }
+            let halves = exchange.target.split(separator: "?", maxSplits: 1)
+            self.exchange = exchange
+            path = try halves[0].split(separator: "/").dropFirst().map(decode)
+            var query: [String: String] = [:]
+            for pair in halves.dropFirst().first?.split(separator: "&") ?? [] {
+                let parts = try pair.split(separator: "=", maxSplits: 1).map(decode)
+                if parts.count == 2 { query[parts[0]] = parts[1] }
+            }
+            self.query = query
+            token = String((exchange.header("authorization") ?? "").trimmingPrefix("Bearer "))
+        }
+
+        func number(_ name: String) -> Int? { query[name].flatMap { Int($0) } }
+        var page: Page { Page(search: query["search"] ?? "", offset: number("offset") ?? 0) }
+
+        func json() throws(Refusal) -> JSON {
+            guard exchange.body.count <= Limits.requestBody,
+                let json = try? JSON(
+                    parsing: exchange.body.isEmpty ? Array("{}".utf8) : exchange.body)
+            else {
+                throw Refusal(400, "the body must be JSON of at most \(Limits.requestBody) bytes")
+            }
+            return json
+        }
+    }
+
+    private let mirror: ClusterMirror
+    private let sessions: Sessions
+    private let commands: CommandRunner
+    private let uploads: Uploads
+    private var currentUpload: String?
+    private var streams: [EventStream] = []
+    private var timer: Timer?
+
+    init(
+        _ mirror: ClusterMirror, _ sessions: Sessions, _ commands: CommandRunner,
+        _ uploads: Uploads, on loop: Loop
+    ) {
+        (self.mirror, self.sessions, self.commands, self.uploads) = (
+            mirror, sessions, commands, uploads
+        )
+        timer = Timer(on: loop) { [unowned self] _ in tick() }
+        timer?.start(every: Limits.changeInterval)
+    }
+
+    func handle(_ exchange: Exchange, allowsGuest: Bool) throws(Refusal) {
+        let request = try Request(exchange)
+        if request.path == ["session"], exchange.method == "POST" {
+            return try sessions.signIn(
+                try request.json(), from: "\(exchange.listenerNumber)", allowsGuest: allowsGuest
+            ) {
+                exchange.answer(
+                    $0.map {
+                        JSON([
+                            "token": .string($1), "user": .string($0.user),
+                            "write": .bool($0.mayWrite),
+                        ])
+                    })
+            }
+        }
+        sessions.find(request.token) { [self] result in
+            do throws(Refusal) {
+                let session = try result.get()
+                guard !exchange.isOver else { return }
+                exchange.method == "GET" ? try read(request, session) : try change(request, session)
+            } catch {
+                exchange.refuse(error)
+            }
+        }
+    }
+
+    private func read(_ request: Request, _ session: Sessions.Session) throws(Refusal) {
+        let (view, exchange, path) = (mirror.view, request.exchange, request.path)
+        let name = path.dropFirst().first ?? ""
+        switch (path.first ?? "", path.count, path.last ?? "") {
+        case ("session", 1, _):
+            exchange.answer(
+                JSON(["user": .string(session.user), "write": .bool(session.mayWrite)]))
+        case ("changes", 1, _): try open(request, isOfChanges: true).send(status)
+        case ("overview", 1, _): exchange.answer(view.overview(mirror.database, mirror.history))
+        case ("machines", 1, _): exchange.answer(view.machines(request.page))
+        case ("clients", 1, _): exchange.answer(mirror.database.clients(request.page))
+        case ("units", 1, _): exchange.answer(view.units(request.page))
+        case ("services", 1, _): exchange.answer(view.services(request.page))
+        case ("machines", 2, _): exchange.answer(try found(view.machine(name), "machine", name))
+        case ("units", 2, _): exchange.answer(try found(view.unit(name), "unit", name))
+        case ("machines", 3, "slots"), ("machines", 3, "why"):
+            let verb = path[2] == "why" ? "why" : "status"
+            commands.run(["update", verb, "--machine=\(name)"], as: session, timeout: Limits.query)
+            { exchange.answer($0) }
+        case ("units", 3, "why"):
+            commands.run(["unit", "why", "--", name], as: session, timeout: Limits.query) {
+                exchange.answer($0)
+            }
+        case ("units", 3, "log"):
+            guard session.password != nil || session.mayWrite else {
+                throw Refusal(403, "guests cannot read logs; sign in with 'martlet dashboard'")
+            }
+            try commands.follow(
+                ["unit", "journal", "--follow", "--lines=200", "--", name], as: session
+            ) {
+                () throws(Refusal) in try open(request, isOfChanges: false)
+            }
+        case ("releases", 1, _):
+            exchange.answer(
+                JSON([
+                    "rollout": view.rollout, "files": uploads.json,
+                    "applications": mirror.database.applicationsJSON,
+                ]))
+        case ("events", 1, _):
+            exchange.answer(
+                view.timeline(
+                    machine: request.query["machine"], unit: request.query["unit"],
+                    before: Int64(request.number("before") ?? .max),
+                    limit: min(max(1, request.number("limit") ?? 200), 1_000)))
+        default: throw Refusal(404, "there is no such route")
+        }
+    }
+
+    private func found(_ json: JSON?, _ kind: String, _ name: String) throws(Refusal) -> JSON {
+        guard let json else { throw Refusal(404, "there is no \(kind) '\(name)'") }
+        return json
+    }
+
+    private func change(_ request: Request, _ session: Sessions.Session) throws(Refusal) {
+        let (exchange, path) = (request.exchange, request.path)
+        if path == ["session"], exchange.method == "DELETE" {
+            sessions.signOut(request.token)
+            return exchange.answer(JSON([:]))
+        }
+        guard session.mayWrite else { throw Refusal(403, "'\(session.user)' may only read") }
+        switch (exchange.method, path.first ?? "", path.count) {
+        case ("POST", "actions", 2):
+            let arguments = try DashboardAction.arguments(
+                path[1], try request.json(), files: uploads.names, in: uploads.folder)
+            return commands.run(arguments, as: session) { exchange.answer($0) }
+        case ("PUT", "files", 2):
+            try uploads.append(
+                exchange.body, to: path[1], at: request.number("offset") ?? 0,
+                size: request.number("size") ?? exchange.body.count, current: &currentUpload)
+        case ("DELETE", "files", 2):
+            let packages = mirror.database.applications.values.flatMap(\.packages)
+            guard !packages.contains(where: { $0.url.isEmpty && $0.name == path[1] }) else {
+                throw Refusal(
+                    409,
+                    "'\(path[1])' is offered to Omaha clients; see 'martlet update-server remove'")
+            }
+            try uploads.delete(path[1])
+        default: throw Refusal(404, "there is no such route")
+        }
+        exchange.answer(JSON([:]))
+    }
+
+    // MARK: Server-sent events
+
+    private var status: JSON {
+        JSON([
+            "changes": .count(mirror.changes), "stale": mirror.staleness.map(JSON.string) ?? .null,
+        ])
+    }
+
+    private func open(_ request: Request, isOfChanges: Bool) throws(Refusal) -> EventStream {
+        guard streams.count < Limits.streams else { throw Refusal(503, "too many pages are open") }
+        streams.append(
+            EventStream(
+                request.exchange, token: request.token, isOfChanges: isOfChanges,
+                headers: DashboardServer.headers))
+        return streams.last!
+    }
+
+    /// Sends the status even if nothing has changed, so that a page notices when it stops.
+    private func tick() {
+        for stream in streams where stream.isOver { stream.close() }
+        streams.removeAll { $0.isOver }
+        for stream in streams {
+            if stream.isOfChanges { stream.send(status) }
+            sessions.find(stream.token) { if case .failure = $0 { stream.close() } }
+        }
+    }
+}

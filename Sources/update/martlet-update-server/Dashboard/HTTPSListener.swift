@@ -1,0 +1,125 @@
+import Base
+import CTLS
+import DaemonMain
+import EventLoop
+
+/// Accepts TLS connections from browsers, and passes each on as a plain stream.
+///
+/// The library `TLS` is not used, because it speaks only the cluster's own protocol.
+@safe final class HTTPSListener {
+    private let context: OpaquePointer
+    private let files: (certificate: String, key: String)
+    private var listener: Listener?
+    private var open = 0
+
+    var address: Address? { listener?.address }
+
+    /// `accept` gets the plain stream and the client's IP address.
+    init(
+        on loop: Loop, _ address: Address, certificate: String, key: String,
+        accept: @escaping (Stream, String) -> Void
+    ) throws {
+        unsafe context = SSL_CTX_new(TLS_server_method())
+        files = (certificate, key)
+        unsafe ctls_only_1_3(context)
+        guard load() else {
+            throw StartFailure("cannot use the certificate '\(certificate)' with the key '\(key)'")
+        }
+        listener = try Listener.open(on: loop, address) { [unowned self] stream in
+            guard open < Limits.dashboardConnections, let (near, far) = try? Stream.pair(on: loop)
+            else {
+                return stream.close()
+            }
+            open += 1
+            unsafe TLSRelay(SSL_new(context), outer: stream, inner: near) { self.open -= 1 }.start()
+            guard case .host(let host, _)? = stream.remoteAddress else { return accept(far, "") }
+            accept(far, host)
+        }
+    }
+
+    /// Reads the files again, since machine certificates are renewed.
+    @discardableResult
+    func load() -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe SSL_CTX_use_certificate_chain_file(context, files.certificate) == 1
+            && SSL_CTX_use_PrivateKey_file(context, files.key, SSL_FILETYPE_PEM) == 1
+    }
+}
+
+/// One connection. The HTTP server's timeouts end it, also during the handshake.
+@safe private final class TLSRelay {
+    private let session: OpaquePointer
+    private let outer: Stream
+    private let inner: Stream
+    private var onClose: (() -> Void)?
+    private var buffer = [UInt8](repeating: 0, count: 16_384)
+
+    init(_ session: OpaquePointer, outer: Stream, inner: Stream, onClose: @escaping () -> Void) {
+        unsafe self.session = session
+        (self.outer, self.inner, self.onClose) = (outer, inner, onClose)
+        unsafe SSL_set_bio(session, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()))
+        unsafe SSL_set_accept_state(session)
+    }
+
+    deinit { unsafe SSL_free(session) }
+
+    func start() {
+        outer.onRead = { self.decrypt($0.array) }
+        inner.onRead = { self.encrypt($0.array) }
+        for stream in [outer, inner] {
+            stream.onEnd = { _ in self.close() }
+            stream.resumeReading()
+        }
+    }
+
+    private func decrypt(_ bytes: [UInt8]) -> Int {
+        unsafe BIO_write(SSL_get_rbio(session), bytes, Int32(bytes.count))
+        while onClose != nil {
+            let count = unsafe SSL_read(session, &buffer, Int32(buffer.count))
+            guard count > 0 else {
+                let isOpen = unsafe SSL_get_error(session, count) == SSL_ERROR_WANT_READ
+                ERR_clear_error()
+                isOpen ? flush() : close()
+                break
+            }
+            let plain = buffer.prefix(Int(count))
+            inner.send { $0 += plain }
+        }
+        throttle(outer, for: inner)
+        return bytes.count
+    }
+
+    private func encrypt(_ bytes: [UInt8]) -> Int {
+        unsafe SSL_write(session, bytes, Int32(bytes.count))
+        flush()
+        throttle(inner, for: outer)
+        return bytes.count
+    }
+
+    private func flush() {
+        while case let count = unsafe BIO_read(SSL_get_wbio(session), &buffer, Int32(buffer.count)),
+            count > 0
+        {
+            let sealed = buffer.prefix(Int(count))
+            outer.send { $0 += sealed }
+        }
+    }
+
+    private func throttle(_ source: Stream, for sink: Stream) {
+        guard onClose != nil, sink.buffered > Limits.block else { return }
+        source.pauseReading()
+        sink.whenBuffered(atMost: Limits.block) {
+            if self.onClose != nil { source.resumeReading() }
+        }
+    }
+
+    private func close() {
+        guard let onClose = onClose.take() else { return }
+        unsafe SSL_shutdown(session)
+        ERR_clear_error()
+        flush()
+        outer.finish()
+        inner.close()
+        onClose()
+    }
+}

@@ -1,0 +1,178 @@
+import Base
+import Client
+import Dashboard
+import EventLoop
+import ReleaseBundle
+import TLS
+import Timeline
+import Wire
+
+/// Signs users in. The store decides what each may do, and is asked again every few seconds.
+final class Sessions {
+    final class Session {
+        let user: String
+        /// Nil after a sign-in with a ticket; commands then run as this server.
+        let password: String?
+        fileprivate(set) var mayWrite: Bool
+        fileprivate(set) var isOver = false
+        fileprivate var checked = Loop.clock
+        fileprivate let expires = Loop.clock + Limits.sessionLifetime
+
+        fileprivate init(user: String, password: String?, mayWrite: Bool) {
+            (self.user, self.password, self.mayWrite) = (user, password, mayWrite)
+        }
+    }
+
+    typealias Then = (Result<Session, Refusal>) -> Void
+
+    private let client: Client
+    private let connect: (Client::Credentials) -> Client
+    /// By the hash of the token.
+    private var sessions: [String: Session] = [:]
+    private var limiter = SignInLimiter()
+
+    init(_ client: Client, connect: @escaping (Client::Credentials) -> Client) {
+        self.client = client
+        self.connect = connect
+    }
+
+    /// `then` gets the session and its token. An empty request is a guest's, who may look at a cluster
+    /// without access control if `allowsGuest`.
+    func signIn(
+        _ request: JSON, from address: String, allowsGuest: Bool,
+        then: @escaping (Result<(Session, String), Refusal>) -> Void
+    ) throws(Refusal) {
+        let (ticket, user) = (request["ticket"]?.text, request["user"]?.text)
+        if ticket != nil || user != nil { try limiter.begin(from: address, at: Loop.clock) }
+        let finish: Then = { [self] result in
+            if case .success = result, ticket != nil || user != nil {
+                limiter.succeeded(from: address)
+            }
+            then(result.map { ($0, add($0)) })
+        }
+        if let ticket { return redeem(ticket, then: finish) }
+        guard let user else {
+            client.accessStatus { result in
+                let isOpen = allowsGuest && (try? result.get())?.enabled == false
+                finish(
+                    isOpen
+                        ? .success(Session(user: "guest", password: nil, mayWrite: false))
+                        : .failure(Sessions.unknown))
+            }
+            return
+        }
+        let password = request["password"]?.text ?? ""
+        guard !user.isEmpty, !user.contains(":"), !password.isEmpty,
+            !password.contains(where: \.isNewline)
+        else {
+            throw Refusal(401, "wrong user name or password")
+        }
+        check(Session(user: user, password: password, mayWrite: false), then: finish)
+    }
+
+    private static let unknown = Refusal(401, "sign in first")
+
+    private static func hash(_ secret: String) -> String { SHA256.of(Array(secret.utf8)) }
+
+    private func add(_ session: Session) -> String {
+        if sessions.count >= Limits.sessions,
+            let oldest = sessions.min(by: { $0.value.checked < $1.value.checked })
+        {
+            sessions.removeValue(forKey: oldest.key)?.isOver = true
+        }
+        let token = SHA256.of(Secret.random(count: 32))
+        sessions[Sessions.hash(token)] = session
+        return token
+    }
+
+    func signOut(_ token: String) {
+        sessions.removeValue(forKey: Sessions.hash(token))?.isOver = true
+    }
+
+    func find(_ token: String, then: @escaping Then) {
+        guard let session = sessions[Sessions.hash(token)], Loop.clock < session.expires else {
+            signOut(token)
+            return then(.failure(Sessions.unknown))
+        }
+        guard Loop.clock.since(session.checked) >= Limits.permissionInterval else {
+            return then(.success(session))
+        }
+        session.checked = Loop.clock
+        check(session) { [self] result in
+            // While the store is unreachable, the last answer holds, so that the outage can be seen.
+            guard case .failure(let refusal) = result, refusal.status != 503 else {
+                return then(.success(session))
+            }
+            signOut(token)
+            then(.failure(Refusal(401, refusal.message)))
+        }
+    }
+
+    /// A ticket is valid once. Only someone with full access to the store's system keys can have written it.
+    private func redeem(_ ticket: String, then: @escaping Then) {
+        let key = DashboardKeys.tickets + Array(Sessions.hash(ticket).utf8)
+        client.range(RangeRequest(key: key)) { [client] result in
+            let expired = Refusal(
+                401, "the link has expired or was used; run 'martlet dashboard' again")
+            guard let pair = try? result.get().kvs.first else { return then(.failure(expired)) }
+            client.delete(DeleteRangeRequest(key: key)) { result in
+                guard (try? result.get().deleted) == 1 else { return then(.failure(expired)) }
+                then(
+                    .success(
+                        Session(
+                            user: String(decoding: pair.value, as: UTF8.self), password: nil,
+                            mayWrite: true)))
+            }
+        }
+    }
+
+    private func check(_ session: Session, then: @escaping Then) {
+        guard let password = session.password else {
+            guard !session.mayWrite else { return then(.success(session)) }
+            client.accessStatus {
+                then(
+                    (try? $0.get())?.enabled == true
+                        ? .failure(Sessions.unknown) : .success(session))
+            }
+            return
+        }
+        let own = connect(Client::Credentials(user: session.user, password: password))
+        let policy = CallPolicy(timeout: Limits.permissionTimeout)
+        let finish: Then = { result in
+            own.loop.nextTurn { own.close() }
+            then(result)
+        }
+        // The store checks the permissions for both branches, though this comparison never holds.
+        let never = [Compare(target: .mod, key: SystemKeys.releaseRollout, number: -1)]
+        let reads = Timeline.clusterState.map {
+            Operation(operation: .range(RangeRequest(key: $0, rangeEnd: SystemKeys.end(of: $0))))
+        }
+        let write = Operation(
+            operation: .deleteRange(DeleteRangeRequest(key: SystemKeys.releaseRollout)))
+        own.transact(TxnRequest(compare: never, success: reads), policy) { result in
+            if case .failure(let failure) = result {
+                return finish(.failure(Sessions.refusal(failure)))
+            }
+            own.transact(TxnRequest(compare: never, success: [write]), policy) { result in
+                if case .success = result {
+                    session.mayWrite = true
+                } else {
+                    session.mayWrite = false
+                }
+                finish(.success(session))
+            }
+        }
+    }
+
+    private static func refusal(_ failure: ClientFailure) -> Refusal {
+        switch failure.code {
+        case .notPermitted?:
+            Refusal(
+                403,
+                "this user may not read the cluster's state; see 'martlet store role grant ROLE read --cluster-state'"
+            )
+        case nil, .noLeader?: Refusal(503, "cannot ask the store: \(failure.message)")
+        default: Refusal(401, "wrong user name or password")
+        }
+    }
+}

@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+"""Our etcdctl beside Debian's, each against its own etcd: the same output and exit codes.
+
+usage: test_etcdctl.py BINARIES ETCD   the folders of Martlet's programs and of etcd's
+"""
+
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+
+from processes import BINARIES, main, until
+
+ETCD = pathlib.Path(sys.argv[2]).resolve()
+COMMANDS = """
+get /missing
+set /a/b 'two words & 100%'
+set /a/ttl x --ttl 100
+get /a/b
+get /a
+-o extended get /a/b
+-o json get /a/b
+set /a/b new --swap-with-value wrong
+set /a/b new --swap-with-value 'two words & 100%'
+-o extended set /a/b newer
+mk /a/b again
+mk /a/c first
+update /a/missing x
+update /a/c second
+mkdir /a/d
+mkdir /a/d
+setdir /a/e
+updatedir /a/e --ttl 100
+set /a/d/f ''
+ls --sort /a
+ls --sort --recursive -p
+ls /a/b
+watch --after-index 1 /a/c
+watch --after-index 4 --recursive /a
+rm /a/d
+rmdir /a/d
+rm /a/c --with-value first
+rm /a/c
+rm /a/d --recursive
+rmdir /a/e
+get
+set /a/empty
+"""
+
+
+def etcdctl(program, port, line):
+    words = ["etcdctl", "--no-sync", "--endpoints", f"http://127.0.0.1:{port}", *shlex.split(line)]
+    done = subprocess.run(words, executable=program, env={"ETCDCTL_API": "2"}, input="", capture_output=True, text=True)
+    return done.returncode, done.stdout, done.stderr
+
+
+def test_the_v2_commands_match(processes):
+    sides = {12379: ETCD / "etcdctl", 22379: pathlib.Path(BINARIES) / "martlet-container"}
+    for port, program in sides.items():
+        url = f"http://127.0.0.1:{port}"
+        flags = ["--listen-client-urls", url, "--advertise-client-urls", url, "--enable-v2", "--name", f"e{port}"]
+        processes.start(f"e{port}", ETCD / "etcd", *flags, "--listen-peer-urls", f"http://127.0.0.1:{port + 1}")
+        until("etcd answers", lambda port=port, program=program: etcdctl(program, port, "ls")[0] == 0)
+    lines = COMMANDS.strip().splitlines()
+    results = [(line, *(etcdctl(program, port, line) for port, program in sides.items())) for line in lines]
+    differences = [(line, theirs, ours) for line, theirs, ours in results if ours != theirs]
+    assert not differences, differences
+    code, _, error = etcdctl(sides[22379], 1, "get /a")
+    assert code == etcdctl(sides[12379], 1, "get /a")[0] and re.match("Error: +client: etcd cluster is unav", error)
+
+
+main(globals())

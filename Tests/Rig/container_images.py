@@ -1,0 +1,105 @@
+"""A registry on the rig's bridge with test images, and a secure cluster that may pull from it."""
+
+import atexit
+import gzip
+import json
+import os
+import signal
+import subprocess
+import sys
+
+from image_nodes import node, rig, write
+from nodes import RIG, ROOT
+from releases import FOLDER, cluster, martlet
+
+sys.path.insert(0, str(ROOT / "compose" / "parts"))
+import registry
+
+REGISTRY = "10.99.0.254:5000"
+PROBE = f"{REGISTRY}/cases/probe:1"
+SETTINGS = f"""\
+#cloud-config
+write_files: [{{path: /etc/environment, content: "COREOS_PRIVATE_IPV4=$private_ipv4\\n"}}]
+martlet:
+  discovery: {{anonymous: read-write}}
+  scheduler: {{label: role=edge}}
+  registries:
+    - {{host: "{REGISTRY}", insecure: true}}
+    - {{host: "127.0.0.1:5000", insecure: true}}
+    - {{host: "10.99.0.254:5001", insecure: true}}
+"""
+# Answers with the page of the database, whose address is in $DB or in the key /shop/db.
+CGI = b"""\
+#!/bin/sh
+echo
+[ -n "$DB" ] || DB=$(wget -qO- http://127.0.0.1:4001/v2/keys/shop/db | sed 's/.*"value":"\\([^"]*\\)".*/\\1/')
+timeout 2 wget -qO- "http://$DB/"
+"""
+# Debian's BusyBox lacks this applet.
+PRINTENV = b'#!/bin/sh\neval "echo \\"\\$$1\\""\n'
+
+
+def layer(version=""):
+    applets = subprocess.run([registry.BUSYBOX, "--list"], capture_output=True, text=True, check=True).stdout.split()
+    files = {"app/cgi-bin/db": CGI, "app/version": version.encode(), "bin/printenv": PRINTENV}
+    return registry.root_file_system([name for name in applets if name not in ("busybox", "printenv")], files)
+
+
+def push(name, version=""):
+    """Pushes BusyBox with all its applets as NAME:TAG, and returns the digest."""
+    return rig("outside", sys.executable, __file__, name, version).stdout.strip()
+
+
+def start(count):
+    cluster(count)
+    serve = [ROOT / "compose" / "parts" / "registry.py", "serve", REGISTRY, FOLDER / "registry"]
+    server = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
+    atexit.register(os.killpg, server.pid, signal.SIGTERM)
+    assert b"/web:1" in server.stdout.readline()
+    for tag in ("1", "latest"):
+        push(f"cases/probe:{tag}")
+    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all")
+
+
+def save(name, text):
+    (FOLDER / name).write_text(text)
+    return FOLDER / name
+
+
+def fetch(name, url):
+    return node(name, "curl", "--silent", "--max-time", "4", url, check=False).stdout.strip()
+
+
+def install(name, unit, text):
+    write(name, f"/etc/systemd/system/{unit}", text)
+    node(name, "systemctl", "daemon-reload")
+
+
+def aci_files(folder):
+    """Writes shop.aci, its signature and the public key."""
+    manifest = {
+        "acKind": "ImageManifest",
+        "name": "example.com/shop",
+        "labels": [{"name": "version", "value": "1.0"}],
+        "app": {
+            "exec": ["/bin/sh", "-c", "echo $SIGN >/data/sign"],
+            "environment": [{"name": "SIGN", "value": "open all day"}],
+            "mountPoints": [{"name": "data", "path": "/data"}],
+        },
+    }
+    (folder / "rootfs").mkdir(parents=True)
+    (folder / "manifest").write_text(json.dumps(manifest))
+    subprocess.run(["tar", "-xzC", folder / "rootfs"], input=gzip.compress(layer(), 1), check=True)
+    script = """
+        tar -cf shop.aci manifest rootfs && rm -r manifest rootfs && export GNUPGHOME=$(mktemp -d) &&
+        gpg -q --batch --passphrase '' --quick-generate-key test@example.com ed25519 &&
+        gpg -q --armor --detach-sign shop.aci && gpg --armor --export >key.asc &&
+        gpgconf --kill all && rm -r "$GNUPGHOME"
+    """
+    subprocess.run(script, shell=True, cwd=folder, check=True, stderr=subprocess.DEVNULL)
+
+
+if __name__ == "__main__":
+    repository, tag = sys.argv[1].split(":")
+    settings = {"Env": ["PATH=/bin"], "ExposedPorts": {"80/tcp": {}}}
+    print(registry.push(REGISTRY, repository, tag, registry.image(layer(sys.argv[2]), settings)))

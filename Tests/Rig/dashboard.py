@@ -1,0 +1,216 @@
+"""The dashboard in headless Chromium, on three members and a worker with TLS and access control.
+
+With MARTLET_SCREENSHOTS=FOLDER, it saves pictures of the pages there.
+"""
+
+import atexit
+import functools
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+
+from browser import Browser, curl
+from image_nodes import main, node, rig, until, write
+from nodes import RIG
+from releases import FOLDER, MARTLET, bundle, cluster, command, configure, delta, martlet, query
+
+URL = "http://127.0.0.1:2389/"
+SECURE_URL = "https://10.99.0.1:2389/"
+ENTER = "\ue007"
+HOSTILE = "<img src=x onerror=document.title='owned'>"
+WEB = f"""\
+[Service]
+ExecStartPre=/bin/echo "{HOSTILE}"
+ExecStart=/usr/bin/ncat -kl 81%i
+Restart=always
+[X-Service]
+Port=81%i
+Drain=0
+[X-Martlet]
+Count=3
+"""
+
+
+@functools.cache
+def browser():
+    started = Browser()
+    atexit.register(started.close)
+    return started
+
+
+def picture(name):
+    if folder := os.environ.get("MARTLET_SCREENSHOTS"):
+        browser().screenshot(pathlib.Path(folder) / f"{name}.png")
+
+
+def api(token, path, *options):
+    status, body = curl(f"{URL}api/{path}", "--header", f"Authorization: Bearer {token}", *options)
+    return status, json.loads(body or "{}")
+
+
+def sign_in(user, password="opensesame"):
+    return api("", "session", "--json", json.dumps({"user": user, "password": password}))
+
+
+def setup():
+    cluster(3, 1)
+    (FOLDER / "password").write_text("opensesame\n")
+    for user, mode in (("viewer", "read"), ("operator", "readwrite"), ("stranger", None)):
+        martlet("store", "role", "add", user)
+        martlet("store", "user", "add", user, "--new-password-file", FOLDER / "password")
+        martlet("store", "user", "grant-role", user, user)
+        if mode:
+            martlet("store", "role", "grant", user, mode, "--cluster-state")
+    (FOLDER / "web@.service").write_text(WEB)
+    martlet("unit", "start", FOLDER / "web@.service")
+    write("n1", "/etc/martlet/update-server.conf", "dashboard = 0.0.0.0:2389\n")
+
+
+def test_the_cli_serves_the_dashboard_and_signs_in_once():
+    words = [RIG, "outside", "env", f"HOME={FOLDER}", *command("dashboard", "--no-browser")[2:]]
+    server = subprocess.Popen(words, stdout=subprocess.PIPE, text=True, start_new_session=True)
+    atexit.register(os.killpg, server.pid, signal.SIGTERM)
+    link = server.stdout.readline().strip()
+    assert link.startswith(f"{URL}#ticket="), link
+    browser().open(link)
+    browser().sees("The cluster is healthy")
+    browser().sees("4 of 4", ".tile")
+    assert api("", "session", "--json", json.dumps({"ticket": link.split("=")[1]}))[0] == 401
+
+
+def test_the_server_refuses_what_a_user_may_not_do():
+    assert api("", "overview")[0] == api("", "session", "--json", "{}")[0] == sign_in("viewer", "wrong")[0] == 401
+    assert sign_in("stranger")[0] == 403
+    token = sign_in("viewer")[1]["token"]
+    assert api(token, "machines?search=n4")[1]["total"] == 1
+    assert api(token, "actions/pause", "--json", "{}")[0] == api(token, "files/a", "-X", "PUT", "-d", "a")[0] == 403
+    assert api(token, "overview", "--header", "Host: attacker.example:2389")[0] == 421
+    assert api(token, "overview", "--header", "Origin: http://attacker.example")[0] == 403
+    token = sign_in("operator")[1]["token"]
+    assert api(token, "files/..%2Fa", "-X", "PUT", "-d", "a")[0] == 400
+    assert api(token, f"files/a?size={2**31}", "-X", "PUT", "-d", "a")[0] == 413
+    assert api(token, "actions/plan", "--json", '{"file": "/etc/passwd"}')[0] == 404
+    assert curl(f"{URL}..%2F..%2FPackage.swift")[0] == 404
+
+
+def test_a_read_only_user_sees_no_buttons_and_hostile_names_stay_text():
+    martlet("update-server", "add-release", bundle("2"), "--url", "http://10.99.0.254/")
+    martlet("update-server", "set-channel", "stable", "2")
+    martlet("update-server", "set-group", "stable", "--channel", "stable")
+    node("n1", "systemctl", "start", "martlet-update-server")
+    escaped = HOSTILE.replace("<", "&lt;")
+    application = "6d617274-6c65-4000-8000-757064617465"
+    names = f'machineid="m" machinealias="{escaped}" version="1" track="stable"'
+    request = f'<request protocol="3.0"><app appid="{application}" {names}><updatecheck/></app></request>'
+    until("it has checked in", lambda: curl("http://10.99.0.1:2388/v1/update", "-d", request)[0] == 200)
+    rig("outside", f"{MARTLET}-load", "omaha", "--host", "10.99.0.1:2388", "--machines", "3")
+    assert curl(SECURE_URL, "--cacert", str(FOLDER / "cluster" / "pki" / "ca.crt"))[0] == 200
+    page = browser()
+    page.open(SECURE_URL)
+    page.type("[name=user]", "viewer")
+    picture("sign-in")
+    page.type("[name=password]", "opensesame" + ENTER)
+    page.sees("viewer (read-only)")
+    page.click("Machines", "nav")
+    page.sees(HOSTILE, "table")
+    page.sees("updated", ".badge")
+    picture("machines")
+    page.type("[type=search]", "load-2")
+    page.sees("Omaha clients (1)")
+    page.open(f"{SECURE_URL}#/machines/n4")
+    page.sees("running, next")
+    page.click("Releases", "nav")
+    page.sees("stable → 2")
+    assert page.run("return document.querySelectorAll('button, input, main img').length") == 0
+    assert 429 in [curl(f"{SECURE_URL}api/session", "-k", "--json", '{"ticket": "0"}')[0] for _ in range(11)]
+    node("n1", "systemctl", "stop", "martlet-update-server")
+    page.sees("the server does not answer", "#stale")
+
+
+def test_one_screen_tells_why_a_unit_restarted():
+    page = browser()
+    martlet("--user", "operator", "--password-file", FOLDER / "password", "unit", "restart", "web@.service")
+    page.open(f"{URL}#/units/web%401.service")
+    page.sees("operator asked to restart")
+    page.sees("is being restarted on request")
+    page.sees("is assigned to")
+    page.sees(HOSTILE, "[role=log]")
+    picture("unit")
+    assert "operator asked to restart" in martlet("events", "--unit", "web@1").stdout
+    with subprocess.Popen(command("events", "-f", "-n", "1", "--machine", "n4"), stdout=subprocess.PIPE, text=True) as events:
+        events.stdout.readline()
+        martlet("machine", "cordon", "n4")
+        assert any("is cordoned" in line for line in events.stdout)
+        events.terminate()
+    martlet("machine", "uncordon", "n4")
+
+
+def roll_out():
+    page = browser()
+    page.click("Plan rollout")
+    page.sees("Reboot order", "dialog")
+    picture("plan")
+    page.click("Update 4 machines", "dialog")
+
+
+def test_a_bad_release_stops_at_its_first_machine():
+    page = browser()
+    configure("n4", "health-unit = absent.service\nboot-deadline = 1s\n")
+    page.open(f"{URL}#/releases")
+    page.type("[type=file]", f"{shutil.copy(bundle('2'), FOLDER / 'martlet-2.update')}\n{delta()}")
+    page.sees(delta().name, "table")
+    roll_out()
+    page.sees("failed", ".badge", patience=120)
+    configure("n4", "")
+    page.sees("rolled back", ".badge", patience=120)
+    page.sees("100.0 %", ".tile")
+    assert query("status")["versions"] == {"1": 4}
+    page.click("n4", "table")
+    page.sees("Log of the failed boot")
+    picture("machine")
+
+
+def test_a_rollout_is_followed_to_its_end():
+    page = browser()
+    page.click("Releases", "nav")
+    until("nothing blocks it", lambda: martlet("update", "plan", "2", code=None).returncode == 0)
+    roll_out()
+    page.click("Pause", "section:first-child")
+    page.sees("paused", ".badge")
+    page.click("Resume", "section:first-child")
+    page.sees("updated", ".badge", patience=120)
+    picture("rollout")
+    page.sees("complete", ".badge", patience=180)
+    assert query("status")["versions"] == {"2": 4}
+    assert "MiB" in page.text(".tiles")
+    assert "(dashboard) asked to start the rollout" in martlet("events", "-n", "1000").stdout
+    page.click("Overview", "nav")
+    page.sees("The cluster is healthy")
+    picture("overview")
+
+
+def test_a_crashed_machine_turns_red():
+    page = browser()
+    page.click("Overview", "nav")
+    victim = query("status")["leader_name"]
+    rig("crash", victim)
+    page.sees(f"{victim} · offline", ".cells .bad")
+    page.sees(f"{victim} is offline", ".banner.bad")
+    until("it is in the timeline", lambda: "went offline" in martlet("events", "--machine", victim, "-n", "30").stdout.split("version 2")[-1])
+    page.click("Theme")
+    page.click("Theme")
+    picture("dark")
+    page.resize(360, 800)
+    for name in ("Machines", "Units", "Releases", "Timeline", "Overview"):
+        page.click(name, "nav")
+        until("it has loaded", lambda: "Loading" not in page.text())
+        assert page.run("return document.documentElement.scrollWidth") <= 360, name
+    picture("narrow")
+    assert page.errors() == [] and "owned" not in page.run("return document.title")
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup=setup)

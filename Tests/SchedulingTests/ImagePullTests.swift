@@ -1,0 +1,60 @@
+import Scheduling
+import Testing
+import Wire
+
+@Suite struct ImagePullTests {
+    private static let unit = "web@1.service"
+    private static let digests = ["a", "b"].map { "sha256:" + String(repeating: $0, count: 64) }
+    private var harness = AgentHarness()
+
+    private mutating func assign(_ image: String) {
+        harness.assign(Self.unit, "[Container]\nImage=\(image)\n")
+    }
+
+    private mutating func pin(_ value: String?) {
+        let pairs = value.map { [KeyValue(key: [0], value: Array($0.utf8))] } ?? []
+        harness.reply(.pinImage(Self.unit), .pairs(pairs))
+    }
+
+    private mutating func pulled(_ digest: String?) {
+        harness.send(.image(.pulled(for: Self.unit, digest: digest)))
+    }
+
+    @Test mutating func theDigestOfTheFirstMachineWins() {
+        assign("web:1")
+        pin(nil)
+        #expect(harness.pulls[Self.unit] == "web:1")
+        pulled(Self.digests[0])
+        harness.reply(.pinImage(Self.unit), .committed(false))
+        pin(Self.digests[1])
+        #expect(harness.pulls[Self.unit] == "web@" + Self.digests[1] && harness.takeJobs() == [])
+        pulled(nil)
+        #expect(harness.images[Self.unit] == "web@" + Self.digests[1])
+        #expect(harness.takeJobs() == ["start \(Self.unit)"])
+    }
+
+    @Test mutating func aPinCannotNameAnotherRepository() {
+        assign("web:1")
+        pin("example.com/other@" + Self.digests[0])
+        #expect(harness.pulls[Self.unit] == "web:1")
+    }
+
+    @Test mutating func aFailedPullStopsNothing() {
+        assign("web@" + Self.digests[0])
+        pulled(nil)
+        harness.run(Self.unit)
+        _ = harness.takeJobs()
+        assign("web@" + Self.digests[1])
+        harness.send(.image(.pullFailed(for: Self.unit, "the registry is unreachable")))
+        #expect(harness.takeJobs() == [])
+        #expect(harness.report(Self.unit)?.trouble.hasSuffix("is unreachable") == true)
+    }
+
+    @Test mutating func aRemovalDoesNotWaitForThePull() {
+        assign("web@" + Self.digests[0])
+        harness.assign(Self.unit, "", .gone)
+        #expect(harness.pulls.isEmpty)
+        pulled(nil)
+        #expect(!harness.takeJobs().contains("start \(Self.unit)"))
+    }
+}

@@ -1,0 +1,53 @@
+import Base
+import Dashboard
+import Testing
+import Timeline
+import Wire
+
+@Suite struct TimelineTests {
+    private var recorder = TimelineRecorder()
+    private var events: [TimelineEvent] = []
+    private var revision: Int64 = 0
+
+    private mutating func change(_ path: String, _ value: [UInt8]?) {
+        revision += 1
+        let pair = KeyValue(key: SystemKeys.key(path), modRevision: revision)
+        events += recorder.observe(pair, value, at: .zero + .seconds(UInt64(revision))).map(\.event)
+    }
+
+    @Test mutating func aUnitHasTheEventsOfItsMachineWhileItIsThere() {
+        change("machines/m1", MachineRecord(boot: "1").encoded)
+        change("work/m1/web@1.service", Assignment(text: "a", target: .running).encoded)
+        change("machines/m1", MachineRecord(boot: "1", load: MachineLoad(cpu: 5)).encoded)
+        change("machines/m1", nil)
+        change("work/m1/web@1.service", nil)
+        change("machines/m1", MachineRecord(boot: "2").encoded)
+        change("work/m2/other.service", Assignment(text: "a", target: .running).encoded)
+        for unit in ["web@1.service", "web@.service"] {
+            #expect(
+                Timeline.select(events, machine: nil, unit: unit).map(\.text) == [
+                    "was assigned to the machine", "went offline", "was removed from the machine",
+                ])
+        }
+        #expect(events.compactMap { TimelineEvent(decoding: $0.encoded) } == events)
+    }
+
+    @Test func theHistoryOfVersionsIsBounded() throws {
+        var history = VersionHistory()
+        for time in 1...2_000 {
+            let counts = Dictionary(uniqueKeysWithValues: (1...20).map { ("v\($0)", time) })
+            let isNew = history.record(counts, at: Int64(time))
+            #expect(isNew)
+        }
+        let samples = try #require(history.json.items)
+        #expect(samples.count <= 300 && samples.last?["counts"]?.members?.count == 9)
+        #expect(VersionHistory(history.json) == history)
+    }
+
+    @Test(arguments: ["127.0.0.1.example.com", "localhost.example.com:2389", "", "10.0.0.1"])
+    func withoutTLSOnlyTheLoopbackIsAHost(host: String) {
+        #expect(throws: Refusal.self) {
+            try RequestOrigin.check(host: host, origin: nil, isSecure: false)
+        }
+    }
+}

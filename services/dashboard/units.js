@@ -1,0 +1,67 @@
+import { follow, get } from "./api.js";
+import { searchBox } from "./page.js";
+import { badge, card, code, empty, events, h, link, list, muted, number, table, time } from "./view.js";
+
+const logLines = 1000;
+
+const unitTable = (rows) => table({
+  Unit: (row) => link("units", row.unit), Machine: (row) => (row.machine ? link("machines", row.machine) : "–"),
+  State: (row) => badge(row.state), Detail: (row) => muted(row.detail), Since: (row) => time(row.since_ms),
+}, rows);
+
+function serviceTable(rows) {
+  const state = (row) => (row.healthy === row.total ? "healthy" : row.healthy ? "warning" : "failing");
+  const instance = (one) => [one.unit, " on ", link("machines", one.machine), " ", code(`${one.address}:${one.port}`),
+    !one.healthy && h("span.error", {}, ` ${one.reason || "not healthy"}`)];
+  return table({
+    Service: (row) => row.service, Healthy: (row) => badge(`${row.healthy} of ${row.total}`, state(row)),
+    Instances: (row) => list(row.instances.map(instance)),
+  }, rows);
+}
+
+export function units(page) {
+  const search = searchBox("Search by name, machine or state");
+  const section = (path, title, render, ...advice) => page.list(search, (query) => get(path, query), (data) => card(
+    `${title} (${number(data.total)})`, data.rows.length ? render(data.rows) : empty(search.value ? "Nothing matches." : advice)));
+  return [
+    h("div.row", {}, h("h1", {}, "Units and services"), search),
+    section("units", "Units", unitTable, "Start one with ", code("martlet run IMAGE"), " or ", code("martlet unit start FILE"), "."),
+    section("services", "Services", serviceTable, "A unit with an ", code("[X-Service]"), " section registers one."),
+  ];
+}
+
+function log(page, path) {
+  const element = h("pre", { tabIndex: 0, role: "log", "aria-live": "off" });
+  const add = (line) => {
+    const isAtEnd = element.scrollTop + element.clientHeight >= element.scrollHeight - 8;
+    element.append(`${line}\n`);
+    if (element.childNodes.length > logLines) element.firstChild.remove();
+    if (isAtEnd) element.scrollTop = element.scrollHeight;
+  };
+  follow(`${path}/log`, add, page.controller.signal).then(() => add("The log has ended."), (error) => add(error.message));
+  return element;
+}
+
+export function unit(page, name) {
+  const path = `units/${encodeURIComponent(name)}`;
+  const places = page.region(() => get(path), ({ rows }) => (rows.length ? unitTable(rows) : empty("It has no instances.")));
+  const why = page.region(() => get(`${path}/why`), ({ reason }) => h("pre", {}, reason));
+  return [
+    h("h1", {}, name), h("div.columns", {}, card("Where it runs", places), card("Why", why)),
+    card(["Events", h("a", { href: `#/timeline/${encodeURIComponent(name)}` }, "All")],
+      page.region(() => get("events", { unit: name, limit: 15 }), events)),
+    card("Live log", log(page, path)),
+  ];
+}
+
+export function timeline(page, name) {
+  const filters = { unit: searchBox("Unit", name), machine: searchBox("Machine") };
+  const until = h("input", { type: "datetime-local", "aria-label": "Show events before" });
+  const region = page.region(() => get("events", {
+    unit: filters.unit.value && (/\.[a-z]+$/.test(filters.unit.value) ? filters.unit.value : `${filters.unit.value}.service`),
+    machine: filters.machine.value, before: until.value && new Date(until.value).getTime(),
+  }), events);
+  for (const input of [filters.unit, filters.machine, until]) input.oninput = region.load;
+  return [h("div.row", {}, h("h1", {}, "Timeline"), filters.unit, filters.machine, h("label.check", {}, muted("Before"), until)),
+    h("section.card", {}, region)];
+}
