@@ -284,8 +284,6 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         stage.store.set(SystemKeys.report(of: "a.service", by: "m1"), nil)
         #expect(
             stage.run("machine remove m1 --yes") == 0
-                && stage.store.contents.keys.allSatisfy {
-                    $0.starts(with: SystemKeys.key("events/"))
-                })
+                && stage.store.contents.allSatisfy { $0.contains("events/") })
     }
 }

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""`martlet provision` on directory trees, with the real shadow tools and systemctl. usage: test_provision.py BINARIES"""
+"""`martlet provision` on directory trees, with the real shadow tools and systemctl.
+
+usage: test_provision.py BINARIES
+"""
 
 import email.mime.multipart
 import email.mime.text
@@ -196,7 +199,10 @@ def test_a_mime_message_as_python_writes_it(processes):
         ("http://example.org/", "x-include-url", "us-ascii"),
     ]:
         message.attach(email.mime.text.MIMEText(text, kind, charset))
-    for name, data in [("crlf", message.as_bytes().replace(b"\n", b"\r\n")), ("gzip", gzip.compress(message.as_bytes()))]:
+    for name, data in [
+        ("crlf", message.as_bytes().replace(b"\n", b"\r\n")),
+        ("gzip", gzip.compress(message.as_bytes())),
+    ]:
         tree = Tree(processes, name)
         result = tree.apply(data)
         assert (tree["a"], tree["b"], tree["etc/hostname"]) == ("é", "ä=1", "two\n")

@@ -23,7 +23,9 @@ ARGUMENTS = [
 
 def curl(url, *options):
     """The status and the body of a request from the bridge."""
-    done = rig("outside", "curl", "--silent", "--max-time", "60", "--write-out", "\n%{http_code}", *options, url, check=False)
+    done = rig(
+        "outside", "curl", "--silent", "--max-time", "60", "--write-out", "\n%{http_code}", *options, url, check=False
+    )
     body, _, status = done.stdout.rpartition("\n")
     return int(status or 0), body
 
@@ -46,7 +48,9 @@ class Browser:
         os.killpg(self.driver.pid, signal.SIGKILL)
 
     def call(self, path, body=None):
-        status, text = curl(f"{DRIVER}/session{self.session}{path}", *([] if body is None else ["--json", json.dumps(body)]))
+        status, text = curl(
+            f"{DRIVER}/session{self.session}{path}", *([] if body is None else ["--json", json.dumps(body)])
+        )
         assert status == 200, f"{path}: {text[:300]}"
         return json.loads(text)["value"]
 
@@ -61,7 +65,9 @@ class Browser:
         self.call("/url", {"url": url})
 
     def text(self, selector="body"):
-        return self.run("return [...document.querySelectorAll(arguments[0])].map(e => e.innerText).join('\\n')", selector)
+        return self.run(
+            "return [...document.querySelectorAll(arguments[0])].map(e => e.innerText).join('\\n')", selector
+        )
 
     def sees(self, text, selector="body", patience=None):
         try:
@@ -80,7 +86,9 @@ class Browser:
         until(f"'{label}' can be clicked", lambda: self.run(script, label, scope))
 
     def type(self, selector, text):
-        until(f"there is '{selector}'", lambda: self.run("return Boolean(document.querySelector(arguments[0]))", selector))
+        until(
+            f"there is '{selector}'", lambda: self.run("return Boolean(document.querySelector(arguments[0]))", selector)
+        )
         element = self.call("/element", {"using": "css selector", "value": selector})[ELEMENT]
         self.call(f"/element/{element}/value", {"text": text})
 

@@ -51,7 +51,9 @@ def test_front_and_its_link():
     until("it serves", lambda: fetch("n1", "http://127.0.0.1:8080/sign") == "open all day")
     processes = out("systemd-cgls", "--unit", "front.service")
     assert "httpd" in processes and "podman run" not in processes, processes
-    assert "front.service" in out("sh", "-c", "docker exec front sh -c 'sleep 77 &>/dev/null &'; ps -eo cgroup:99,args | grep ' sleep 77$'")
+    assert "front.service" in out(
+        "sh", "-c", "docker exec front sh -c 'sleep 77 &>/dev/null &'; ps -eo cgroup:99,args | grep ' sleep 77$'"
+    )
     run("systemctl", "start", "ledger")
     logged("ledger", "1", "80", "nameserver 192.0.2.53")
     assert "nameserver 127" not in out("journalctl", "-u", "ledger")
@@ -151,7 +153,10 @@ def test_an_aci_file_needs_a_trusted_signature():
 def test_fleetctl_runs_a_unit():
     write("n1", "/srv/nap@.service", "[Service]\nExecStart=/bin/sleep 999\n")
     run("fleetctl", "start", "/srv/nap@1.service")
-    assert out("fleetctl", "list-units").split() == "UNIT MACHINE ACTIVE SUB nap@1.service n1/10.99.0.1 active running".split()
+    assert (
+        out("fleetctl", "list-units").split()
+        == "UNIT MACHINE ACTIVE SUB nap@1.service n1/10.99.0.1 active running".split()
+    )
     assert out("fleetctl", "list-machines", "-no-legend", "-fields=ip") == "10.99.0.1"
     assert "launched" in out("fleetctl", "list-unit-files")
     assert out("fleetctl", "ssh", "nap@1", "echo $((1 + 1))") == "2"

@@ -140,7 +140,9 @@ def test_one_screen_tells_why_a_unit_restarted():
     page.sees(HOSTILE, "[role=log]")
     picture("unit")
     assert "operator asked to restart" in martlet("events", "--unit", "web@1").stdout
-    with subprocess.Popen(command("events", "-f", "-n", "1", "--machine", "n4"), stdout=subprocess.PIPE, text=True) as events:
+    with subprocess.Popen(
+        command("events", "-f", "-n", "1", "--machine", "n4"), stdout=subprocess.PIPE, text=True
+    ) as events:
         events.stdout.readline()
         martlet("machine", "cordon", "n4")
         assert any("is cordoned" in line for line in events.stdout)
@@ -199,7 +201,10 @@ def test_a_crashed_machine_turns_red():
     rig("crash", victim)
     page.sees(f"{victim} · offline", ".cells .bad")
     page.sees(f"{victim} is offline", ".banner.bad")
-    until("it is in the timeline", lambda: "went offline" in martlet("events", "--machine", victim, "-n", "30").stdout.split("version 2")[-1])
+    until(
+        "it is in the timeline",
+        lambda: "went offline" in martlet("events", "--machine", victim, "-n", "30").stdout.split("version 2")[-1],
+    )
     page.click("Theme")
     page.click("Theme")
     picture("dark")

@@ -49,7 +49,10 @@ def test_a_change_goes_to_one_machine_at_a_time():
     ]
     assert sites() == ["one"] * 4 and query("secret", "list") == []
     assert martlet("provision", "apply", site("one"), "--machines", "n*,!n2").stdout.count("nothing to change") == 3
-    until("all have reported", lambda: {row["generation"] for row in query("provision", "status", "--machines", "all")} == {2})
+    until(
+        "all have reported",
+        lambda: {row["generation"] for row in query("provision", "status", "--machines", "all")} == {2},
+    )
 
 
 def test_mistakes_are_refused_before_any_machine_changes():
@@ -65,7 +68,9 @@ def test_mistakes_are_refused_before_any_machine_changes():
 
 
 def test_a_failed_unit_is_reverted_and_halts_the_rollout():
-    failing = 'coreos: {units: [{name: bad.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=false"}]}'
+    failing = (
+        'coreos: {units: [{name: bad.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=false"}]}'
+    )
     done = martlet("provision", "apply", site("two", failing), "--machines", "all", code=1)
     assert "'n4' has reverted the change. Not touched: n1,n2,n3" in done.stderr and sites() == ["one"] * 4
 
@@ -82,7 +87,8 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
 
 
 def test_a_power_cut_during_a_trial_reverts():
-    slow = 'coreos: {units: [{name: slow.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"}]}'
+    content = "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"
+    slow = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
     with subprocess.Popen(command("provision", "apply", site("four", slow), "--machines", "n4")) as rollout:
         until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
         assert "another command" in martlet("provision", "rollback", "--machines", "n1", code=1).stderr
@@ -116,7 +122,10 @@ def test_tokens_expire_and_can_be_revoked():
     until("it has joined", lambda: "n5" in online())
     # A machine that has joined needs no valid token, even when its certificate is lost.
     sh("n4", "rm /etc/martlet/pki/machine.crt; systemctl restart martlet-provision")
-    until("it has a certificate", lambda: node("n4", "test", "-s", "/etc/martlet/pki/machine.crt", check=False).returncode == 0)
+    until(
+        "it has a certificate",
+        lambda: node("n4", "test", "-s", "/etc/martlet/pki/machine.crt", check=False).returncode == 0,
+    )
 
 
 def test_a_removed_worker_loses_its_access():

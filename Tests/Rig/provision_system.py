@@ -71,7 +71,9 @@ def test_the_keys_of_cloud_init_take_effect():
 
 def test_no_secret_is_readable_or_logged():
     search = ("grep", "-rlsF", "-D", "skip", "s3cret", "/etc", "/var", "/run")
-    assert node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False).stdout == ""
+    assert (
+        node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False).stdout == ""
+    )
     assert "s3cret" not in output("journalctl", "--boot", "--output=verbose") + output("systemctl", "show", "*")
 
 
@@ -111,10 +113,16 @@ def test_a_boot_from_a_metadata_service():
     up()
     await_boot()
     node("n1", "martlet", "machine", "reset", "--local", "--no-reboot", "--yes")
-    write("n1", USER_DATA.replace("user-data", "source"), "martlet.platform=ec2 martlet.metadata-url=http://127.0.0.1:8169")
+    write(
+        "n1",
+        USER_DATA.replace("user-data", "source"),
+        "martlet.platform=ec2 martlet.metadata-url=http://127.0.0.1:8169",
+    )
     pid = (rig_folder() / "n1" / "pid").read_text().split()[0]
     words = [sys.executable, "-c", MOCK, ROOT / "Tests" / "Python", "#!/bin/sh\necho $public_ipv4 >>/var/log/script\n"]
-    with subprocess.Popen(["nsenter", "--net", "-t", pid, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as mock:
+    with subprocess.Popen(
+        ["nsenter", "--net", "-t", pid, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as mock:
         assert mock.stdout.readline() == b"serving\n"
         for _ in range(2):
             restart()

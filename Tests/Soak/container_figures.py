@@ -50,7 +50,8 @@ def dashboard():
     assert json.loads(curl(f"{base}api/clients", *options)[1])["total"] == 10_000
     for route in ROUTES:
         words = ("outside", "curl", *options, "-o", "/dev/null", "-w", "%{time_total}", f"{base}api/{route}")
-        print(f"{route}: slowest of 10 with 10,000 machines: {max(float(rig(*words).stdout) for _ in range(10)) * 1e3:.0f} ms")
+        slowest = max(float(rig(*words).stdout) for _ in range(10))
+        print(f"{route}: slowest of 10 with 10,000 machines: {slowest * 1e3:.0f} ms")
 
 
 try:

@@ -46,7 +46,9 @@ def boot_from_disk(folder, *arguments):
 
 
 def main(folder):
-    built = subprocess.check_output([ROOT / "compose/image", "--fast", "--kernel", "generic", "--version", "1"], text=True)
+    built = subprocess.check_output(
+        [ROOT / "compose/image", "--fast", "--kernel", "generic", "--version", "1"], text=True
+    )
     files = {pathlib.Path(line).suffix: line for line in built.split()}
     subprocess.run(["truncate", "--size=4G", folder / "disk"], check=True)
     report = (

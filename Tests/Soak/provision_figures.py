@@ -13,7 +13,9 @@ from releases import FOLDER, MARTLET, cluster
 
 UNIT = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n"
 SEED = "/var/lib/cloud/seed/nocloud"
-CLOUD_INIT = "cloud-init init --local; cloud-init init; cloud-init modules --mode config; cloud-init modules --mode final"
+CLOUD_INIT = (
+    "cloud-init init --local; cloud-init init; cloud-init modules --mode config; cloud-init modules --mode final"
+)
 # Only NoCloud, so that it asks no metadata service, and only the modules that this work needs.
 SETTINGS = """datasource_list: [NoCloud]
 network: {config: disabled}
@@ -67,7 +69,9 @@ def applies(root, package):
 
 def validations():
     for lines in (10_000, 100_000):
-        items = "".join(f"- path: /etc/a/{n}\n  permissions: 0644\n  content: |\n    $private_ipv4\n" for n in range(lines // 4))
+        items = "".join(
+            f"- path: /etc/a/{n}\n  permissions: 0644\n  content: |\n    $private_ipv4\n" for n in range(lines // 4)
+        )
         pathlib.Path(FOLDER, "large").write_text("#cloud-config\nwrite_files:\n" + items)
         times = []
         for _ in range(5):

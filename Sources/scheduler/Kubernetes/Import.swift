@@ -32,8 +32,8 @@ struct Import {
             }
         ) { $1 }
         for workload in workloads { convert(workload, byName) }
-        services.forEach { check($0) }
-        configurations.forEach { store($0) }
+        for service in services { check(service) }
+        for configuration in configurations { store(configuration) }
         for file in results.indices { finish(&results[file]) }
     }
 
