@@ -246,7 +246,7 @@ let package = Package(
         library("compat/Compat", ["Containers", "Base"]),
         program(
             "compat/martlet-container",
-            ["Compat", "Containers", "CProcess", "Daemon", "Fetch", "EventLoop", "Base"]),
+            ["Compat", "Containers", "CLinux", "CProcess", "Daemon", "Fetch", "EventLoop", "Base"]),
         // testing
         program(
             "testing/martlet-load",

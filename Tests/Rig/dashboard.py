@@ -198,13 +198,15 @@ def test_a_crashed_machine_turns_red():
     page = browser()
     page.click("Overview", "nav")
     victim = query("status")["leader_name"]
+
+    def losses():
+        return martlet("events", "--machine", victim, "-n", "1000").stdout.count("went offline")
+
+    before = losses()
     rig("crash", victim)
     page.sees(f"{victim} · offline", ".cells .bad")
     page.sees(f"{victim} is offline", ".banner.bad")
-    until(
-        "it is in the timeline",
-        lambda: "went offline" in martlet("events", "--machine", victim, "-n", "30").stdout.split("version 2")[-1],
-    )
+    until("it is in the timeline", lambda: losses() == before + 1)
     page.click("Theme")
     page.click("Theme")
     picture("dark")

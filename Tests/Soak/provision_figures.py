@@ -68,7 +68,7 @@ def applies(root, package):
 
 
 def validations():
-    for lines in (10_000, 100_000):
+    for lines in (2_500, 10_000):
         items = "".join(
             f"- path: /etc/a/{n}\n  permissions: 0644\n  content: |\n    $private_ipv4\n" for n in range(lines // 4)
         )

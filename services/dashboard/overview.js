@@ -36,7 +36,7 @@ function machines(data) {
 function store(data) {
   const spare = data.store.good - Math.floor(data.store.total / 2) - 1;
   return card(["Store", data.quorum ? badge("quorum", "good") : badge("no quorum", "bad")],
-    list(data.members.map((member) => h("div.row", {}, member.name, badge(member.role)))),
+    list([...data.members].sort((one, other) => one.name.localeCompare(other.name)).map((member) => h("div.row", {}, member.name, badge(member.role)))),
     data.quorum && muted(spare ? `It survives the loss of ${counted(spare, "more member")}.` : "The loss of a member would stop it."));
 }
 

@@ -1,5 +1,5 @@
 /* global Chart */
-import { h, timeText } from "./view.js";
+import { counted, h, timeText } from "./view.js";
 
 const colors = ["#4c7cf0", "#1fa97a", "#e39a24", "#a36be8", "#e5659a", "#22a5c4", "#8aa32b", "#d9683a", "#8790a3"];
 const ink = "#7d869a";
@@ -15,7 +15,7 @@ function options(first, last) {
       y: { stacked: true, beginAtZero: true, grid, ticks: { color: ink, precision: 0, maxTicksLimit: 6 } },
     },
     plugins: {
-      legend: { position: "bottom", labels: { color: ink, usePointStyle: true, boxWidth: 8 } },
+      legend: { position: "bottom", labels: { color: ink, boxWidth: 10, boxHeight: 10, padding: 18 } },
       tooltip: { callbacks: { title: (items) => timeText(items[0].parsed.x) } },
     },
   };
@@ -26,6 +26,7 @@ export function versionChart(page) {
   const canvas = h("canvas", { role: "img" });
   const element = h("div.chart", {}, canvas);
   let chart;
+  Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
   page.controller.signal.addEventListener("abort", () => chart && chart.destroy());
   return (samples) => {
     const latest = samples[samples.length - 1];
@@ -33,12 +34,12 @@ export function versionChart(page) {
     const counts = points.map((point) => new Map(Object.entries(point.counts)));
     const versions = [...new Set(counts.flatMap((map) => [...map.keys()]))];
     const datasets = versions.map((version, index) => ({
-      label: `${version.slice(0, 24)} (${counts[counts.length - 1].get(version) || 0})`,
+      label: `Version ${version.slice(0, 24)}, now on ${counted(counts[counts.length - 1].get(version) || 0, "machine")}`,
       data: points.map((point, place) => ({ x: point.time * 1000, y: counts[place].get(version) || 0 })),
       borderColor: colors[index % colors.length], backgroundColor: `${colors[index % colors.length]}55`,
       borderWidth: 2, pointRadius: 0, stepped: true, fill: index ? "-1" : "origin",
     }));
-    canvas.setAttribute("aria-label", `Machines by version: ${datasets.map((set) => set.label).join(", ")}`);
+    canvas.setAttribute("aria-label", `Machines by version: ${datasets.map((set) => set.label).join("; ")}`);
     queueMicrotask(() => {
       if (chart) chart.destroy();
       const range = [points[0].time * 1000, points[points.length - 1].time * 1000];

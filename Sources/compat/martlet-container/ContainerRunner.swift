@@ -1,4 +1,5 @@
 import Base
+import CLinux
 import CProcess
 import Compat
 import Daemon
@@ -134,6 +135,7 @@ enum ContainerRunner {
             if child == monitor { return (Process.exitCode(of: status), wasSignalled) }
             if child < 0 { return (125, wasSignalled) }
             guard child == 0 else { continue }
+            martlet_give_back()
             let number = unsafe sigwaitinfo(&signals, nil)
             guard forwarded.contains(number) else { continue }
             wasSignalled = true

@@ -1,4 +1,5 @@
 import Base
+import CLinux
 import Compat
 import Containers
 import Daemon
@@ -40,6 +41,7 @@ final class ProbeRunner {
         } else {
             started()
         }
+        martlet_give_back()
         loop.run()
     }
 

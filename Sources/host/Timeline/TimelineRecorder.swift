@@ -92,7 +92,7 @@ package struct TimelineRecorder: Sendable {
                 [Fact(reason.map { "is pending: \($0)" }, isWarning: true)]
             )
         case (SystemKeys.services, 4):
-            return (.health, names[1], names[2], TimelineRecorder.instance(value, names[0]))
+            return (.health, names[1], names[2], TimelineRecorder.instance(value, names[0], isNew))
         case (SystemKeys.updates, 2):
             return (.update, names[1], nil, TimelineRecorder.update(value))
         case (SystemKeys.updates, 1): return (.update, "", nil, TimelineRecorder.rollout(value))
@@ -152,16 +152,15 @@ package struct TimelineRecorder: Sendable {
         ]
     }
 
-    private static func instance(_ value: [UInt8]?, _ service: String) -> [Fact] {
+    private static func instance(_ value: [UInt8]?, _ service: String, _ isNew: Bool) -> [Fact] {
         guard let value, let instance = try? Instance(decoding: value.span) else { return [] }
-        let text: String? =
-            switch instance.condition {
-            case .healthy: "is healthy in the service '\(service)'"
-            case .failing: "is failing in the service '\(service)': \(instance.reason)"
-            default: nil
-            }
+        guard instance.condition != .failing else {
+            let text = "is failing in the service '\(service)': \(instance.reason)"
+            return [Fact(text, identity: "failing", isWarning: true)]
+        }
+        let hasRecovered = !isNew && instance.condition == .healthy
         return [
-            Fact(text, identity: "\(instance.condition)", isWarning: instance.condition == .failing)
+            Fact(hasRecovered ? "is healthy again in the service '\(service)'" : nil, identity: "")
         ]
     }
 
