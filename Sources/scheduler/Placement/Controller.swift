@@ -95,6 +95,7 @@ package struct Controller: Equatable, Sendable {
     var failureReasons: [String: String] = [:]
     /// The last of those reasons for each unit, until it is up somewhere.
     private var lastFailures: [String: String] = [:]
+    private static let failureSeparator = "; last failure: "
     package var reboots = RebootLocks()
     /// Decisions for the next plan.
     private var news: [Decision] = []
@@ -170,7 +171,9 @@ package struct Controller: Equatable, Sendable {
     }
 
     package mutating func set(verdict: String?, of unit: UnitName) {
-        placement.set(verdict: verdict, of: unit)
+        // `plan` adds the last failure to placement's reason, so placement must not get it back.
+        let end = verdict?.firstRange(of: Controller.failureSeparator)?.lowerBound
+        placement.set(verdict: verdict.map { String($0[..<(end ?? $0.endIndex)]) }, of: unit)
     }
 
     /// What a leader before this one has noted.
@@ -291,7 +294,7 @@ package struct Controller: Equatable, Sendable {
                 decisions.append(.release(unit, from: machine))
             case .explain(let unit, let reason):
                 let failure = reason?.contains("failed to run") == true ? lastFailures[unit] : nil
-                let suffix = failure.map { "; last failure: \($0)" } ?? ""
+                let suffix = failure.map { Controller.failureSeparator + $0 } ?? ""
                 decisions.append(.explain(unit, reason.map { $0 + suffix }))
             }
         }
