@@ -64,9 +64,19 @@ extension CommandContext {
             }
     }
 
+    /// A leader hands over before it is removed, and its successor is busy until its first commit.
     func remove(_ member: MemberInfo) throws(CommandError) {
-        let _: MemberListResponse = try call("remove member '\(member.name)'") {
-            $0.removeMember(MemberRemoveRequest(id: member.id), retryPolicy, then: $1)
+        let deadline = Loop.clock + (retryPolicy.timeout ?? Limits.timeout)
+        var isBusy = true
+        while isBusy {
+            isBusy = try call("remove member '\(member.name)'") { client, then in
+                client.removeMember(MemberRemoveRequest(id: member.id), retryPolicy) { result in
+                    guard case .failure(let failure) = result else { return then(.success(false)) }
+                    let retries = failure.code == .membershipBusy && Loop.clock < deadline
+                    then(retries ? .success(true) : .failure(failure))
+                }
+            }
+            if isBusy { _ = loop.run(for: .milliseconds(100)) { false } }
         }
     }
 
