@@ -92,7 +92,7 @@ def test_a_power_cut_during_a_trial_reverts():
     with subprocess.Popen(command("provision", "apply", site("four", slow), "--machines", "n4")) as rollout:
         until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
         assert "another command" in martlet("provision", "rollback", "--machines", "n1", code=1).stderr
-        subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet provision apply {FOLDER}"], check=True)
+        subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet --config [^ ]* provision apply {FOLDER}"], check=True)
         assert rollout.wait() == 1
     rig("crash", "n4")
     rig("start", "n4")
