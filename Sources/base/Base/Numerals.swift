@@ -22,6 +22,11 @@ package enum Hex {
         }
     }
 
+    /// Two digits for each byte.
+    package static func text(_ bytes: some Sequence<UInt8>) -> String {
+        String(decoding: bytes.flatMap { [digit($0 >> 4), digit($0 & 15)] }, as: UTF8.self)
+    }
+
     /// Sixteen digits.
     package static func id(_ number: UInt64) -> String {
         let digits = String(number, radix: 16)

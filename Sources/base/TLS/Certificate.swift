@@ -1,3 +1,4 @@
+internal import Base
 internal import CTLS
 internal import Glibc
 
@@ -167,9 +168,7 @@ internal import Glibc
         var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
         var count: UInt32 = 0
         unsafe X509_digest(raw, EVP_sha256(), &digest, &count)
-        return digest[..<Int(count)].map { byte in
-            String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
-        }.joined()
+        return Hex.text(digest[..<Int(count)])
     }
 }
 

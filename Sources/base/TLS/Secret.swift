@@ -1,3 +1,4 @@
+internal import Base
 internal import CTLS
 
 /// Shared secrets, such as join tokens.
@@ -14,7 +15,7 @@ package enum Secret {
     package static func digest(_ secret: [UInt8]) -> String {
         var digest = [UInt8](repeating: 0, count: 32)
         unsafe EVP_Digest(secret, secret.count, &digest, nil, EVP_sha256(), nil)
-        return digest.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+        return Hex.text(digest)
     }
 
     /// Takes the same time wherever the first difference is.

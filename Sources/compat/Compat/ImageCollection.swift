@@ -39,10 +39,9 @@ package struct ImageCollection {
 
     /// The IDs to delete, oldest first, from the output of `podman images --format json`.
     package func candidates(among images: [JSON]) -> [String] {
-        var seen: Set<String> = []
-        return images.filter { $0["Containers"]?.integer ?? 0 == 0 && !isNamed($0) }
+        images.filter { $0["Containers"]?.integer ?? 0 == 0 && !isNamed($0) }
             .sorted { $0["Created"]?.integer ?? 0 < $1["Created"]?.integer ?? 0 }
-            .compactMap { $0["Id"]?.text }.filter { seen.insert($0).inserted }
+            .compactMap { $0["Id"]?.text }.withoutRepeats
     }
 
     private func isNamed(_ image: JSON) -> Bool {

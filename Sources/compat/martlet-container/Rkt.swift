@@ -52,11 +52,8 @@ enum Rkt {
     private static func newUUID() -> String {
         var bytes = (0..<16).map { _ in UInt8.random(in: 0...255) }
         (bytes[6], bytes[8]) = (bytes[6] & 0x0F | 0x40, bytes[8] & 0x3F | 0x80)
-        return [0..<4, 4..<6, 6..<8, 8..<10, 10..<16].map { range in
-            String(
-                decoding: bytes[range].flatMap { [Hex.digit($0 >> 4), Hex.digit($0 & 15)] },
-                as: UTF8.self)
-        }.joined(separator: "-")
+        return [0..<4, 4..<6, 6..<8, 8..<10, 10..<16].map { Hex.text(bytes[$0]) }.joined(
+            separator: "-")
     }
 
     private static func pods() throws(Failure) -> [(uuid: String, pod: JSON)] {

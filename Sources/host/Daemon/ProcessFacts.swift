@@ -40,6 +40,14 @@ package enum ProcessFacts {
         String(groups.split(separator: "\n").first { $0.hasPrefix("0::") }?.dropFirst(3) ?? "")
     }
 
+    /// The directory of the running program, with a final slash; empty if it is not known.
+    package static var programDirectory: String {
+        var bytes = [CChar](repeating: 0, count: 4_096)
+        let count = unsafe readlink("/proc/self/exe", &bytes, bytes.count)
+        let path = bytes.prefix(max(0, count)).map { UInt8(bitPattern: $0) }
+        return path.lastIndex(of: 0x2F).map { String(decoding: path[...$0], as: UTF8.self) } ?? ""
+    }
+
     /// Descriptors that are open, the one used for looking not counted.
     package static var openDescriptors: Int {
         guard let folder = unsafe opendir("/proc/self/fd") else { return 0 }

@@ -53,11 +53,11 @@ package struct DataSources {
         seesHardware = !DataSources.exists(self.root + "/run/systemd/container")
         settings = SourceSettings()
         if seesHardware {
-            var detected = SourceSettings()
-            defer { settings = detected }
+            var detected = settings
             detected.detect {
                 (try? read("/sys/class/dmi/id/\($0)")).flatMap { $0 }.map(DataSources.line) ?? ""
             }
+            settings = detected
         }
         for path in (seesHardware ? ["/proc/cmdline"] : []) + [Paths.records + "/source"] {
             let arguments = try read(path).map(DataSources.line) ?? ""

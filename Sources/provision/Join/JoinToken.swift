@@ -12,10 +12,7 @@ package struct JoinToken: Equatable, Sendable {
     /// With a new secret.
     package init(caHash: String) {
         self.caHash = caHash
-        let digits = Secret.random(count: JoinToken.secretBytes).flatMap {
-            [Hex.digit($0 >> 4), Hex.digit($0 & 15)]
-        }
-        secret = String(decoding: digits, as: UTF8.self)
+        secret = Hex.text(Secret.random(count: JoinToken.secretBytes))
     }
 
     package init?(_ text: String) {

@@ -275,11 +275,3 @@ package struct Joiner: Equatable, Sendable {
         return [.report(status), .retry(after: pause)]
     }
 }
-
-extension [String] {
-    /// In the order of their first occurrence.
-    package var withoutRepeats: [String] {
-        var seen: Set<String> = []
-        return filter { seen.insert($0).inserted }
-    }
-}

@@ -43,7 +43,7 @@ extension Provisioner {
     /// The network files may be what provides the address, and the SSH keys let an operator in if
     /// it never comes. Files that use a variable wait for its value.
     private func applyEarly(_ config: CloudConfig, text: [UInt8], mode: Mode) throws(Diagnostic) {
-        let machine = try facts(for: config)
+        let machine = try addingFiles(of: config, to: facts())
         let plan = Plan(config, for: machine, naming: mode == .laterBoot ? .verify : .leave)
         guard !plan.diagnostics.contains(where: { $0.kind == .error }) else { return }
         let unresolved = Reading(text, variables: Variables(addresses: [])).draft

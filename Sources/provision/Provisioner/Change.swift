@@ -66,11 +66,10 @@ extension Provisioner {
             return nil
         }
         let isRestoring = mode == .laterBoot && values == state.variables && !inventory.isIncomplete
-        var machine = try facts(for: config)
+        var machine = try facts()
         let accounts = machine.accounts
-        if accounts.isKnown {
-            machine = try facts(for: config, accounts: accounts.adding(config.users))
-        }
+        if accounts.isKnown { machine.accounts = accounts.adding(config.users) }
+        machine = try addingFiles(of: config, to: machine)
         let runsDaemons = isLive && runsDaemons(config, mode)
         let plan = Plan(
             config, for: machine,

@@ -19,8 +19,7 @@ extension Provisioner {
         try write(change.writes)
         for entry in change.removals {
             try tree.write(entry)
-            outcome.changes.append(
-                "\(entry.content == .absent ? "remove" : "restore") \(entry.path)")
+            outcome.changes.append(entry.removalSummary)
         }
         if let name = change.newName { try setHostName(name) }
         try enableUnits(of: change)
@@ -173,6 +172,9 @@ extension Provisioner {
 }
 
 extension Plan.Entry {
+    /// For one of `Change.removals`.
+    var removalSummary: String { "\(content == .absent ? "remove" : "restore") \(path)" }
+
     /// As `plan` and `apply` print it.
     var summary: String {
         "\(content == .mask ? "mask" : content == .noMask ? "unmask" : "write") \(path)"

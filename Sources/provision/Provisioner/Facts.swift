@@ -29,12 +29,11 @@ extension Provisioner {
         return facts
     }
 
-    /// Adds the files that the plan for `config` depends on. `accounts` replaces the machine's.
-    func facts(for config: CloudConfig, accounts: Accounts? = nil) throws(Diagnostic)
+    /// Adds the files that the plan for `config` depends on.
+    func addingFiles(of config: CloudConfig, to machine: MachineFacts) throws(Diagnostic)
         -> MachineFacts
     {
-        var facts = try facts()
-        facts.accounts = accounts ?? facts.accounts
+        var facts = machine
         for path in config.inspectedPaths(for: facts) {
             // A file that cannot be read must not count as empty, unless nothing is written to it.
             do throws(Diagnostic) {

@@ -49,9 +49,7 @@ extension Provisioner {
         var lines = change.accounts.map(\.summary) + change.unitsToDisable.map { "disable \($0)" }
         lines +=
             (isLive ? change.unitsToStop : []).map { "stop \($0)" } + change.writes.map(\.summary)
-        lines += change.removals.map {
-            "\($0.content == .absent ? "remove" : "restore") \($0.path)"
-        }
+        lines += change.removals.map(\.removalSummary)
         lines += change.newName.map { ["hostname \($0)"] } ?? []
         lines += change.unitsToEnable.filter { !linked.contains($0.name) }.map {
             "enable \($0.name)"

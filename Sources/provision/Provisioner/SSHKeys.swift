@@ -7,7 +7,9 @@ extension Provisioner {
     func addKeys(of text: [UInt8]) throws(Diagnostic) {
         let draft = Reading(text, variables: variables).draft
         var writes: [Plan.Entry] = []
-        for entry in SSHKeyPlan(draft, for: try facts(for: draft), onlyAdding: true).entries {
+        for entry in SSHKeyPlan(
+            draft, for: try addingFiles(of: draft, to: facts()), onlyAdding: true
+        ).entries {
             if try tree.differs(entry) { writes.append(entry) }
         }
         if writes.contains(where: { !$0.bytes.isEmpty }) { try write(writes) }

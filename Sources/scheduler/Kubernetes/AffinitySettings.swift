@@ -25,7 +25,7 @@ extension Workload {
     /// What a manifest wants that has no counterpart is refused here; see `MappingCoder`.
     func checkPlace(_ coder: inout MappingCoder, _ line: Int) {
         let pod = template.pod
-        let own = kind == .pod ? meta.labels : template.meta.labels
+        let own = podMeta.labels
         for pair in pod.labels where !Affinity.isPlain(pair.word) || pair.value.isEmpty {
             coder.reject(
                 "invalid label '\(pair.word)' in 'nodeSelector': expected a value without "

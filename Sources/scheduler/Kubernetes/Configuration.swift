@@ -164,7 +164,7 @@ struct ReferenceResolver {
     }
 
     private mutating func field(_ path: String) -> String {
-        let meta = workload.kind == .pod ? workload.meta : workload.template.meta
+        let meta = workload.podMeta
         for (prefix, pairs) in [
             ("metadata.labels['", meta.labels), ("metadata.annotations['", meta.annotations),
         ]

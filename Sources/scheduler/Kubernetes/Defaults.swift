@@ -7,7 +7,7 @@ extension Workload {
         var template = template
         // Kubernetes ignores these too.
         (template.meta.name, template.meta.namespace, cron.template.meta.name) = (nil, nil, nil)
-        template.pod.applyDefaults(labels: kind == .pod ? meta.labels : template.meta.labels) {
+        template.pod.applyDefaults(labels: podMeta.labels) {
             coder.warn($0, line)
         }
         // A claim template takes precedence over a volume of the same name.

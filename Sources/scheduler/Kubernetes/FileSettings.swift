@@ -1,3 +1,4 @@
+internal import Base
 internal import Containers
 
 /// What a unit prepares before podman runs: directories, and the files of ConfigMaps and Secrets.
@@ -22,8 +23,7 @@ extension Pod {
         let secrets =
             (container?.sources.map(\.secretName) ?? []) + references.map(\.1)
             + own.compactMap(\.secretName)
-        var seen: Set<String> = []
-        let unique = secrets.filter { seen.insert($0).inserted }
+        let unique = secrets.withoutRepeats
         unit.derived("X-Martlet/Secret", unique.isEmpty ? [] : [unique.joined(separator: " ")])
 
         // Only root can enter it. It stays while containers crash, and goes with the Pod.

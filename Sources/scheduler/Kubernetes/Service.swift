@@ -80,7 +80,7 @@ struct Service: ManifestPart {
     }
 
     func selects(_ workload: Workload) -> Bool {
-        let labels = workload.kind == .pod ? workload.meta.labels : workload.template.meta.labels
+        let labels = workload.podMeta.labels
         return !workload.endsByItself && !spec.selector.isEmpty
             && spec.selector.allSatisfy(labels.contains)
             && meta.namespace ?? "default" == workload.meta.namespace ?? "default"

@@ -29,6 +29,9 @@ struct Workload: ManifestPart {
     var job = Job()
     var cron = CronJob()
 
+    /// The metadata that its Pods have.
+    var podMeta: Meta { kind == .pod ? meta : template.meta }
+
     mutating func fill(_ coder: inout MappingCoder) {
         var version: String? = kind.version
         var name: String? = kind.rawValue

@@ -63,6 +63,7 @@ package struct Reconciler: Equatable, Sendable {
         /// Whether a start job has run, if there was one. A restart passes through the other states.
         var hasBegun: Bool { active != "inactive" && active != "deactivating" }
         package var isUp: Bool { active == "active" || active == "reloading" }
+        package var isFailing: Bool { active == "failed" || sub == "auto-restart" }
     }
 
     /// What looking at a unit has found, beyond systemd's word.
@@ -834,12 +835,11 @@ package struct Reconciler: Equatable, Sendable {
             isStarted && entry.desired?.target == .running && entry.state.active == "inactive"
         // The process of the previous unit file must not pass for a healthy new one.
         let isOutdated = entry.hasStartFailure && entry.state.isUp
-        let isFailing = entry.state.active == "failed" || entry.state.sub == "auto-restart"
         let hash = entry.trouble.isEmpty ? entry.installed : entry.desired?.hash
         let report = Report(
             state: entry.state, health: isOutdated ? .unwell(entry.trouble) : entry.health,
             hash: isNew ? hash ?? 0 : entry.told?.hash ?? 0,
-            trouble: entry.cause.isEmpty || !isFailing ? entry.trouble : entry.cause,
+            trouble: entry.cause.isEmpty || !entry.state.isFailing ? entry.trouble : entry.cause,
             isHopeless: entry.isHopeless, hasEnded: hasEnded,
             restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
         guard entry.told != report else { return }

@@ -22,8 +22,7 @@ internal import CTLS
         var digest = [UInt8](repeating: 0, count: 32)
         let status = unsafe EVP_DigestFinal_ex(context, &digest, nil)
         precondition(status == 1, "a digest is finished once")
-        let digits = digest.flatMap { [Hex.digit($0 >> 4), Hex.digit($0 & 15)] }
-        return String(decoding: digits, as: UTF8.self)
+        return Hex.text(digest)
     }
 
     package static func of(_ bytes: [UInt8]) -> String {

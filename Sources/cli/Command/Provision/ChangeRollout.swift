@@ -13,17 +13,13 @@ struct ChangeRollout {
     private let revertAfter: Instant.Span
 
     /// Nil without `--machines`.
-    init?(_ target: ProvisionTargetFlags, _ trial: TrialFlags? = nil, _ session: CommandContext)
+    init?(_ target: ProvisionTargetFlags, _ trial: TrialFlags?, _ session: CommandContext)
         throws(CommandError)
     {
         guard let machines = try target.selected(session) else { return nil }
         self.session = session
         self.machines = machines
         revertAfter = trial?.revertAfter?.span ?? Limits.revertAfter
-    }
-
-    init?(_ target: ProvisionTargetFlags, _ session: CommandContext) throws(CommandError) {
-        try self.init(target, nil, session)
     }
 
     func run(_ action: ChangeRequest.Action, _ data: SourceData?, generation: Int? = nil)

@@ -82,7 +82,9 @@ package struct ProvisionPlanVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let data = try source.read(target, session)
-        if let rollout = try ChangeRollout(target, session) { return try rollout.run(.plan, data) }
+        if let rollout = try ChangeRollout(target, nil, session) {
+            return try rollout.run(.plan, data)
+        }
         let preview = try target.provisioner(session).preview(data)
         try ProvisionOutput(session).finish(
             preview.outcome.json(files: preview.files), isPlan: true)

@@ -105,13 +105,10 @@ package struct DashboardVerb: Verb {
             "--packages=\(session.variable("HOME") ?? "/tmp")/.cache/martlet/releases",
             "--store=" + (try session.hosts()).map(\.description).joined(separator: ","),
         ]
-        var path = [CChar](repeating: 0, count: 4_096)
-        let count = unsafe readlink("/proc/self/exe", &path, path.count)
-        let own = String(
-            decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let program = ProcessFacts.programDirectory + "martlet-update-server"
         do throws(LoopFailure) {
             return try Child.start(
-                on: session.loop, .init(own + "-update-server", arguments + (files ?? []))
+                on: session.loop, .init(program, arguments + (files ?? []))
             ) { _ in onExit() }
         } catch {
             throw .failed("cannot run martlet-update-server: \(error)")

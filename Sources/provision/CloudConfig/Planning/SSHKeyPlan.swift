@@ -1,3 +1,5 @@
+internal import Base
+
 /// The home directories and authorized_keys files of a plan.
 package struct SSHKeyPlan {
     /// Gets the top-level `ssh_authorized_keys` and the platform's keys.
@@ -8,9 +10,7 @@ package struct SSHKeyPlan {
     private(set) var diagnostics: [Diagnostic] = []
 
     static func users(of config: CloudConfig, _ machine: MachineFacts) -> [String] {
-        var seen: Set<String> = []
-        return ([defaultUser] + config.users.map(\.name) + machine.formerUsers)
-            .filter { seen.insert($0).inserted }
+        ([defaultUser] + config.users.map(\.name) + machine.formerUsers).withoutRepeats
     }
 
     /// With `onlyAdding`, no key is removed: that is for a cloud-config that has an error.

@@ -17,8 +17,9 @@ extension Agent {
         case .changed(let unit):
             guard connection == .ready else { return }
             update(unit, at: now)
-            let hasFailed = unit.state.active == "failed" || unit.state.sub == "auto-restart"
-            if hasFailed, reconciler.runtimeOptions(of: unit.name)?.runsContainers == true {
+            if unit.state.isFailing,
+                reconciler.runtimeOptions(of: unit.name)?.runsContainers == true
+            {
                 effects.append(.image(.explain(unit.name)))
             }
         case .changesMissed: effects.append(.bus(.listUnits))

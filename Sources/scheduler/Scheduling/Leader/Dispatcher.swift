@@ -84,9 +84,9 @@ package struct Dispatcher: Core {
     /// Whether the machine is registered, or is lost and still being probed.
     package func isPresent(_ machine: String) -> Bool { state.records[machine] != nil }
 
-    /// When the next plan is due if nothing changes.
     package var isLeading: Bool { if case .leading = phase { true } else { false } }
 
+    /// When the next plan is due if nothing changes.
     package var controllerDue: Instant { state.controller.due }
 
     package var due: Instant {

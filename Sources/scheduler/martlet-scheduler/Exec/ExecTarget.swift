@@ -36,15 +36,8 @@ struct ExecTarget {
     /// Whether the command runs in a unit rather than on the host.
     var isUnit: Bool { process > 0 }
 
-    static var program: String {
-        var path = [CChar](repeating: 0, count: 4_096)
-        let count = unsafe readlink("/proc/self/exe", &path, path.count - 1)
-        let text = String(
-            decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        // Use the name: the file may have been replaced, or be the multi-call binary that this name
-        // links to.
-        return (text.lastIndex(of: "/").map { String(text[...$0]) } ?? "") + "martlet-scheduler"
-    }
+    /// By its name: the file may have been replaced, or be the multi-call binary that this name links to.
+    static var program: String { ProcessFacts.programDirectory + "martlet-scheduler" }
 
     /// If the unit runs a container, makes the command run in it. The container's runtime applies its
     /// namespaces, user and system call filter; it is started beside the container's monitor.

@@ -1,6 +1,7 @@
 import Base
 import Client
 import EventLoop
+import Records
 import Timeline
 import Wire
 
@@ -58,9 +59,7 @@ final class TimelineWriter {
         let batch = Array(pending.prefix(TimelineWriter.batch))
         pending.removeFirst(batch.count)
         isWriting = true
-        let puts = batch.map {
-            Operation(operation: .put(PutRequest(key: $0.entry.key, value: $0.entry.event.encoded)))
-        }
+        let puts = batch.map { Operation.put($0.entry.key, $0.entry.event.encoded) }
         client.transact(TxnRequest(success: puts), CallPolicy(mayRepeat: true)) {
             [weak self] result in
             guard let self else { return }

@@ -12,14 +12,6 @@ final class CommandRunner {
     private let store: StoreSettings
     private var running = 0
 
-    /// The directory of this program, with a final slash.
-    static let folder: String = {
-        var bytes = [CChar](repeating: 0, count: 4_096)
-        let count = unsafe readlink("/proc/self/exe", &bytes, bytes.count)
-        let path = bytes.prefix(max(0, count)).map { UInt8(bitPattern: $0) }
-        return String(decoding: path[...(path.lastIndex(of: 0x2F) ?? 0)], as: UTF8.self)
-    }()
-
     init(_ store: StoreSettings, on loop: Loop) {
         self.loop = loop
         self.store = store
@@ -39,7 +31,8 @@ final class CommandRunner {
         let user =
             session.password == nil ? [] : ["--user=\(session.user)", "--password-file=-"]
         return [
-            "/usr/bin/env", "MARTLET_REQUESTER=\(session.user)", CommandRunner.folder + "martlet",
+            "/usr/bin/env", "MARTLET_REQUESTER=\(session.user)",
+            ProcessFacts.programDirectory + "martlet",
             "--host=" + store.endpoints.map(\.description).joined(separator: ","),
         ] + (files ?? []) + user + arguments
     }

@@ -35,8 +35,8 @@ final class DashboardServer {
     ]
     /// As installed, in a source tree, and where Debian has the chart library.
     private static let folders = [
-        CommandRunner.folder + "../share/martlet/dashboard",
-        CommandRunner.folder + "../../../services/dashboard",
+        ProcessFacts.programDirectory + "../share/martlet/dashboard",
+        ProcessFacts.programDirectory + "../../../services/dashboard",
         "/usr/share/javascript/chart.js",
     ]
 

@@ -14,7 +14,6 @@ final class Sessions {
         /// Nil after a sign-in with a ticket; commands then run as this server.
         let password: String?
         fileprivate(set) var mayWrite: Bool
-        fileprivate(set) var isOver = false
         fileprivate var checked = Loop.clock
         fileprivate let expires = Loop.clock + Limits.sessionLifetime
 
@@ -78,7 +77,7 @@ final class Sessions {
         if sessions.count >= Limits.sessions,
             let oldest = sessions.min(by: { $0.value.checked < $1.value.checked })
         {
-            sessions.removeValue(forKey: oldest.key)?.isOver = true
+            sessions[oldest.key] = nil
         }
         let token = SHA256.of(Secret.random(count: 32))
         sessions[Sessions.hash(token)] = session
@@ -86,7 +85,7 @@ final class Sessions {
     }
 
     func signOut(_ token: String) {
-        sessions.removeValue(forKey: Sessions.hash(token))?.isOver = true
+        sessions[Sessions.hash(token)] = nil
     }
 
     func find(_ token: String, then: @escaping Then) {
@@ -154,11 +153,7 @@ final class Sessions {
                 return finish(.failure(Sessions.refusal(failure)))
             }
             own.transact(TxnRequest(compare: never, success: [write]), policy) { result in
-                if case .success = result {
-                    session.mayWrite = true
-                } else {
-                    session.mayWrite = false
-                }
+                session.mayWrite = (try? result.get()) != nil
                 finish(.success(session))
             }
         }
