@@ -82,7 +82,8 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     done = martlet("provision", "apply", site("three", wrong), "--machines", "n2,n3", "--revert-after", "3s", code=1)
     assert "'n2' has reverted the change. Not touched: n3" in done.stderr, done.stderr
     assert sites() == ["one"] * 4 and "10.99.0.2/24" in sh("n2", "ip -brief address show eth0")
-    until("the history says why", lambda: "no confirmation" in (generations("n2")[-1]["reverted"] or ""))
+    reason = until("the history says why", lambda: generations("n2")[-1]["reverted"])
+    assert "no confirmation" in reason, reason
     until("all are online", lambda: len(online()) == 4 and len(voters()) == 3)
 
 

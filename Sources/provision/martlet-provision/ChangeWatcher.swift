@@ -24,8 +24,11 @@ final class ChangeWatcher: Service {
     private var timer: Timer?
     private var requestID: String?
     private var reportID: String?
-    /// Of the files whose content the store has, or is being sent.
-    private var publishedStamps: [FileStamp?]?
+    /// The machine's status, and the stamps of the files that it was read from.
+    private var status: (stamps: [FileStamp?], value: [UInt8])?
+    private var storedStatus: [UInt8]?
+    private var needsPut = false
+    private var isPutting = false
     private var isStarting = false
 
     init(_ context: DaemonContext, membership: any Service) {
@@ -33,6 +36,8 @@ final class ChangeWatcher: Service {
         timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }
         timer?.start(every: Limits.changeCheck)
     }
+
+    private var statusKey: [UInt8] { SystemKeys.provisioning + Array(machine.utf8) }
 
     var healthFailure: String? { membership.healthFailure }
     func collectMetrics(into page: inout Exposition) { membership.collectMetrics(into: &page) }
@@ -62,6 +67,7 @@ final class ChangeWatcher: Service {
             watch(ChangeReport.key(of: machine), client) {
                 $0.reportID = $1.flatMap(ChangeReport.init)?.id
             },
+            watch(statusKey, client) { $0.storedStatus = $1 },
         ]
     }
 
@@ -80,6 +86,7 @@ final class ChangeWatcher: Service {
         sync?.close()
         client?.close()
         (replicas, sync, client) = ([], nil, nil)
+        (needsPut, isPutting) = (true, false)
     }
 
     /// The unit may still be finishing the previous request, so this repeats until it has answered.
@@ -95,15 +102,24 @@ final class ChangeWatcher: Service {
         }
     }
 
+    /// A put that timed out can still be committed after a newer one, so the stored value is compared.
+    /// A deleted key is not written again: `martlet machine remove` deletes it.
     private func publish() {
         let stamps = Provisioner.statusFiles.map { FileStamp(of: $0) }
-        guard let client, stamps != publishedStamps, stamps.contains(where: { $0 != nil }),
-            let status = try? Provisioner(root: nil, on: context.loop).status()
+        if stamps != status?.stamps, stamps.contains(where: { $0 != nil }),
+            let json = try? Provisioner(root: nil, on: context.loop).status()
+        {
+            (status, needsPut) = ((stamps, Array(json.line.utf8)), true)
+        }
+        guard let client, let value = status?.value, !isPutting,
+            needsPut || storedStatus != nil && storedStatus != value
         else { return }
-        publishedStamps = stamps
-        let request = PutRequest(
-            key: SystemKeys.provisioning + Array(machine.utf8), value: Array(status.line.utf8))
+        (needsPut, isPutting) = (false, true)
+        let request = PutRequest(key: statusKey, value: value)
         let put = storeCall { client.put(request, $0, then: $1) }
-        put { [weak self] failure in if failure != nil { self?.publishedStamps = nil } }
+        put { [weak self] failure in
+            self?.isPutting = false
+            if failure != nil { self?.needsPut = true }
+        }
     }
 }
