@@ -65,18 +65,23 @@ extension CommandContext {
     }
 
     /// A leader hands over before it is removed, and its successor is busy until its first commit.
-    func remove(_ member: MemberInfo) throws(CommandError) {
+    @discardableResult
+    func remove(_ member: MemberInfo) throws(CommandError) -> MemberListResponse {
         let deadline = Loop.clock + (retryPolicy.timeout ?? Limits.timeout)
-        var isBusy = true
-        while isBusy {
-            isBusy = try call("remove member '\(member.name)'") { client, then in
+        while true {
+            let answer: MemberListResponse? = try call("remove member '\(member.name)'") {
+                client, then in
                 client.removeMember(MemberRemoveRequest(id: member.id), retryPolicy) { result in
-                    guard case .failure(let failure) = result else { return then(.success(false)) }
-                    let retries = failure.code == .membershipBusy && Loop.clock < deadline
-                    then(retries ? .success(true) : .failure(failure))
+                    if case .failure(let failure) = result, failure.code == .membershipBusy,
+                        Loop.clock < deadline
+                    {
+                        return then(.success(nil))
+                    }
+                    then(result.map { $0 })
                 }
             }
-            if isBusy { _ = loop.run(for: .milliseconds(100)) { false } }
+            if let answer { return answer }
+            _ = loop.run(for: .milliseconds(100)) { false }
         }
     }
 

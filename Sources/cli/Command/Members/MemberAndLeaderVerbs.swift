@@ -113,10 +113,7 @@ package struct MemberRemoveVerb: Verb {
         }
         let found = try session.member(member)
         try session.confirm(yes, "permanently remove member \(Rendering.name(found))")
-        let request = MemberRemoveRequest(id: found.id)
-        let answer: MemberListResponse = try session.call("remove member '\(member)'") {
-            $0.removeMember(request, session.retryPolicy, then: $1)
-        }
+        let answer = try session.remove(found)
         let left = Formatting.count(answer.members.count, "member")
         session.print(
             Rendering.json(answer),
