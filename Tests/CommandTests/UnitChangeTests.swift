@@ -51,7 +51,9 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         report(2, "failed", restarts: 1)
         #expect(
             restart.progress(in: book)
-                == .failed("'w@2.service' failed on 'm1' and will be retried"))
+                == .failed(
+                    "'w@2.service' failed on 'm1' and will be retried. See 'martlet unit status w@2.service'"
+                ))
     }
 
     @Test mutating func stopAndDestroyWaitForEveryInstance() throws {

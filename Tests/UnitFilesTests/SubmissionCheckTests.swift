@@ -62,6 +62,7 @@ private func warnings(_ text: String) throws -> [String] {
 
     @Test(arguments: [
         ("[X-Fleet]\nmachineid=m1", "did you mean 'MachineID'?"),
+        ("[X-Fleet]\nReplicas=3", "is Count= in [X-Martlet]"),
         ("[X-Martlet]\ncpu=1", "did you mean 'CPU'?"),
         ("[X-Fleet]\nMemory=1G", "it belongs in [X-Martlet]"),
         ("[X-Fleet]\nNear\u{1B}[31m=yes", #"'Near\x1b[31m'"#),

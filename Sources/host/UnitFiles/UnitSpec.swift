@@ -136,10 +136,14 @@ package struct UnitSpec: Equatable, Sendable {
     {
         let lowered = setting.key.lowercased()
         let advice =
-            SchedulingOption.martletNames.contains(setting.key)
-            ? "; it belongs in [X-Martlet]"
-            : known.first { $0.lowercased() == lowered }.map { "; did you mean '\($0)'?" }
-                ?? Suggestion.question(setting.key, among: known)
+            if SchedulingOption.martletNames.contains(setting.key) {
+                "; it belongs in [X-Martlet]"
+            } else if lowered == "replicas" {
+                "; the number of instances is Count= in [X-Martlet]"
+            } else {
+                known.first { $0.lowercased() == lowered }.map { "; did you mean '\($0)'?" }
+                    ?? Suggestion.question(setting.key, among: known)
+            }
         return UnitFault(
             "unknown option '\(setting.key)' in [\(setting.section)]" + advice, line: setting.line)
     }

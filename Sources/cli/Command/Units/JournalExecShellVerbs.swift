@@ -101,9 +101,11 @@ package struct UnitExecVerb: Verb {
             more: """
                 The command runs in the unit's cgroup and namespaces, with the unit's user and \
                 environment and no additional privileges. The unit's system call filter does not \
-                apply to it. martlet exits with the command's exit code. If standard input and \
-                output are a terminal, a TTY is allocated; press Ctrl-] three times to \
-                disconnect.
+                apply to it. If the unit runs a container, the command runs in the container, \
+                with the container's user and system call filter.
+
+                martlet exits with the command's exit code. If standard input and output are a \
+                terminal, a TTY is allocated; press Ctrl-] three times to disconnect.
                 """)
     }
     @Argument(help: "The name of the unit.") package var unit: String

@@ -140,8 +140,9 @@ struct UnitGoal {
             let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
             return "'\(unit)' on '\(place.machine)': \(why)"
         }
-        return report.active == "failed"
-            ? "'\(unit)' failed on '\(place.machine)' and will be retried" : nil
+        guard report.active == "failed" else { return nil }
+        return "'\(unit)' failed on '\(place.machine)' and will be retried. "
+            + "See 'martlet unit status \(unit)'"
     }
 
     private func update(_ book: SchedulerState) -> Progress {
