@@ -3,6 +3,7 @@
 /// - `TimelineEvent` is one entry. It is stored as JSON under `Timeline.prefix`, in the order of the
 ///   store's revisions.
 /// - `TimelineRecorder` turns changes of the cluster's keys into events.
+/// - `TimelineBacklog` holds events until they are written.
 /// - `Timeline.select` chooses the events of a machine or a unit.
 ///
 /// Invariant: a change has the same key whoever records it, so recording it twice adds nothing.

@@ -6,6 +6,8 @@ package struct TimelineRecorder: Sendable {
     package struct Entry: Equatable, Sendable {
         package var key: [UInt8]
         package var event: TimelineEvent
+
+        package init(key: [UInt8], event: TimelineEvent) { (self.key, self.event) = (key, event) }
     }
 
     /// One aspect of a key. A change of `identity` is an event, unless `text` is nil.

@@ -2,7 +2,7 @@
 ///
 /// - `ClusterView` is a copy of the cluster's state. Its extensions answer the API's queries.
 /// - `DashboardAction` turns a request into a command line of `martlet`.
-/// - `SignInLimiter` and `RequestOrigin` decide which requests are refused.
+/// - `SignInLimiter`, `SessionTable` and `RequestOrigin` decide which requests are refused.
 /// - `VersionHistory` is the number of machines for each version over time.
 ///
 /// Imports: `Timeline`, `OmahaServer`, `UpdateEngine`, `Wire`, `Base`. Never: sockets, clocks, the store.

@@ -15,10 +15,7 @@ enum Limits {
     static let streams = 100
     /// Commands that run at once, including those that follow a log.
     static let commands = 24
-    static let sessions = 1_000
-    static let sessionLifetime = Instant.Span.seconds(12 * 3_600)
-    /// Between checks of a session's password and permissions.
-    static let permissionInterval = Instant.Span.seconds(10)
+    /// For a check of a session's password and permissions.
     static let permissionTimeout = Instant.Span.seconds(3)
     static let memberInterval = Instant.Span.seconds(2)
     static let changeInterval = Instant.Span.seconds(1)

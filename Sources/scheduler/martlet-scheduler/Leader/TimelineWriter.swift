@@ -6,25 +6,15 @@ import Timeline
 import Wire
 
 /// Writes the cluster's timeline while this scheduler leads.
-///
-/// Every candidate follows the cluster and keeps its last events, so that a new leader can write those
-/// that the old one missed, such as the loss of its own machine.
 final class TimelineWriter {
     private let client: Client
     private let isLeading: () -> Bool
     private var recorder = TimelineRecorder()
     private var replicas: [Replica] = []
-    private var pending: [(entry: TimelineRecorder.Entry, since: Instant)] = []
+    private var backlog = TimelineBacklog()
     private var timer: Timer?
-    private var isWriting = false
-    private var writtenSinceTrim = TimelineWriter.trimInterval
 
-    /// A burst of more changes than this loses its oldest events.
-    private static let pendingLimit = 1_000
-    private static let retention = Instant.Span.seconds(60)
     private static let interval = Instant.Span.milliseconds(250)
-    private static let batch = 100
-    private static let trimInterval = 200
 
     init(_ client: Client, isLeading: @escaping () -> Bool) {
         self.client = client
@@ -38,45 +28,36 @@ final class TimelineWriter {
 
     private func handle(_ notice: Replica.Notice) {
         var isLoading = false
+        var entries: [TimelineRecorder.Entry] = []
         notice.replay(
             reset: { isLoading = true },
             apply: { pair, value in
-                let entries = recorder.observe(pair, value, at: Loop.wallClock)
-                if !isLoading { pending += entries.map { ($0, client.loop.now) } }
+                let observed = recorder.observe(pair, value, at: Loop.wallClock)
+                if !isLoading { entries += observed }
             })
-        pending.removeFirst(max(0, pending.count - TimelineWriter.pendingLimit))
+        backlog.add(entries, at: client.loop.now)
         schedule()
     }
 
     private func schedule() {
-        guard !pending.isEmpty, !isWriting, timer?.isActive == false else { return }
+        guard backlog.hasWork, timer?.isActive == false else { return }
         timer?.start(after: TimelineWriter.interval)
     }
 
     private func write() {
-        pending.removeAll { client.loop.now.since($0.since) > TimelineWriter.retention }
-        guard isLeading(), !pending.isEmpty else { return schedule() }
-        let batch = Array(pending.prefix(TimelineWriter.batch))
-        pending.removeFirst(batch.count)
-        isWriting = true
-        let puts = batch.map { Operation.put($0.entry.key, $0.entry.event.encoded) }
+        let batch = backlog.beginBatch(isLeading: isLeading(), at: client.loop.now)
+        guard !batch.isEmpty else { return schedule() }
+        let puts = batch.map { Operation.put($0.key, $0.event.encoded) }
         client.transact(TxnRequest(success: puts), CallPolicy(mayRepeat: true)) {
             [weak self] result in
             guard let self else { return }
-            isWriting = false
-            if case .failure = result {
-                pending = batch + pending
-            } else {
-                writtenSinceTrim += batch.count
-            }
-            if writtenSinceTrim >= TimelineWriter.trimInterval { trim() }
+            if backlog.finishBatch(succeeded: (try? result.get()) != nil) { trim() }
             schedule()
         }
     }
 
     /// Deletes the oldest events beyond the capacity.
     private func trim() {
-        writtenSinceTrim = 0
         let (prefix, end) = (Timeline.prefix, SystemKeys.end(of: Timeline.prefix))
         client.range(RangeRequest(key: prefix, rangeEnd: end, countOnly: true)) { [client] result in
             guard let count = try? result.get().count, count > Timeline.capacity else { return }

@@ -14,8 +14,6 @@ final class Sessions {
         /// Nil after a sign-in with a ticket; commands then run as this server.
         let password: String?
         fileprivate(set) var mayWrite: Bool
-        fileprivate var checked = Loop.clock
-        fileprivate let expires = Loop.clock + Limits.sessionLifetime
 
         fileprivate init(user: String, password: String?, mayWrite: Bool) {
             (self.user, self.password, self.mayWrite) = (user, password, mayWrite)
@@ -27,7 +25,7 @@ final class Sessions {
     private let client: Client
     private let connect: (Client::Credentials) -> Client
     /// By the hash of the token.
-    private var sessions: [String: Session] = [:]
+    private var sessions = SessionTable<Session>()
     private var limiter = SignInLimiter()
 
     init(_ client: Client, connect: @escaping (Client::Credentials) -> Client) {
@@ -74,29 +72,20 @@ final class Sessions {
     private static func hash(_ secret: String) -> String { SHA256.of(Array(secret.utf8)) }
 
     private func add(_ session: Session) -> String {
-        if sessions.count >= Limits.sessions,
-            let oldest = sessions.min(by: { $0.value.checked < $1.value.checked })
-        {
-            sessions[oldest.key] = nil
-        }
         let token = SHA256.of(Secret.random(count: 32))
-        sessions[Sessions.hash(token)] = session
+        sessions.add(session, as: Sessions.hash(token), at: Loop.clock)
         return token
     }
 
     func signOut(_ token: String) {
-        sessions[Sessions.hash(token)] = nil
+        sessions.remove(Sessions.hash(token))
     }
 
     func find(_ token: String, then: @escaping Then) {
-        guard let session = sessions[Sessions.hash(token)], Loop.clock < session.expires else {
-            signOut(token)
+        guard let (session, needsCheck) = sessions.use(Sessions.hash(token), at: Loop.clock) else {
             return then(.failure(Sessions.unknown))
         }
-        guard Loop.clock.since(session.checked) >= Limits.permissionInterval else {
-            return then(.success(session))
-        }
-        session.checked = Loop.clock
+        guard needsCheck else { return then(.success(session)) }
         check(session) { [self] result in
             // While the store is unreachable, the last answer holds, so that the outage can be seen.
             guard case .failure(let refusal) = result, refusal.status != 503 else {
