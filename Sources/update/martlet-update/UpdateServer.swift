@@ -4,7 +4,6 @@ import DaemonMain
 import EventLoop
 import Prometheus
 import RPC
-import Synchronization
 import TLS
 import UpdateEngine
 import Wire
@@ -67,7 +66,7 @@ final class UpdateServer: Service {
     }
 
     func stop(then done: @escaping () -> Void) {
-        updater?.runner.transfers.control.isStopping.store(true, ordering: .relaxed)
+        updater?.stop()
         server.drain(within: .seconds(1), then: done)
     }
 

@@ -5,6 +5,7 @@ import DaemonMain
 import EventLoop
 import RPC
 import ReleaseBundle
+import Synchronization
 import UpdateEngine
 import Wire
 
@@ -19,6 +20,8 @@ final class Updater {
     private let context: DaemonContext
     private var upload: Upload?
     private var rebootRetry: Timer?
+    /// Set while systemctl is asking for the reboot.
+    private var rebootReply: Completion?
 
     init(
         _ disk: DiskThread, _ runner: AgentRunner, _ health: HealthRound, deadline: Instant.Span,
@@ -178,11 +181,18 @@ final class Updater {
         isRebooting = true
         disk.run { _ throws(UpdateError) in
         } then: { [self] _ in
+            rebootReply = done
             Systemctl.reboot(on: context.loop) { [self] error in
                 if error != nil { isRebooting = false }
-                done(error)
+                rebootReply.take()?(error)
             }
         }
+    }
+
+    /// On a slow machine the shutdown stops this daemon before systemctl has exited.
+    func stop() {
+        runner.transfers.control.isStopping.store(true, ordering: .relaxed)
+        rebootReply.take()?(nil)
     }
 
     /// Why no change can begin now.
