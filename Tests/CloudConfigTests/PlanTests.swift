@@ -52,6 +52,7 @@ import Testing
         }
         let cluster = try read(case: "09-cluster")
         #expect(try name(read("hostname: a.example.org")) { _ in } == "a.example.org")
+        #expect(try name(read("hostname: my_host")) { _ in } == "my-host")
         #expect(try name(cluster) { $0.addresses = ["10.0.0.1"] } == "m1")
         #expect(try name(cluster) { $0.addresses = ["10.0.0.3"] } == "n1")
         #expect(try name(cluster) { ($0.hostName, $0.leasedHostName) = ("martlet", "n7") } == "n7")

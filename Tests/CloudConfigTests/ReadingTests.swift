@@ -4,7 +4,7 @@ import Testing
 @Suite struct ReadingTests {
     @Test(
         arguments: [
-            ("hostname: my_host", "invalid host name"), ("hostname: a-", "invalid host name"),
+            ("hostname: my_host_", "invalid host name"), ("hostname: a-", "invalid host name"),
             ("hostname: localhost", "invalid host name"), ("hostname: [a]", "must be a string"),
             ("users: [{name: -a}]", "invalid user"), ("users: [a, a]", "also listed"),
             ("users: [{name: a, sudo: ALL}]", "must be a rule"),
@@ -52,6 +52,7 @@ import Testing
     @Test(
         arguments: [
             ("hostnme: a", "did you mean 'hostname'?"), ("packages: [a]", "not supported"),
+            ("hostname: my_host", "'my-host' is used"), ("users: [{groups: [a]}]", "no 'name'"),
             ("hostname: __NAME__", "placeholder"), ("{hostname: a, hostname: b}", "duplicate key"),
             ("{write_files: [], write-files: []}", "duplicate key"),
             ("ssh_authorized_keys: [ssh-rsa]", "not an SSH public key"),

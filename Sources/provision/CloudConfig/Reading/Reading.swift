@@ -90,6 +90,12 @@ extension Reader {
 
     private mutating func hostName(_ value: YAML?) -> String? {
         guard let value, let name = text(value, "hostname"), !name.isEmpty else { return nil }
+        // CoreOS took underscores, but the name must be a DNS label in the cluster.
+        let dashed = name.replacing("_", with: "-")
+        if dashed != name, Names.isHostName(dashed), Names.short(name).lowercased() != "localhost" {
+            warning(value.line, "a host name cannot have '_'; \(quoted(dashed)) is used")
+            return dashed
+        }
         return isHostName(name, line: value.line) ? name : nil
     }
 

@@ -29,7 +29,11 @@ extension Reader {
         let values = section(
             item, "users", keys: Reader.userKeys,
             unsupported: ["selinux_user", "plain_text_passwd", "expiredate", "doas"])
-        guard let text = requiredText("name", of: values, in: "users", line: item.line),
+        guard values["name"] != nil else {
+            warning(item.line, "an item of 'users' has no 'name', so it is ignored")
+            return nil
+        }
+        guard let text = text(values["name"], "name"),
             let name = accountName(text, line: item.line)
         else { return nil }
         var user = CloudConfig.User(name: name, line: item.line)
