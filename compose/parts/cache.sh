@@ -41,7 +41,8 @@ base_system() {
     if [[ $flavor == generic ]]; then
         kernel=$(cached "kernel-${debian##*-}" "$root/compose/os/download-kernel" linux-image-amd64) || exit
     fi
-    cached "base-$flavor-$(hash_files compose/os/{bootstrap,packages,make-base,removed,modules,modules-generic,initrd})" \
+    local inputs=(compose/os/{bootstrap,sources.sh,packages,make-base,removed,modules,modules-generic,initrd})
+    cached "base-$flavor-$(hash_files "${inputs[@]}")" \
         "$root/compose/os/make-base" "$debian" "$kernel" "$flavor"
 }
 
