@@ -94,6 +94,7 @@ def test_the_server_refuses_what_a_user_may_not_do():
     assert api(token, f"files/a?size={2**31}", "-X", "PUT", "-d", "a")[0] == 413
     assert api(token, "actions/plan", "--json", '{"file": "/etc/passwd"}')[0] == 404
     assert curl(f"{URL}..%2F..%2FPackage.swift")[0] == 404
+    assert "content-security-policy: default-src 'none'; script-src 'self';" in curl(URL, "--include")[1].lower()
 
 
 def test_a_read_only_user_sees_no_buttons_and_hostile_names_stay_text():
