@@ -193,6 +193,16 @@ def a_service_gets_the_address_it_asks_for(house):
     assert house.reached() is None
 
 
+def a_route_opens_when_its_port_becomes_free(house):
+    instance = Instance("late")
+    with socket.create_server(("127.0.0.1", 0)) as holder, open(os.path.join(house.folder, "log")) as log:
+        port = holder.getsockname()[1]
+        house.offer(instance, "late", labels=[martlet_client.catalog.Label(name="Route", value=f"127.0.0.1:{port}")])
+        until("the failure is logged", lambda: "cannot open a route to 'late'" in log.read())
+    until("it is reached", lambda: house.reached(port) == "late")
+    house.withdraw(instance, "late")
+
+
 def start_container():
     """A network with nothing but a loopback; it lives until its input is closed."""
     if os.geteuid() != 0 or not shutil.which("nsenter"):
@@ -379,6 +389,7 @@ def label_routes_can_be_switched_off(house):
 
 
 TESTS = [callers_reach_who_is_there, a_service_gets_the_address_it_asks_for, label_routes_can_be_switched_off,
+         a_route_opens_when_its_port_becomes_free,
          a_container_has_it_on_its_own_loopback, a_container_cannot_take_all_nor_stay_when_it_is_let_go]
 
 

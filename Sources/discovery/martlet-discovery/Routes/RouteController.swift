@@ -17,6 +17,9 @@ final class RouteController {
     private let hasLabelRoutes: Bool
     private let kernelRoutes: KernelRouteController?
     private var routes: [OpenRoute] = []
+    /// Runs while a route is not listening.
+    private var retry: Timer?
+    private static let retryInterval = Instant.Span.seconds(4)
 
     init(
         on loop: Loop, _ feed: CatalogFeed, _ frontends: [Frontend], hasLabelRoutes: Bool,
@@ -84,19 +87,39 @@ final class RouteController {
 
     // MARK: Opening
 
-    /// A failure to listen is logged and does not affect other routes.
+    /// A failure to listen is logged once, is retried, and does not affect other routes.
     private func open(_ frontend: Frontend, isFromLabel: Bool) {
         let route = OpenRoute(frontend, isFromLabel)
         do throws(LoopFailure) {
-            let listener = try makeListener(route)
-            route.listener = listener
-            log.info("opened a route to '\(frontend.service)' on \(listener.address)")
+            try listen(route)
         } catch {
             log.warning(
                 "cannot open a route to '\(frontend.service)' on \(frontend.address): \(error)")
+            retry = retry ?? Timer(on: poller.loop) { [weak self] _ in self?.retryListening() }
+            retry?.start(every: RouteController.retryInterval)
         }
         routes.append(route)
         updateBackends(route)
+    }
+
+    /// The port must be free twice in a row, so that it is not taken from a program that restarts.
+    private func retryListening() {
+        for route in routes where route.listener == nil {
+            if route.wasPortFree, (try? listen(route)) != nil {
+                updateBackends(route)
+            } else {
+                let probe = try? makeListener(route)
+                probe?.close()
+                route.wasPortFree = probe != nil
+            }
+        }
+        if routes.allSatisfy({ $0.listener != nil }) { retry?.stop() }
+    }
+
+    private func listen(_ route: OpenRoute) throws(LoopFailure) {
+        let listener = try makeListener(route)
+        route.listener = listener
+        log.info("opened a route to '\(route.frontend.service)' on \(listener.address)")
     }
 
     private func makeListener(_ route: OpenRoute) throws(LoopFailure) -> any ProxyListener {
@@ -138,6 +161,7 @@ private final class OpenRoute {
     let isFromLabel: Bool
     var balancer: Balancer
     var listener: (any ProxyListener)?
+    var wasPortFree = false
 
     init(_ frontend: Frontend, _ isFromLabel: Bool) {
         self.frontend = frontend
