@@ -107,6 +107,22 @@ def test_failures_show_their_cause():
         sh("n1", "umount /var/tmp")
 
 
+def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
+    text = f"[Container]\nImage={PROBE}\nExec=sleep 999\nStopTimeout=0\nPublishPort=80\n"
+    text += "HealthCmd=test ! -e /ill\nHealthInterval=1s\nHealthRetries=1\n"
+    text += "[X-Service]\nPort=80\nDrain=0\nMeta.Route=127.1.0.8:8086\n[X-Fleet]\nMachineID=n1\n"
+    wrong = martlet("unit", "verify", save("ill.container", text + "[Service]\nMemoryMax=64MB\n"), code=1)
+    assert "line 16: Invalid memory limit" in wrong.stdout, wrong.stdout
+    martlet("unit", "verify", save("ill.container", text))
+    martlet("unit", "start", save("ill.container", text))
+    assert len(sh("n1", "podman port ill").splitlines()) == 1
+    rival = save("rival.service", "[Service]\nExecStart=true\n[X-Martlet]\nPorts=8086\n")
+    assert "both use 8086" in martlet("unit", "submit", rival).stderr
+    martlet("unit", "exec", "ill", "--", "touch", "/ill", code=None)
+    until("it is restarted", lambda: sh("n1", "systemctl show -P NRestarts ill") == "1")
+    martlet("unit", "destroy", "--yes", "ill", "rival")
+
+
 def test_probes_of_an_imported_pod():
     def is_ready():
         return "healthy" in martlet("service", "show", "checked", code=None).stdout

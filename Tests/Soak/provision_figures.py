@@ -46,6 +46,13 @@ def milliseconds(script):
     return (float(end) - float(start)) * 1000
 
 
+def systemd_alone(run):
+    names = [f"alone-{run}-{number}.service" for number in range(20)]
+    write("n1", "/run/alone", UNIT)
+    node("n1", "sh", "-c", f"cd /etc/systemd/system && tee {' '.join(names)} </run/alone")
+    return milliseconds(f"systemctl enable --now {' '.join(names)}")
+
+
 def applies(root, package):
     rig("down")
     rig("up", "1", "--root", root)
@@ -60,11 +67,12 @@ def applies(root, package):
         write("n1", f"{SEED}/meta-data", f"instance-id: i-{run}\n")
         node("n1", "sh", "-c", "rm -rf /var/lib/martlet/provision /run/cloud-init /var/lib/cloud/instance*")
         apply = "martlet provision apply /run/ours"
-        rows.append([milliseconds(apply), milliseconds(CLOUD_INIT), milliseconds(apply)])
+        rows.append([milliseconds(apply), milliseconds(CLOUD_INIT), milliseconds(apply), systemd_alone(run)])
         node("n1", "systemctl", "is-active", f"martlet-{run}-19")
         node("n1", "systemctl", "is-active", f"peer-{run}-19")
-    first, peer, again = map(statistics.median, zip(*rows, strict=True))
+    first, peer, again, floor = map(statistics.median, zip(*rows, strict=True))
     print(f"apply: {first:.0f} ms; cloud-init: {peer:.0f} ms ({peer / first:.1f} times); unchanged: {again:.0f} ms")
+    print(f"'systemctl enable --now' of 20 such units alone: {floor:.0f} ms")
 
 
 def validations():

@@ -37,6 +37,9 @@ private func warnings(_ text: String) throws -> [String] {
         ("[Service]\nMachineOf=db.service", "move it to [X-Martlet]"),
         ("[X-Martlet]\nUpdate=healthy=10m", "every update will fail"),
         ("[X-Martlet]\nSchedule=*-02-30", "never run"),
+        ("[Container]\nImage=a\nPublishPorts=81", "did you mean 'PublishPort'?"),
+        ("[Container]\nImage=a\nPublishPort=80;80", "not of the form"),
+        ("[Container]\nImage=a\nSecret=pw", "move it to [X-Martlet]"),
     ])
     func ineffectiveOptionsAreNamed(text: String, expected: String) throws {
         let found = try warnings(text)
@@ -47,6 +50,10 @@ private func warnings(_ text: String) throws -> [String] {
         let text = """
             [Unit]
             Conflicts=shutdown.target
+            [Container]
+            Image=a
+            PublishPort=[::1]:80-81:80-81/udp
+            PublishPort=80%i
             [X-Other]
             Count=3
             [X-Service admin]

@@ -11,7 +11,7 @@ package enum ContainerFailure {
         ),
         (
             ["x509:", "http response to https client"],
-            "the registry's TLS certificate is missing or not trusted"
+            "the registry's TLS certificate is missing or not trusted; see 'martlet.registries'"
         ),
         (["pinging container registry"], "the registry is unreachable"),
         (["does not match", "invalid checksum digest"], "the digest does not match"),

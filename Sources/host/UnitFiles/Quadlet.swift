@@ -110,8 +110,14 @@ package struct Quadlet {
 
     /// The input of podman's generator. `hostPorts` has the allocated ports by section.
     package func source(hostPorts: [String: UInt16]) -> String {
+        // For a port without a host port, podman would choose a second one beside the agent's.
+        let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
+            (port.isUDP ? ["/udp"] : ["", "/tcp"]).map { "\(port.container)\($0)" }
+        }
         var lines: [(section: String, line: String)] = file.settings
-            .filter { $0.section != "Install" }.map { ($0.section, "\($0.key)=\($0.value)") }
+            .filter { $0.section != "Install" }
+            .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
+            .map { ($0.section, "\($0.key)=\($0.value)") }
         func addDefault(_ section: String, _ key: String, _ value: String) {
             if file.value(section, key) == nil { lines.append((section, "\(key)=\(value)")) }
         }
@@ -120,6 +126,7 @@ package struct Quadlet {
         addDefault("Container", "ContainerName", container)
         addDefault("Service", "TimeoutStartSec", "15min")
         if spec.image != nil { lines.append(("Container", "Image=${\(UnitSpec.imageVariable)}")) }
+        if !values("HealthCmd").isEmpty { addDefault("Container", "HealthOnFailure", "kill") }
         if spec.isJob { addDefault("Service", "Type", "oneshot") }
         if !spec.isJob, file.value("Service", "Type") != "oneshot",
             file.value("Service", "Restart") == nil

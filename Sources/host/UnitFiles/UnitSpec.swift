@@ -76,7 +76,8 @@ package struct UnitSpec: Equatable, Sendable {
         if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
             instanceOptions = options
         }
-        faults += conflictingOptions(name).map { UnitFault($0) }
+        let suffix = Quadlet(file, of: name) == nil ? ".\(name.kind)" : Quadlet.suffix
+        faults += conflictingOptions(name, suffix: suffix).map { UnitFault($0) }
         faults = Array(faults.prefix(Limits.faults))
     }
 
@@ -215,7 +216,7 @@ package struct UnitSpec: Equatable, Sendable {
         metadata[place].values += requirement.values
     }
 
-    private func conflictingOptions(_ name: UnitName) -> [String] {
+    private func conflictingOptions(_ name: UnitName, suffix: String) -> [String] {
         var found: [String] = []
         if machine != nil, !machineOf.isEmpty || !conflicts.isEmpty || isGlobal || !replaces.isEmpty
         {
@@ -239,7 +240,7 @@ package struct UnitSpec: Equatable, Sendable {
         if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
         if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
         if count != nil, !name.isTemplate {
-            found.append("Count= requires a template: name the unit '\(name.prefix)@.\(name.kind)'")
+            found.append("Count= requires a template: name the unit '\(name.prefix)@\(suffix)'")
         }
         return found
     }

@@ -24,7 +24,9 @@ package enum UnitWarnings {
                         "this setting is in [\(setting.section)], which is ignored; "
                             + "did you mean [\(meant)]?", line: setting.line))
             }
-            let message = setting.isSchedulingOption ? value(setting, name) : misplaced(setting)
+            let message =
+                setting.isSchedulingOption
+                ? value(setting, name) : misplaced(setting) ?? QuadletWarnings.message(for: setting)
             if let message { warnings.append(UnitFault(message, line: setting.line)) }
         }
         return Array((warnings + policies(spec).map { UnitFault($0) }).prefix(Limits.faults))

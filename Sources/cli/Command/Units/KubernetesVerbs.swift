@@ -61,7 +61,10 @@ package struct UnitImportVerb: Verb {
             try session.putSecret(secret.name, secret.value)
             session.note("stored the secret '\(secret.name)'")
         }
-        try session.apply(drafts, noBlock: noBlock)
+        if try session.apply(drafts, noBlock: noBlock) < drafts.count, !secrets.isEmpty {
+            session.note(
+                "running Pods get changed files and Secrets only after 'martlet unit restart'")
+        }
     }
 }
 

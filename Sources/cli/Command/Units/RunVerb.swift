@@ -73,7 +73,10 @@ package struct RunVerb: Verb {
         }
         let unit = try session.unitName(stem + "@.service")
         let file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: try text(stem))
-        guard dryRun else { return try session.apply([file], noBlock: noBlock) }
+        guard dryRun else {
+            try session.apply([file], noBlock: noBlock)
+            return
+        }
         try session.admit(file)
         session.print(
             Rendering.object([("unit", .string(unit.description)), ("text", .string(file.text))]),

@@ -72,6 +72,22 @@ extension CommandContext {
                 + "or run this command for '\(template)'")
     }
 
+    /// `stored` is called only if a new or changed file has a route or a host port.
+    func warnOfPortConflicts(in changes: [UnitChange], stored: () -> [String: StoredUnitSpec]) {
+        let new = changes.compactMap { change in
+            change.new.flatMap {
+                $0.text == change.old?.spec.text ? nil : PortClaims($0.text, of: change.name)
+            }
+        }
+        guard !new.allSatisfy(\.isEmpty) else { return }
+        let changed = Set(changes.map(\.name.description))
+        let others = stored().filter { !changed.contains($0.key) }.sorted { $0.key < $1.key }
+            .compactMap { name, unit in
+                (try? UnitName(name)).map { PortClaims(unit.spec.text, of: $0) }
+            }
+        for conflict in PortClaims.conflicts(of: new, with: others) { note("warning: \(conflict)") }
+    }
+
     /// Modifies the specs of existing units, all or none.
     func modifyUnits(
         _ names: [UnitName], _ body: (UnitName, inout UnitWish) throws(CommandError) -> Void

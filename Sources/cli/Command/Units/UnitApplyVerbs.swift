@@ -60,11 +60,16 @@ private struct SystemdAnalyzer {
 
     init(_ session: CommandContext) { self.session = session }
 
-    /// The problems that systemd reports; empty if systemd is not installed, and for a Quadlet file.
+    /// The problems that systemd reports; empty if systemd is not installed.
     func problems(of draft: LocalUnitFile) throws(CommandError) -> [String] {
-        guard Descriptor.exists(SystemdAnalyzer.program),
-            Quadlet(UnitFile(draft.text), of: draft.name) == nil
-        else { return [] }
+        guard Descriptor.exists(SystemdAnalyzer.program) else { return [] }
+        var text = draft.text
+        if Quadlet(UnitFile(text), of: draft.name) != nil {
+            // systemd checks its own sections, and the lines keep their numbers.
+            text = text.replacing("[Container]", with: "[X-Container]")
+                .replacing("[Quadlet]", with: "[X-Quadlet]")
+            text += "\n[Service]\nExecStart=/bin/true\n"
+        }
         let folder = try Descriptor.makeTemporaryFolder()
         // A template is verified as its first instance.
         let name = draft.name.isTemplate ? draft.name.instance(1) : draft.name
@@ -73,7 +78,7 @@ private struct SystemdAnalyzer {
             Descriptor.remove(file)
             Descriptor.removeFolder(folder)
         }
-        try Descriptor.writeNew(file, Array(draft.text.utf8), mode: 0o644)
+        try Descriptor.writeNew(file, Array(text.utf8), mode: 0o644)
         let said = try session.output(
             of: SystemdAnalyzer.program, ["verify", "--man=no", "--recursive-errors=no", file])
         let lines = said.split(separator: "\n").map(String.init).filter {
@@ -185,11 +190,13 @@ package struct UnitApplyVerb: Verb {
 }
 
 extension CommandContext {
-    /// Creates or updates the cluster's units from these files.
-    func apply(_ drafts: [LocalUnitFile], noBlock: Bool) throws(CommandError) {
+    /// Creates or updates the cluster's units from these files, and returns how many it changed.
+    @discardableResult
+    func apply(_ drafts: [LocalUnitFile], noBlock: Bool) throws(CommandError) -> Int {
         let changes = try changes(drafts, try storedUnits())
         printChanges(changes, of: drafts.count)
         try applyChanges(changes, noBlock: noBlock)
+        return changes.count
     }
 
     /// The changes for the files that are new or differ from the stored ones.
@@ -210,6 +217,7 @@ extension CommandContext {
             }
             changes.append(UnitChange(name: draft.name, old: old, new: wish))
         }
+        warnOfPortConflicts(in: changes) { known }
         return changes
     }
 

@@ -137,8 +137,12 @@ extension Rendering {
     }
 
     static func reason(_ unit: String, _ book: SchedulerState) -> String {
-        if let reason = book.pendingReasons[unit] { return "'\(unit)' is pending: \(reason)" }
         let places = book.currentLocations(unit)
+        let active = places.first { $0.report?.active == "active" }?.machine
+        if let reason = book.pendingReasons[unit] {
+            let state = active.map { "runs on '\($0)', and waits for another machine" }
+            return "'\(unit)' \(state ?? "is pending"): \(reason)"
+        }
         guard let wish = book.desiredState(of: unit) else {
             return places.isEmpty
                 ? "'\(unit)' has no unit file in the cluster"
@@ -157,7 +161,9 @@ extension Rendering {
             return "'\(unit)' is not scheduled yet. Check that martlet-scheduler is running"
         }
         if let trouble = place.report?.trouble, !trouble.isEmpty {
-            return "'\(unit)' is assigned to '\(place.machine)' but is not running: \(trouble)"
+            return active == place.machine
+                ? "'\(unit)' still runs on '\(place.machine)', despite an error: \(trouble)"
+                : "'\(unit)' is assigned to '\(place.machine)' but is not running: \(trouble)"
         }
         let machines =
             places.count == 1 ? "'\(place.machine)'" : Formatting.count(places.count, "machine")

@@ -211,6 +211,7 @@ extension CommandContext {
             changes = own + inherited
             return own.map(\.write)
         }
+        warnOfPortConflicts(in: changes) { (try? storedUnits()) ?? [:] }
         guard target == .inactive || options.noBlock else {
             return try waitForArrival(
                 changes.map { UnitGoal($0, target == .loaded ? .loaded : .started) })
