@@ -89,6 +89,8 @@ def test_the_server_refuses_what_a_user_may_not_do():
     assert api(token, "actions/pause", "--json", "{}")[0] == api(token, "files/a", "-X", "PUT", "-d", "a")[0] == 403
     assert api(token, "overview", "--header", "Host: attacker.example:2389")[0] == 421
     assert api(token, "overview", "--header", "Origin: http://attacker.example")[0] == 403
+    assert api(token, "units/web@1")[1]["unit"] == "web@1.service"
+    assert api(token, "events?limit=many")[0] == 400
     token = sign_in("operator")[1]["token"]
     assert api(token, "files/..%2Fa", "-X", "PUT", "-d", "a")[0] == 400
     assert api(token, f"files/a?size={2**31}", "-X", "PUT", "-d", "a")[0] == 413
@@ -151,6 +153,11 @@ def test_one_screen_tells_why_a_unit_restarted():
     martlet("machine", "uncordon", "n4")
 
 
+def upload():
+    browser().type("[type=file]", f"{shutil.copy(bundle('2'), FOLDER / 'martlet-2.update')}\n{delta()}")
+    browser().sees(delta().name, "table")
+
+
 def roll_out():
     page = browser()
     page.click("Plan rollout")
@@ -159,12 +166,15 @@ def roll_out():
     page.click("Update 4 machines", "dialog")
 
 
-def test_a_bad_release_stops_at_its_first_machine():
+def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
     page = browser()
     configure("n4", "health-unit = absent.service\nboot-deadline = 1s\n")
-    page.open(f"{URL}#/releases")
-    page.type("[type=file]", f"{shutil.copy(bundle('2'), FOLDER / 'martlet-2.update')}\n{delta()}")
-    page.sees(delta().name, "table")
+    node("n1", "systemctl", "start", "martlet-update-server")
+    assert f"dashboard on {SECURE_URL}" in node("n1", "systemctl", "status", "martlet-update-server").stdout
+    page.open(f"{SECURE_URL}#/releases")
+    page.type("[name=user]", "operator")
+    page.type("[name=password]", "opensesame" + ENTER)
+    upload()
     roll_out()
     page.sees("failed", ".badge", patience=120)
     configure("n4", "")
@@ -178,7 +188,8 @@ def test_a_bad_release_stops_at_its_first_machine():
 
 def test_a_rollout_is_followed_to_its_end():
     page = browser()
-    page.click("Releases", "nav")
+    page.open(f"{URL}#/releases")
+    upload()
     until("nothing blocks it", lambda: martlet("update", "plan", "2", code=None).returncode == 0)
     roll_out()
     page.click("Pause", "section:first-child")

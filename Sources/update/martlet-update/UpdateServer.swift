@@ -77,8 +77,10 @@ final class UpdateServer: Service {
             case .updateStatus: updater?.refresh(then: reply) ?? reply(nil)
             case .updateInstall, .updateUpload:
                 let part = try UpdateInstallRequest(decoding: body)
-                authorize(connection, reply)?.receive(
-                    part, installs: header.method == .updateInstall, from: connection, then: reply)
+                let installs = header.method == .updateInstall
+                // The dashboard on a member sends the bundle of a rollout, which the store authorizes.
+                authorize(connection, admitsMembers: !installs, reply)?.receive(
+                    part, installs: installs, from: connection, then: reply)
             case .updateReboot:
                 let request = try UpdateRebootRequest(decoding: body)
                 authorize(connection, reply)?.reboot(request, then: reply)
@@ -122,9 +124,13 @@ final class UpdateServer: Service {
 
     /// The updater, if this caller may change the slots; otherwise `refuse` is called.
     /// The file mode of the unix socket admits only the daemon's own user.
-    private func authorize(_ connection: Connection, _ refuse: Updater.Completion) -> Updater? {
+    private func authorize(
+        _ connection: Connection, admitsMembers: Bool = false, _ refuse: Updater.Completion
+    ) -> Updater? {
         let isLocal = connection.stream.kind == .unix
-        guard isLocal || connection.peer == .certificate(name: Self.administrator) else {
+        let isMember = admitsMembers && connection.certificate?.memberName != nil
+        guard isLocal || isMember || connection.peer == .certificate(name: Self.administrator)
+        else {
             let reason =
                 "changes need a certificate with the common name '\(Self.administrator)'. "
                 + "Use the config file of 'martlet cluster init', or run the command on that machine as root"
