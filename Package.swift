@@ -203,7 +203,7 @@ let package = Package(
         program(
             "update/martlet-update-server",
             [
-                "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
+                "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS", "UnitFiles",
                 "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "HTTP",
                 "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),

@@ -15,7 +15,7 @@ export function machines(page) {
     data.rows.length ? table({
       Machine: (row) => [link("machines", row.machine), h("br"), h("small.muted", {}, row.address)],
       State: (row) => [badge(row.state), row.failure && [" ", badge("update failed", "failed")]],
-      Version: version, Labels: (row) => chips(row.labels.map(code)), "CPU of units": cpu, "Memory of units": memory,
+      Version: version, Labels: (row) => chips(row.labels.map(code)), "CPU used by units": cpu, "Memory used by units": memory,
       Units: (row) => row.units.length, Configuration: (row) => (row.generation ? `generation ${row.generation}` : "–"),
     }, data.rows) : none("Boot a machine with a cloud-config from ", code("martlet cluster init"), ".")));
   const clients = page.list(search, (query) => get("clients", query), (data) => card(`Omaha clients (${number(data.total)})`,
@@ -33,7 +33,7 @@ export function machine(page, name) {
     State: badge(row.state), Address: row.address, Version: version(row), Update: row.progress, Hold: row.hold,
     "Last failure": row.failure && h("span.error", {}, row.failure),
     Configuration: row.generation && `generation ${row.generation}`,
-    Labels: row.labels.length > 0 && chips(row.labels.map(code)), "CPU of units": cpu(row), "Memory of units": memory(row),
+    Labels: row.labels.length > 0 && chips(row.labels.map(code)), "CPU used by units": cpu(row), "Memory used by units": memory(row),
     Units: row.units.length ? list(row.units.map((unit) => link("units", unit))) : muted("none"),
   }));
   const slots = page.region(() => Promise.all([get(`${path}/slots`), get(`${path}/why`)]), ([status, why]) => [

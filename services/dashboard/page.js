@@ -35,7 +35,8 @@ export class Page {
         show(JSON.stringify(data), () => render(data));
       } catch (error) {
         // Without a connection the last data stays, under the notice that it is stale.
-        if (!(error instanceof TypeError) || !shown) show(error.message, () => empty(error.message));
+        const text = error instanceof TypeError ? "This cannot be loaded now." : error.message;
+        if (!(error instanceof TypeError) || !shown) show(text, () => empty(text));
       }
       isLoading = false;
       if (isOutdated) element.load();

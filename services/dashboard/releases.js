@@ -11,7 +11,8 @@ export function rolloutSummary(rollout) {
 }
 
 function rolloutCard(rollout) {
-  if (!rollout) return card("Rollout", empty("No release has been rolled out yet. Upload one below, and check its plan."));
+  const advice = session.write ? " Upload one, and check its plan." : "";
+  if (!rollout) return card("Rollout", empty(`No release has been rolled out yet.${advice}`));
   const confirmed = (label, action, text) => button(label, () => dialog(`${label}?`, h("p", {}, text), label, () => act(action)));
   const controls = session.write && rollout.active && [
     ["paused", "halted"].includes(rollout.phase) ? button("Resume", () => act("resume")) : button("Pause", () => act("pause")),

@@ -3,6 +3,7 @@ import Dashboard
 import EventLoop
 import HTTP
 import OmahaServer
+import UnitFiles
 import Wire
 
 /// The routes under /api/; see docs/dashboard.md.
@@ -27,6 +28,10 @@ final class DashboardAPI {
             for pair in halves.dropFirst().first?.split(separator: "&") ?? [] {
                 let parts = try pair.split(separator: "=", maxSplits: 1).map(decode)
                 if parts.count == 2 { query[parts[0]] = parts[1] }
+            }
+            for name in ["offset", "size", "limit", "before"] {
+                guard let text = query[name], Int(text).map({ $0 < 0 }) ?? true else { continue }
+                throw Refusal(400, "'\(name)' must be a whole number that is not negative")
             }
             self.query = query
             token = String((exchange.header("authorization") ?? "").trimmingPrefix("Bearer "))
@@ -105,7 +110,7 @@ final class DashboardAPI {
         case ("units", 1, _): exchange.answer(view.units(request.page))
         case ("services", 1, _): exchange.answer(view.services(request.page))
         case ("machines", 2, _): exchange.answer(try found(view.machine(name), "machine", name))
-        case ("units", 2, _): exchange.answer(try found(view.unit(name), "unit", name))
+        case ("units", 2, _): exchange.answer(try found(view.unit(fullName(name)), "unit", name))
         case ("machines", 3, "slots"), ("machines", 3, "why"):
             let verb = path[2] == "why" ? "why" : "status"
             commands.run(["update", verb, "--machine=\(name)"], as: session, timeout: Limits.query)
@@ -132,12 +137,14 @@ final class DashboardAPI {
         case ("events", 1, _):
             exchange.answer(
                 view.timeline(
-                    machine: request.query["machine"], unit: request.query["unit"],
+                    machine: request.query["machine"], unit: request.query["unit"].map(fullName),
                     before: Int64(request.number("before") ?? .max),
                     limit: min(max(1, request.number("limit") ?? 200), 1_000)))
         default: throw Refusal(404, "there is no such route")
         }
     }
+
+    private func fullName(_ unit: String) -> String { (try? UnitName(unit))?.description ?? unit }
 
     private func found(_ json: JSON?, _ kind: String, _ name: String) throws(Refusal) -> JSON {
         guard let json else { throw Refusal(404, "there is no \(kind) '\(name)'") }

@@ -97,7 +97,12 @@ final class DashboardServer {
             let bytes = DashboardServer.folders.lazy.compactMap({
                 try? SmallFile.read("\($0)/\(name)", limit: 1 << 20)
             }).first
-        else { throw Refusal(404, "not found") }
+        else {
+            let missing =
+                "the page's files are not in '\(DashboardServer.folders[0])'; install Martlet's Debian package"
+            throw Refusal(
+                404, name == "index.html" && exchange.method == "GET" ? missing : "not found")
+        }
         exchange.answer(200, [("Content-Type", type)] + DashboardServer.headers, bytes)
     }
 
