@@ -14,6 +14,14 @@ extension Systemctl {
         try Result { () throws(Failure) in try isActive(unit) }.mapError(Diagnostic.init).get()
     }
 
+    /// Empty if systemd does not answer for each unit.
+    func inactive(among units: [String]) -> Set<String> {
+        guard !units.isEmpty else { return [] }
+        let states = run(["is-active"], units).output.split(separator: "\n")
+        guard states.count == units.count else { return [] }
+        return Set(zip(units, states).filter { $1 == "inactive" }.map(\.0))
+    }
+
     /// The wanted properties of each unit, in the order of `units`.
     func properties(_ names: [String], of units: [String]) throws(Diagnostic) -> [String] {
         try Result { () throws(Failure) in try show(names, of: units) }.mapError(Diagnostic.init)

@@ -22,7 +22,10 @@ struct UnitJobs {
 
     func run(_ requests: UnitRequests) -> Report {
         var problems: [String: Problem] = [:]
-        for command in requests.commands {
+        let restarts = requests.commands.filter { $0.verb == .tryRestart }.map(\.unit)
+        // One call finds those that are to be started anyway, instead of one call for each.
+        let stopped = systemctl.inactive(among: restarts.filter(requests.starts.contains))
+        for command in requests.commands where !stopped.contains(command.unit) {
             let done = systemctl.run([command.verb.rawValue], [command.unit], timeout: timeout)
             let isAbsent = done.status == Systemctl.notInstalled
             // A unit that does not exist is stopped, and its start is reported below.
