@@ -154,6 +154,8 @@ final class Updater {
                 ))
         }
         guard !table.isTrialBoot else { return done(.refused("its boot is not confirmed yet")) }
+        // The agent is acting on the result of an earlier check.
+        if case .install? = runner.action, !isRebooting { return done(nil) }
         if let error = conflict { return done(error) }
         if case .download? = runner.action { return done(nil) }
         runner.checkNow { [runner] in done(runner.agent.checkFailure.map(UpdateError.failed)) }
