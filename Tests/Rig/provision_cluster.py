@@ -31,6 +31,11 @@ def online():
     return sorted(row["machine"] for row in query("machine", "list") or [] if row["there"])
 
 
+def is_registered(name):
+    """The record of the previous boot outlives a crash, so `online` does not show that a machine is back."""
+    return node(name, "curl", "-fsS", "http://127.0.0.1:4405/health", check=False).returncode == 0
+
+
 def voters():
     rows = (query("status") or {}).get("members", [])
     return {row["name"]: row["id"] for row in rows if row.get("role") in ("leader", "follower")}
@@ -97,6 +102,7 @@ def test_a_power_cut_during_a_trial_reverts():
         assert rollout.wait() == 1
     rig("crash", "n4")
     rig("start", "n4")
+    until("it is registered", lambda: is_registered("n4"))
     until("it is back at the first text", lambda: sites()[3] == "one" and "n4" in online())
     assert node("n4", "systemctl", "cat", "slow.service", check=False).returncode == 1
 
@@ -153,7 +159,7 @@ def test_a_blank_machine_replaces_a_dead_member():
     (state / "lib/martlet/provision/user-data").write_text(text)
     rig("start", "n1")
     until("it is a new voter", lambda: len(now := voters()) == 3 and now["n1"] != before["n1"])
-    until("it runs units", lambda: "n1" in online())
+    until("it runs units", lambda: is_registered("n1") and "n1" in online())
     assert sh("n1", "martlet store get kept") == "yes"
 
 
