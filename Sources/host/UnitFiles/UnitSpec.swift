@@ -69,14 +69,15 @@ package struct UnitSpec: Equatable, Sendable {
     /// a value with `%i` cannot be judged yet, and is no error.
     package init(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
         faults += file.faults
-        let implied = Quadlet(file, of: name)?.impliedOptions ?? []
+        let quadlet = Quadlet(file, of: name)
+        let implied = quadlet?.impliedOptions ?? []
         let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
             instanceOptions = options
         }
-        let suffix = Quadlet(file, of: name) == nil ? ".\(name.kind)" : Quadlet.suffix
+        let suffix = quadlet == nil ? ".\(name.kind)" : Quadlet.suffix
         faults += conflictingOptions(name, suffix: suffix).map { UnitFault($0) }
         faults = Array(faults.prefix(Limits.faults))
     }
