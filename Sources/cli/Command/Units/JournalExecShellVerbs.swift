@@ -119,10 +119,7 @@ package struct UnitExecVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot()
         let name = try session.resolveUnit(unit, book)
-        guard !name.isTemplate else {
-            throw .failed(
-                "'\(name)' is a template: specify an instance, such as '\(name.instance(1))'")
-        }
+        guard !name.isTemplate else { throw .failed(Rendering.needsInstance(name)) }
         let running = book.currentLocations(name.description).filter {
             $0.report?.active == "active"
         }

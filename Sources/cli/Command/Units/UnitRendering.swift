@@ -136,6 +136,10 @@ extension Rendering {
         return escapedLines(lines)
     }
 
+    static func needsInstance(_ template: UnitName) -> String {
+        "'\(template)' is a template: specify an instance, such as '\(template.instance(1))'"
+    }
+
     static func reason(_ unit: String, _ book: SchedulerState) -> String {
         let places = book.currentLocations(unit)
         let active = places.first { $0.report?.active == "active" }?.machine
@@ -155,7 +159,7 @@ extension Rendering {
             return "'\(unit)' is a job that \(verb) \(summary)"
         }
         if let name = try? UnitName(unit), name.isTemplate {
-            return "'\(unit)' is a template: specify an instance, such as '\(name.instance(1))'"
+            return needsInstance(name)
         }
         guard let place = places.first else {
             return "'\(unit)' is not scheduled yet. Check that martlet-scheduler is running"

@@ -165,8 +165,8 @@ extension CommandContext {
             wish.instanceCount(UnitSpec(wish.text, of: name)) == nil
         {
             throw .usage(
-                "'\(name)' is a template: specify an instance, such as '\(name.instance(1))', "
-                    + "or set the number of instances with Count= or 'martlet unit scale'")
+                Rendering.needsInstance(name)
+                    + ", or set the number of instances with Count= or 'martlet unit scale'")
         }
         // Submitting again does not stop what runs.
         if target != .inactive || known == nil { wish.target = target }
