@@ -70,4 +70,12 @@ def test_the_v2_commands_match(processes):
     assert code == etcdctl(sides[12379], 1, "get /a")[0] and re.match("Error: +client: etcd cluster is unav", error)
 
 
+def test_an_exit_does_not_run_the_cleanup_of_libraries(processes):
+    """The HTTP thread may be inside OpenSSL then. The loader reports each destructor that it calls."""
+    for program, name in (("martlet-container", "etcdctl"), ("martlet", "martlet"), ("martlet-update", "martlet-update")):
+        done = subprocess.run([name, "get"], executable=BINARIES / program, env={"LD_DEBUG": "files"}, capture_output=True)
+        assert done.returncode in (1, 2), (name, done.returncode)
+        assert b"calling init:" in done.stderr and b"calling fini:" not in done.stderr, name
+
+
 main(globals())

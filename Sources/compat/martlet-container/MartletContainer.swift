@@ -1,5 +1,5 @@
 import Compat
-import Glibc
+import Daemon
 
 /// martlet-container is `docker`, `rkt`, `etcdctl` or `fleetctl` when it is called by that name. Under
 /// its own name it has the commands that the scheduler and generated units call.
@@ -18,16 +18,16 @@ enum MartletContainer {
         let words = Array(CommandLine.arguments.dropFirst())
         do throws(Failure) {
             switch name {
-            case "docker": exit(try Docker.run(words))
-            case "rkt": exit(try Rkt.run(words))
-            case "etcdctl": exit(try Etcdctl.run(words))
-            case "fleetctl": exit(try Fleetctl.run(words))
+            case "docker": ProcessExit.now(try Docker.run(words))
+            case "rkt": ProcessExit.now(try Rkt.run(words))
+            case "etcdctl": ProcessExit.now(try Etcdctl.run(words))
+            case "fleetctl": ProcessExit.now(try Fleetctl.run(words))
             default: try helper(words.first ?? "", Array(words.dropFirst()))
             }
         } catch {
             let prefix = name == "etcdctl" ? "Error:  " : "Error: "
             if !error.message.isEmpty { Process.printError(prefix + error.message) }
-            exit(error.exitCode)
+            ProcessExit.now(error.exitCode)
         }
     }
 

@@ -3,7 +3,8 @@
 ///
 /// Entry points: `Activation` (socket activation), `Notify` and `Watchdog` (sd_notify), `Log`
 /// (the journal), `ConfigFile`, `CertificateReloader` and `ShutdownSignals`. `DaemonMain` combines
-/// them into a daemon. `Subprocess` and `Systemctl` run other programs.
+/// them into a daemon. `Subprocess` and `Systemctl` run other programs. `ProcessExit` ends a
+/// program that has worker threads.
 ///
 /// Invariants:
 /// - systemd is optional. Without it, notifications are no-ops and logs are plain lines.

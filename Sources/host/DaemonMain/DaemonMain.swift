@@ -29,12 +29,12 @@ package enum DaemonMain {
     ) -> Never {
         do {
             try body()
-            Glibc.exit(0)
+            ProcessExit.now(0)
         } catch {
             let code = command.exitCode(for: error)
             let message = command.fullMessage(for: error)
             if !message.isEmpty { print(message, to: code == .success ? 1 : 2) }
-            Glibc.exit(code == .validationFailure ? 2 : code.rawValue)
+            ProcessExit.now(code == .validationFailure ? 2 : code.rawValue)
         }
     }
 

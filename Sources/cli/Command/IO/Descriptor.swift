@@ -1,3 +1,4 @@
+internal import Daemon
 internal import Glibc
 
 /// Blocking system calls on files, pipes and terminals.
@@ -186,7 +187,7 @@ internal import Glibc
     }
 
     /// Ends the process.
-    package static func exitProcess(_ code: Int32) -> Never { exit(code) }
+    package static func exitProcess(_ code: Int32) -> Never { ProcessExit.now(code) }
 
     /// The whole environment, which the commands of `store lock` and `store elect` inherit.
     package static func environment() -> [String: String] {
