@@ -2,6 +2,7 @@
 #include "ccurl.h"
 
 #include <dlfcn.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,15 +14,23 @@
 #define DECLARE(name) __typeof__(&curl_##name) name;
 static struct { CALLS(DECLARE) } curl;
 
-static int load(void) {
-    if (curl.global_init) return 0;
+static bool is_ready;
+
+static void load(void) {
     void *library = dlopen("libcurl.so.4", RTLD_NOW);
-    if (!library) return -1;
+    if (!library) return;
 #define FIND(name)                                                                                 \
     curl.name = (__typeof__(&curl_##name))dlsym(library, "curl_" #name);                           \
-    if (!curl.name) return -1;
+    if (!curl.name) return;
     CALLS(FIND)
-    return 0;
+    is_ready = curl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+}
+
+// Loads and initializes libcurl on the first call, from whichever thread makes it.
+static bool prepare(void) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, load);
+    return is_ready;
 }
 
 static int ccurl_watch(CURL *easy, curl_socket_t socket, int what, void *epoll, void *known) {
@@ -41,7 +50,7 @@ static int ccurl_watch(CURL *easy, curl_socket_t socket, int what, void *epoll, 
 
 CURLM *ccurl_open(int epoll, int (*wake)(CURLM *, long, void *), void *context,
                   long connections) {
-    if (load() != 0 || curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return NULL;
+    if (!prepare()) return NULL;
     CURLM *multi = curl.multi_init();
     if (!multi) return NULL;
     curl.multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, ccurl_watch);
@@ -107,7 +116,7 @@ void ccurl_end(CURLM *multi, CURL *easy) {
 const char *ccurl_words(CURLcode code) { return curl.easy_strerror(code); }
 
 CURL *ccurl_session(const char *agent, long seconds) {
-    if (load() != 0 || curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return NULL;
+    if (!prepare()) return NULL;
     CURL *easy = curl.easy_init();
     if (!easy) return NULL;
     curl.easy_setopt(easy, CURLOPT_USERAGENT, agent);
