@@ -16,6 +16,13 @@ import Testing
         #expect(ClusterSimulation.run(options).violation == nil, "replay: \(options.line)")
     }
 
+    /// In this run, a rollback to a failing unit file makes an instance wait for the budget.
+    @Test func theDeadlineOfAnInstanceStartsWhenItGoesDown() {
+        var options = options(20_261_229_000_002)
+        options.without = ["freeze", "lag", "cut", "zoneCut", "loss"]
+        #expect(ClusterSimulation.run(options).violation == nil, "replay: \(options.line)")
+    }
+
     @Test func aSeedMakesTheSameWorldAgain() {
         let report = ClusterSimulation.run(options(4))
         #expect(report.counters.faults > 0 && report.counters.assignments > 0)

@@ -362,6 +362,7 @@ extension Placement {
         var assignment = jobs[job].assignments[on: host] ?? HostAssignment(host: host)
         guard assignment.assigned != assigned else { return }
         let isNew = !assignment.isAssigned
+        if isSettled(assignment) { restartDeadline(of: job) }
         assignment.assigned = assigned
         put(assignment, of: job)
         if isNew { touchFollowers(of: job) }

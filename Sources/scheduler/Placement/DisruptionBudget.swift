@@ -18,6 +18,15 @@ extension Placement {
         families[Int(family)].disruptions.append(Disruption(job: Int32(job), since: .never))
     }
 
+    /// Counts the deadline from the moment that the instance goes down. It was recorded earlier if it
+    /// had to wait for the budget.
+    mutating func restartDeadline(of job: Int) {
+        guard let family = jobs[job].family.map({ Int($0) }),
+            let index = families[family].disruptions.lastIndex(where: { $0.job == job })
+        else { return }
+        families[family].disruptions[index].since = planned
+    }
+
     /// Whether it has to go on by its text from before, because enough of its siblings are away already.
     mutating func mustKeepOldVersion(_ job: Int, on host: Int) -> Bool {
         guard let family = jobs[job].family.map({ Int($0) }), jobs[job].target == .running,
@@ -43,7 +52,7 @@ extension Placement {
     }
 
     /// It runs by what it was told to.
-    private func isSettled(_ assignment: HostAssignment) -> Bool {
+    func isSettled(_ assignment: HostAssignment) -> Bool {
         assignment.condition == .up && isHere(assignment) && assignment.assigned?.target == .running
             && assignment.assigned?.revision == assignment.version
     }
