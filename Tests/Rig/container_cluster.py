@@ -118,6 +118,8 @@ def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
     assert len(sh("n1", "podman port ill").splitlines()) == 1
     rival = save("rival.service", "[Service]\nExecStart=true\n[X-Martlet]\nPorts=8086\n")
     assert "both use 8086" in martlet("unit", "submit", rival).stderr
+    rival = save("rival.service", "[Service]\nExecStart=false\n[X-Martlet]\nPorts=8086\n")
+    assert "both use 8086" in martlet("unit", "submit", "--replace", rival, save("ill.container", text)).stderr
     martlet("unit", "exec", "ill", "--", "touch", "/ill", code=None)
     until("it is restarted", lambda: sh("n1", "systemctl show -P NRestarts ill") == "1")
     martlet("unit", "destroy", "--yes", "ill", "rival")

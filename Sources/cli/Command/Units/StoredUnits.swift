@@ -74,10 +74,9 @@ extension CommandContext {
 
     /// `stored` is called only if a new or changed file has a route or a host port.
     func warnOfPortConflicts(in changes: [UnitChange], stored: () -> [String: StoredUnitSpec]) {
+        let changes = changes.filter { $0.new?.text != $0.old?.spec.text }
         let new = changes.compactMap { change in
-            change.new.flatMap {
-                $0.text == change.old?.spec.text ? nil : PortClaims($0.text, of: change.name)
-            }
+            change.new.map { PortClaims($0.text, of: change.name) }
         }
         guard !new.allSatisfy(\.isEmpty) else { return }
         let changed = Set(changes.map(\.name.description))
