@@ -15,6 +15,11 @@ package enum Names {
             }
     }
 
+    /// A host name that can identify a machine, which `localhost` cannot.
+    static func isMachineName(_ text: String) -> Bool {
+        isHostName(text) && short(text).lowercased() != "localhost"
+    }
+
     /// The first label, which is systemd's `%l` and the name of the machine's store.
     package static func short(_ hostName: String) -> String {
         String(hostName.prefix { $0 != "." })

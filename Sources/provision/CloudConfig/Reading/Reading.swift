@@ -92,7 +92,7 @@ extension Reader {
         guard let value, let name = text(value, "hostname"), !name.isEmpty else { return nil }
         // CoreOS took underscores, but the name must be a DNS label in the cluster.
         let dashed = name.replacing("_", with: "-")
-        if dashed != name, Names.isHostName(dashed), Names.short(name).lowercased() != "localhost" {
+        if dashed != name, Names.isMachineName(dashed) {
             warning(value.line, "a host name cannot have '_'; \(quoted(dashed)) is used")
             return dashed
         }
@@ -100,7 +100,7 @@ extension Reader {
     }
 
     mutating func isHostName(_ name: String, line: Int) -> Bool {
-        if Names.isHostName(name), Names.short(name).lowercased() != "localhost" { return true }
+        if Names.isMachineName(name) { return true }
         invalid(
             name, line,
             "invalid host name \(quoted(name)); use up to \(Limits.label) letters, digits and "
