@@ -153,6 +153,19 @@ def test_one_screen_tells_why_a_unit_restarted():
     martlet("machine", "uncordon", "n4")
 
 
+def test_the_timeline_tells_how_a_unit_failed():
+    texts = {
+        "exits": ("exit 3", "no", "has failed: exited with status 3 (result 'exit-code')"),
+        "killed": ("kill -9 0", "always", "has failed: killed by signal 9 (result 'signal'), and systemd restarts it"),
+    }
+    for name, (script, restart, event) in texts.items():
+        path = FOLDER / f"{name}.service"
+        path.write_text(f"[Service]\nExecStart=/bin/sh -c '{script}'\nRestart={restart}\nRestartSec=1h\n")
+        martlet("unit", "start", "--no-block", path)
+        until(event, lambda name=name, event=event: event in martlet("events", "--unit", name).stdout)
+    martlet("unit", "destroy", "--yes", *texts)
+
+
 def upload():
     browser().type("[type=file]", f"{shutil.copy(bundle('2'), FOLDER / 'martlet-2.update')}\n{delta()}")
     browser().sees(delta().name, "table")

@@ -1460,7 +1460,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[10] =
 {
   {
     "active",
@@ -1570,10 +1570,23 @@ static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "failure",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] = {
   0,   /* field[0] = active */
   8,   /* field[8] = ended */
+  9,   /* field[9] = failure */
   2,   /* field[2] = hash */
   7,   /* field[7] = health */
   5,   /* field[5] = hopeless */
@@ -1585,7 +1598,7 @@ static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__unit_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
 {
@@ -1595,7 +1608,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
   "Martlet__Scheduler__UnitReport",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__UnitReport),
-  9,
+  10,
   martlet__scheduler__unit_report__field_descriptors,
   martlet__scheduler__unit_report__field_indices_by_name,
   1,  martlet__scheduler__unit_report__number_ranges,

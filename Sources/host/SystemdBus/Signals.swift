@@ -1,17 +1,20 @@
 extension SystemdBus {
     /// The groups of signals that a connection may have asked for.
-    enum Signals { case units, jobs, reloads }
+    enum Signals { case units, failures, jobs, reloads }
 
     /// Starts the calls of `onUnit` and `onReload`. Call `listUnits` afterwards for the current state.
     package func subscribe() {
         guard signals.insert(.units).inserted else { return }
+        matchChanges(of: "Unit") { [weak self] in self?.handleChange($0) }
+        watchReloads()
+        enableSignals()
+    }
+
+    func matchChanges(of interface: String, _ onSignal: @escaping (Reply) -> Void) {
         match(
             "sender='\(SystemdBus.manager)',interface='org.freedesktop.DBus.Properties',"
                 + "member='PropertiesChanged',path_namespace='\(SystemdBus.root)/unit',"
-                + "arg0='\(SystemdBus.manager).Unit'"
-        ) { [weak self] in self?.handleChange($0) }
-        watchReloads()
-        enableSignals()
+                + "arg0='\(SystemdBus.manager).\(interface)'", onSignal)
     }
 
     /// systemd reports the end of a job to the client that queued it, also without `Subscribe`.
@@ -66,6 +69,7 @@ extension SystemdBus {
         guard let name = SystemdBus.name(of: signal.path) else { return }
         _ = signal.text()
         var unit = Unit(name: name, active: "", sub: "")
+        if let last = lastFailure.take(), last.path == signal.path { unit.failure = last.text }
         signal.dictionary { key in
             switch key {
             case "ActiveState": unit.active = signal.variant() ?? ""

@@ -31,6 +31,8 @@ internal import Glibc
 
     var jobs = JobTracker<Completion<String>>()
     var signals: Set<Signals> = []
+    /// systemd signals a service's properties directly before those of its unit.
+    var lastFailure: (path: String, text: String)?
 
     private enum State {
         case open

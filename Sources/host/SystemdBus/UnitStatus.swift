@@ -28,12 +28,8 @@ extension SystemdBus {
         /// Why the unit is not loaded or has failed; nil if neither is so.
         package var problem: String? {
             if loadState != "loaded" { return loadError ?? "its load state is '\(loadState)'" }
-            guard !result.isEmpty, result != "success" else {
-                return active == "failed" ? "it is in the failed state" : nil
-            }
-            let isByExit = ["exit-code", "signal", "core-dump"].contains(result)
-            guard isByExit, let exit, exit.status != 0 else { return "result '\(result)'" }
-            return "\(exit) (result '\(result)')"
+            return ServiceResult(result: result, exit: exit).failure
+                ?? (active == "failed" ? "it is in the failed state" : nil)
         }
     }
 

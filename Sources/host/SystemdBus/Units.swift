@@ -7,6 +7,8 @@ extension SystemdBus {
         /// "active", "reloading", "inactive", "failed", "activating" or "deactivating".
         package var active: String
         package var sub: String
+        /// Why a service last failed; see `watchFailures`.
+        package var failure = ""
 
         package init(name: String, active: String, sub: String) {
             self.name = name

@@ -140,10 +140,12 @@ package struct TimelineRecorder: Sendable {
 
     private static func report(_ value: [UInt8]?, _ isNew: Bool) -> [Fact] {
         guard let value, let report = try? UnitReport(decoding: value.span) else { return [] }
+        let failed = report.failure.isEmpty ? nil : "has failed: \(report.failure)"
         let state =
             switch (report.active, report.sub) {
-            case (_, "auto-restart"): Fact("has exited, and systemd restarts it", isWarning: true)
-            case ("failed", _): Fact("has failed", isWarning: true)
+            case (_, "auto-restart"):
+                Fact("\(failed ?? "has exited"), and systemd restarts it", isWarning: true)
+            case ("failed", _): Fact(failed ?? "has failed", isWarning: true)
             case ("active", _): Fact("is running")
             case ("inactive", _) where !isNew: Fact(report.ended ? "has exited" : "has stopped")
             default: Fact(nil, identity: report.active)

@@ -83,6 +83,8 @@ package struct Reconciler: Equatable, Sendable {
         package var health: Health
         package var hash: UInt64
         package var trouble: String
+        /// How its process ended, while it is failing.
+        package var failure: String
         package var isHopeless: Bool
         /// It was started, and is over without a failure.
         package var hasEnded: Bool
@@ -156,6 +158,8 @@ package struct Reconciler: Equatable, Sendable {
         var trouble = ""
         /// Why its container last failed to start. It is reported while the unit keeps failing.
         var cause = ""
+        /// systemd's account of the last failure.
+        var failure = ""
         var told: Report?
         /// The store has no such order.
         var isStray = false
@@ -354,12 +358,15 @@ package struct Reconciler: Equatable, Sendable {
     package func isStray(_ name: String) -> Bool { entries[name]?.isStray == true }
 
     /// The state of any of systemd's units, since an assigned unit may depend on it.
-    package mutating func heard(_ name: String, _ state: SystemdState, at now: Instant) {
+    package mutating func heard(
+        _ name: String, _ state: SystemdState, failure: String = "", at now: Instant
+    ) {
         updateDependents(of: name, state)
         // A restart that has to kill the old process passes through the failed state.
         let isBetween = state.active == "failed" && entries[name]?.isReturning == true
         let state = isBetween ? .none : state
         guard let old = entries[name], old.state != state else { return }
+        entries[name]!.failure = failure
         update(name, to: state, at: now)
         guard state.isRunning, !old.state.isRunning, let desired = old.desired else { return }
         entries[name]!.isStartedBySystemd =
@@ -840,6 +847,7 @@ package struct Reconciler: Equatable, Sendable {
             state: entry.state, health: isOutdated ? .unwell(entry.trouble) : entry.health,
             hash: isNew ? hash ?? 0 : entry.told?.hash ?? 0,
             trouble: entry.cause.isEmpty || !entry.state.isFailing ? entry.trouble : entry.cause,
+            failure: entry.state.isFailing ? entry.failure : "",
             isHopeless: entry.isHopeless, hasEnded: hasEnded,
             restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
         guard entry.told != report else { return }

@@ -106,7 +106,7 @@ extension UnitReport {
             active: report.state.active, sub: report.state.sub, hash: report.hash, since: since,
             trouble: report.trouble.isEmpty ? report.health.complaint : report.trouble,
             hopeless: report.isHopeless, restarts: report.restarts,
-            health: UnitHealth(report.health), ended: report.hasEnded)
+            health: UnitHealth(report.health), ended: report.hasEnded, failure: report.failure)
     }
 }
 

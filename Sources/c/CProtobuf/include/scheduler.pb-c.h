@@ -391,10 +391,14 @@ struct  Martlet__Scheduler__UnitReport
    * The assignment started it, and it exited successfully.
    */
   protobuf_c_boolean ended;
+  /*
+   * How its process ended, while it is failed or waits for an automatic restart; human-readable.
+   */
+  char *failure;
 };
 #define MARTLET__SCHEDULER__UNIT_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__unit_report__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0, (char *)protobuf_c_empty_string }
 
 
 struct  Martlet__Scheduler__Verdict

@@ -776,6 +776,8 @@ package struct UnitReport: WireMessage {
     package var health: UnitHealth
     /// The assignment started it, and it exited successfully.
     package var ended: Bool
+    /// How its process ended, while it is failed or waits for an automatic restart; human-readable.
+    package var failure: String
 
     package init() { self.init(active: "") }
 
@@ -788,7 +790,8 @@ package struct UnitReport: WireMessage {
         hopeless: Bool = false,
         restarts: UInt64 = 0,
         health: UnitHealth = UnitHealth(rawValue: 0),
-        ended: Bool = false
+        ended: Bool = false,
+        failure: String = ""
     ) {
         self.active = active
         self.sub = sub
@@ -799,6 +802,7 @@ package struct UnitReport: WireMessage {
         self.restarts = restarts
         self.health = health
         self.ended = ended
+        self.failure = failure
     }
 }
 
@@ -829,6 +833,7 @@ extension UnitReport: @unsafe Packed {
         restarts = unsafe raw.restarts
         health = unsafe UnitHealth(rawValue: Int32(bitPattern: raw.health.rawValue))
         ended = unsafe raw.ended != 0
+        failure = unsafe String(unpacking: raw.failure)
     }
 
     func pack(into raw: inout Martlet__Scheduler__UnitReport, _ arena: Arena) {
@@ -841,6 +846,7 @@ extension UnitReport: @unsafe Packed {
         unsafe raw.restarts = restarts
         unsafe raw.health = .init(rawValue: UInt32(bitPattern: health.rawValue))
         unsafe raw.ended = ended ? 1 : 0
+        unsafe raw.failure = arena.copy(failure)
     }
 }
 

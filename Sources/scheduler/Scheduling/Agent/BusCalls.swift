@@ -42,6 +42,8 @@ package struct SystemdJob: Equatable, Sendable {
 package struct UnitState: Equatable, Sendable {
     package var name: String
     package var state: Reconciler.SystemdState
+    /// systemd's account of the last failure; empty if there is none, or in a listing.
+    package var failure = ""
 
     package init(_ name: String, _ state: Reconciler.SystemdState) {
         self.name = name

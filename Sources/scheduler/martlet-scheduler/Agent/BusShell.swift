@@ -47,6 +47,7 @@ final class BusShell {
             bus.onUnit = { [send] in send(.changed(UnitState($0))) }
             bus.onReload = { [send] in send(.changesMissed) }
             bus.onLost = { [send] in send(.lost($0)) }
+            bus.watchFailures()
             bus.subscribe()
         } catch {
             send(.lost(error.description))
@@ -85,6 +86,7 @@ final class BusShell {
 extension UnitState {
     fileprivate init(_ unit: SystemdBus.Unit) {
         self.init(unit.name, Reconciler.SystemdState(active: unit.active, sub: unit.sub))
+        failure = unit.failure
     }
 }
 
