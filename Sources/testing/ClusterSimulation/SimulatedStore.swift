@@ -155,6 +155,8 @@ struct SimulatedStore {
     mutating func restore(_ backup: SimulatedStore) {
         let old = exchange(&self, with: backup)
         cluster = old.cluster + 1
+        // The store chooses random lease IDs, so none is granted a second time.
+        lastLease = old.lastLease
         unavailableSince = old.unavailableSince
         changes =
             old.changes + range([]).map { Change(revision: revision, key: $0.key, value: $0.value) }
