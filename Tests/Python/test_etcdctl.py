@@ -72,8 +72,9 @@ def test_the_v2_commands_match(processes):
 
 def test_an_exit_does_not_run_the_cleanup_of_libraries(processes):
     """The HTTP thread may be inside OpenSSL then. The loader reports each destructor that it calls."""
-    for program, name in (("martlet-container", "etcdctl"), ("martlet", "martlet"), ("martlet-update", "martlet-update")):
-        done = subprocess.run([name, "get"], executable=BINARIES / program, env={"LD_DEBUG": "files"}, capture_output=True)
+    for name in ("etcdctl", "martlet", "martlet-update"):
+        program = BINARIES / name.replace("etcdctl", "martlet-container")
+        done = subprocess.run([name, "get"], executable=program, env={"LD_DEBUG": "files"}, capture_output=True)
         assert done.returncode in (1, 2), (name, done.returncode)
         assert b"calling init:" in done.stderr and b"calling fini:" not in done.stderr, name
 
