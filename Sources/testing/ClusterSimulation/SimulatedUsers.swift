@@ -9,6 +9,8 @@ final class SimulatedUsers {
     private unowned let world: World
     private var generator: SeededGenerator
     private var version = 0
+    /// Units that have had a schedule, which a rollback can bring back.
+    private var onceScheduled: Set<String> = []
 
     init(_ world: World, _ generator: SeededGenerator) {
         self.world = world
@@ -60,7 +62,8 @@ final class SimulatedUsers {
     /// half of the machines.
     func heal() {
         for (name, old) in desiredStates {
-            guard !old.text.contains("Schedule=") else {
+            let mayRevert = old.text.contains("revert=yes") && onceScheduled.contains(name)
+            guard !old.text.contains("Schedule="), !mayRevert else {
                 write(.delete(SystemKeys.units + Array(name.utf8)))
                 continue
             }
@@ -161,6 +164,7 @@ final class SimulatedUsers {
         var desired = desired
         // A global unit has no instance count.
         if unitSpec.isGlobal { desired.count = 0 }
+        if unitSpec.schedule != nil { onceScheduled.insert(name) }
         world.note(
             "user: '\(name)' \(desired.target) x\(desired.count) r\(desired.restarts): "
                 + desired.text.split(separator: "\n").dropFirst().joined(separator: ", "))
