@@ -104,7 +104,8 @@ def test_failures_show_their_cause():
     try:
         explains("full.container", quadlet(f"{REGISTRY}/large:1", here), "the disk is full")
     finally:
-        sh("n1", "umount /var/tmp")
+        # A pull that had begun may still have a file open.
+        sh("n1", "umount --lazy /var/tmp")
 
 
 def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
