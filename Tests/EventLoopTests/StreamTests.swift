@@ -126,6 +126,26 @@ struct StreamTests {
         }
     }
 
+    @Test func leftoversAreShownBeforeTheEndOfInput() throws {
+        try withLoop { loop in
+            let (left, right) = try Stream.pair(on: loop)
+            var events: [String] = []
+            right.onRead = { bytes in
+                events.append(String(decoding: bytes.array, as: UTF8.self))
+                right.pauseReading()
+                // The loop polls again before it runs what is deferred from here.
+                loop.nextTurn { right.resumeReading() }
+                return 2
+            }
+            right.onEnd = { _ in events.append("end") }
+            right.resumeReading()
+            left.send(text: "abcdef")
+            left.finish()
+            loop.turn { events.contains("end") }
+            #expect(events == ["abcdef", "cdef", "ef", "end"])
+        }
+    }
+
     @Test func leftoversAreShownWhenReadingResumes() throws {
         try withLoop { loop in
             let (left, right) = try Stream.pair(on: loop)

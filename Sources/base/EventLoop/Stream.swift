@@ -31,6 +31,8 @@ package final class Stream: Handle {
     /// What was sent and waits for `seal`.
     var unsealed: [UInt8] = []
     var isReading = false
+    /// Counts the times that reading was resumed.
+    var resumptions = 0
     var isHandingOver = false
     var out: [UInt8] = []
     var taken = 0

@@ -77,6 +77,17 @@ extension Stream {
     package func resumeReading() {
         guard !isReading, !isClosed, !hasFailed, ending == nil else { return }
         isReading = true
+        resumptions &+= 1
+        guard held.count > 0 else { return startReading() }
+        // A read before that could report the end of input, and the owner would lose the leftover.
+        loop.nextTurn { [resumption = resumptions] in
+            self.showHeld()
+            if self.resumptions == resumption { self.startReading() }
+        }
+    }
+
+    private func startReading() {
+        guard isReading, !isClosed else { return }
         unsafe uv_read_start(
             stream,
             { handle, _, buffer in
@@ -85,7 +96,6 @@ extension Stream {
             { handle, count, _ in
                 unsafe Handle.of(handle!.pointee.data, Stream.self).received(count)
             })
-        if held.count > 0 { loop.nextTurn { self.showHeld() } }
     }
 
     /// Leaves what comes from now on in the kernel, which makes the other side wait.
