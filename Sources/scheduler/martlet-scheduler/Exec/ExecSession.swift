@@ -92,6 +92,7 @@ final class ExecSession {
 
     /// Resumes reading the output after the client has granted more credit.
     func resumeOutput() {
+        if code != nil, !isClosed { timer?.start(after: ExecSession.drainTimeout) }
         for stream in outputs where stream.isPaused { stream.resumeReading() }
     }
 
@@ -187,6 +188,8 @@ final class ExecSession {
 
     private func expire() {
         guard code == nil else {
+            // The rest waits for a slow client, and `resumeOutput` starts the timer again.
+            guard !outputs.contains(where: \.isPaused) else { return }
             for stream in outputs { stream.close() }
             outputs = []
             return finishIfDone()
