@@ -63,6 +63,9 @@ class Processes(contextlib.ExitStack):
         self.start(name, BINARIES / "martlet-store", "--name", name, "--data", name, "--listen", listen,
                    "--peer-listen", peer, "--listen-unix", path, "--metrics-address", "none", *flags)
         self.await_log(name, f"member '{name}' (")
+        if "--initial-cluster" not in flags:
+            # Until then it refuses the requests of later versions, such as those for users.
+            self.await_log(name, "cluster version is now")
         return f"unix:{path}"
 
 
