@@ -10,7 +10,18 @@ extension SystemdBus {
         enableSignals()
     }
 
-    func matchChanges(of interface: String, _ onSignal: @escaping (Reply) -> Void) {
+    /// Makes `onUnit` report why a service failed. Call it before `subscribe`.
+    ///
+    /// A query would be too late, since an automatic restart resets the result.
+    package func watchFailures() {
+        guard signals.insert(.failures).inserted else { return }
+        matchChanges(of: "Service") { [weak self] signal in
+            signal.skip("s")
+            self?.lastFailure = UnitStatus(properties: signal).failure.map { (signal.path, $0) }
+        }
+    }
+
+    private func matchChanges(of interface: String, _ onSignal: @escaping (Reply) -> Void) {
         match(
             "sender='\(SystemdBus.manager)',interface='org.freedesktop.DBus.Properties',"
                 + "member='PropertiesChanged',path_namespace='\(SystemdBus.root)/unit',"

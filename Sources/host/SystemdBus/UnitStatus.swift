@@ -28,8 +28,15 @@ extension SystemdBus {
         /// Why the unit is not loaded or has failed; nil if neither is so.
         package var problem: String? {
             if loadState != "loaded" { return loadError ?? "its load state is '\(loadState)'" }
-            return ServiceResult(result: result, exit: exit).failure
-                ?? (active == "failed" ? "it is in the failed state" : nil)
+            return failure ?? (active == "failed" ? "it is in the failed state" : nil)
+        }
+
+        /// How a service last failed; nil if it has not.
+        var failure: String? {
+            guard !result.isEmpty, result != "success" else { return nil }
+            let isByExit = ["exit-code", "signal", "core-dump"].contains(result)
+            guard isByExit, let exit, exit.status != 0 else { return "result '\(result)'" }
+            return "\(exit) (result '\(result)')"
         }
     }
 
@@ -62,6 +69,12 @@ extension SystemdBus {
 
 extension SystemdBus.UnitStatus {
     fileprivate init?(reading reply: Reply) {
+        self.init(properties: reply)
+        guard !loadState.isEmpty, !active.isEmpty else { return nil }
+    }
+
+    /// Reads a dictionary of properties. Those that it lacks keep their defaults.
+    init(properties reply: Reply) {
         var exit = SystemdBus.ExitStatus(code: 0, status: 0)
         var (wasChecked, wasMet) = (false, false)
         let integer = { Int32(truncatingIfNeeded: reply.number($0) ?? 0) }
@@ -83,7 +96,6 @@ extension SystemdBus.UnitStatus {
             default: reply.skip("v")
             }
         }
-        guard !loadState.isEmpty, !active.isEmpty else { return nil }
         self.exit = exit.code == 0 ? nil : exit
         isConditionUnmet = wasChecked && !wasMet
         requirements = Set(requirements).sorted()
