@@ -46,6 +46,9 @@ boot_machine() {
         -device "virtio-net-pci,netdev=net,romfile=,mac=$(mac_address "$number")"
         -smbios "type=11,value=io.systemd.credential.binary:ssh.authorized_keys.root=$key"
     )
+    # The kernel's test of the timer interrupt can fail on a busy host, and then it panics. Under KVM it skips the test.
+    [[ $(<"$vms/.accelerator") == kvm ]] ||
+        arguments+=(-smbios "type=11,value=io.systemd.stub.kernel-cmdline-extra=no_timer_check")
     [[ ! -f $folder/config ]] || arguments+=(-fw_cfg "name=opt/org.martlet/config,file=config")
     [[ ! -f $folder/config-drive.img ]] || arguments+=(-drive "if=virtio,format=raw,readonly=on,file=config-drive.img")
     [[ -p $folder/monitor.in ]] || mkfifo "$folder"/monitor.{in,out}
