@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 import time
@@ -48,7 +49,7 @@ class Machines:
         # A home folder of its own keeps the user's configuration out of it.
         self.cli: list[Word] = ["env", "-i", f"HOME={folder}", binaries.resolve() / "martlet"]
         # Seconds to wait for a condition.
-        self.timeout = 600 if self.is_virtual else 90
+        self.timeout = 1200 if self.is_virtual else 90
 
     def control(self, *words: Word) -> None:
         """Runs a verb of the tool, with its progress on stderr."""
@@ -89,10 +90,15 @@ class Machines:
 
     def logs(self) -> str:
         """The end of each machine's journal, for a failed step."""
-        listed = run(*self.tool, "list", check=False).stdout.splitlines()
-        journal = ["journalctl", "--no-pager", "--lines=60"]
-        return "".join(
-            f"--- {name}\n"
-            + run("timeout", "60", *self.tool, "exec", name, *journal, check=False).stdout
-            for name in (line.split()[0] for line in listed)
-        )
+        listed = [line.split() for line in run(*self.tool, "list", check=False).stdout.splitlines()]
+        return "".join(f"--- {' '.join(row)}\n{self.log(row[0])}" for row in listed)
+
+    def log(self, name: str) -> str:
+        """For a QEMU machine that does not answer, the end of its serial console instead."""
+        journal = run("timeout", "60", *self.tool, "exec", name, "journalctl", "--no-pager", "--lines=60", check=False)
+        if journal.stdout or not self.is_virtual:
+            return journal.stdout + journal.stderr
+        console = subprocess.run([*self.tool, "console", name], capture_output=True, check=False).stdout
+        text = re.sub(r"\x1b\[[0-?]*[ -/]*[@-~]|[^ -~\n]", "", console.decode(errors="replace"))
+        lines = [line for line in text.splitlines(keepends=True) if line.strip()]
+        return f"{''.join(lines[-60:])}\n{journal.stderr}"
