@@ -135,10 +135,11 @@ def test_a_full_partition_is_named_before_anything_changes():
     sh("n1", f"mount -t tmpfs -o size=1m tmpfs {cache}")
     check(f"source = {WEB}/files/{name}")
     assert "Free some space" in await_event("n1", "cannot change to version 9")
-    sh("n1", f"umount {cache}; cp -r /efi/loader /run; mount -t tmpfs -o size=32k tmpfs /efi; cp -r /run/loader /efi")
+    sh("n1", f"umount --lazy {cache}")
+    sh("n1", "cp -r /efi/loader /run; mount -t tmpfs -o size=32k tmpfs /efi; cp -r /run/loader /efi")
     configure("n1", "strategy = off")
     assert "/efi has room for" in martlet("update", "install", FOLDER / name, *N1, code=1).stderr
-    sh("n1", "umount /efi")
+    sh("n1", "umount --lazy /efi")
     configure("n1", "strategy = off")
     assert slots() == [("1", "good"), ("8", "trial")]
 
