@@ -16,7 +16,6 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
-from typing import Any
 
 from story_machines import ROOT, Machines, StepFailed, expect, run
 from story_traffic import requests_from
@@ -82,7 +81,7 @@ class Story:
         machines.control("up", str(len(self.members)), "--image", self.images["1"], "--config", config)
         self.await_health(len(self.members))
         for name in self.members:
-            self.update_status(name)
+            self.await_update_daemon(name)
         expect(machines.query("store", "auth", "status")["enabled"], "access control is off")
         ca = self.folder / "cluster" / "pki" / "ca.crt"
         for name, flags in {"TLS": [], "a certificate": ["--ca", str(ca)]}.items():
@@ -99,9 +98,9 @@ class Story:
 
         self.machines.until(f"the cluster of {count} is healthy", is_healthy)
 
-    def update_status(self, name: str) -> Any:
-        """Waits for martlet-update: a join restarts it, and the scheduler may be ready first."""
-        return self.machines.until(
+    def await_update_daemon(self, name: str) -> None:
+        """A join restarts it, and the scheduler may be ready first."""
+        self.machines.until(
             f"martlet-update answers on {name}", lambda: self.machines.query("update", "status", "--machine", name)
         )
 
@@ -116,7 +115,7 @@ class Story:
         config.write_text(f"{config.read_text()}hostname: {WORKER}\n")
         self.machines.control("add", WORKER, "--config", config)
         self.await_health(len(self.members) + 1)
-        self.update_status(WORKER)
+        self.await_update_daemon(WORKER)
         return f"{WORKER} has a certificate of its own, and is no store member"
 
     def run_container(self) -> str:
@@ -187,7 +186,7 @@ class Story:
             f"{name} is registered", lambda: self.machines.on(name, "curl", "-fsS", SCHEDULER_HEALTH)
         )
         self.await_health(len(self.members) + self.is_cluster)
-        slots = self.update_status(name)["slots"]
+        slots = self.machines.query("update", "status", "--machine", name)["slots"]
         states = [(slot["state"], slot["running"], slot["next"]) for slot in slots]
         expect(states == [(other, False, False), ("good", True, True)], f"{name}'s slots: {slots}")
         read_version = '. /usr/lib/os-release; echo "$IMAGE_VERSION"'
@@ -208,7 +207,7 @@ class Story:
             done = self.machines.martlet(*reboot, check=False)
             expect(done.returncode == 1 and "fell back" in done.stderr, done.stdout + done.stderr)
             self.expect_version_2(name, other="bad")
-        status = self.update_status(name)
+        status = self.machines.query("update", "status", "--machine", name)
         expect(
             status["failed_version"] == self.broken and "martlet-store" in status["failure"],
             f"the failure is not recorded: {status}",
