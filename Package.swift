@@ -21,10 +21,15 @@ let settings: [SwiftSetting] = [
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
-/// Targets that tests call millions of times are optimised in debug builds too, with their
-/// assertions.
-let busy = ["Base", "Wire", "MVCC", "WAL", "Disk", "Placement", "ClusterSimulation"]
-let quick: [SwiftSetting] = [
+/// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
+/// the store with its IO, the cores that the simulators run, and the code that reads whole images.
+/// They keep their assertions.
+let optimised = [
+    "Base", "Wire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
+    "UnitFiles", "Placement", "Scheduling", "ReleaseBundle", "BootSlots", "UpdateEngine",
+    "Simulation", "ClusterSimulation", "UpdateSimulation",
+]
+let optimisation: [SwiftSetting] = [
     .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
 ]
 
@@ -47,7 +52,7 @@ func name(at path: String) -> String { String(path.split(separator: "/")[1]) }
 func library(_ path: String, _ imports: [Target.Dependency] = []) -> Target {
     .target(
         name: name(at: path), dependencies: imports, path: "Sources/" + path,
-        swiftSettings: settings + (busy.contains(name(at: path)) ? quick : []))
+        swiftSettings: settings + (optimised.contains(name(at: path)) ? optimisation : []))
 }
 
 func program(_ path: String, _ imports: [Target.Dependency]) -> Target {
