@@ -10,7 +10,7 @@ import sys
 import xml.etree.ElementTree as xml
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path[:0] = [os.path.join(ROOT, "compose", "parts"), os.path.join(ROOT, "Tests", "Python")]
+sys.path[:0] = [os.path.join(ROOT, "compose", "parts", "bench"), os.path.join(ROOT, "Tests", "Python")]
 from stores import Cluster, Etcd, Floor, SealedCluster, SealedEtcd, running  # noqa: E402
 
 KEYS = 2_000

@@ -1,7 +1,7 @@
 """Ports on 127.0.0.1 for a program that binds them later.
 
 They lie below the range from which the kernel takes ports for outgoing connections, and below that of
-compose/parts/ports.py. A process gets each port only once.
+compose/parts/cluster/ports.py. A process gets each port only once.
 """
 
 import random

@@ -5,7 +5,7 @@ import pathlib
 import sys
 from unittest import mock
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "compose" / "parts"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "compose" / "parts" / "bench"))
 import ground
 
 with mock.patch("shutil.which", return_value=None), mock.patch("os.execv"), \

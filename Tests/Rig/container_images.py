@@ -12,7 +12,7 @@ from image_nodes import node, rig, write
 from nodes import RIG, ROOT
 from releases import FOLDER, cluster, martlet
 
-sys.path.insert(0, str(ROOT / "compose" / "parts"))
+sys.path.insert(0, str(ROOT / "compose" / "parts" / "images"))
 import registry
 
 REGISTRY = "10.99.0.254:5000"
@@ -52,7 +52,7 @@ def push(name, version=""):
 
 def start(count):
     cluster(count)
-    serve = [ROOT / "compose" / "parts" / "registry.py", "serve", REGISTRY, FOLDER / "registry"]
+    serve = [ROOT / "compose" / "parts" / "images" / "registry.py", "serve", REGISTRY, FOLDER / "registry"]
     server = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
     atexit.register(os.killpg, server.pid, signal.SIGTERM)
     assert b"/web:1" in server.stdout.readline()

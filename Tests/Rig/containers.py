@@ -56,7 +56,7 @@ def form_cluster():
 
 
 def start_registry():
-    serve = [ROOT / "compose" / "parts" / "registry.py", "serve", "10.99.0.254:5000", folder / "registry"]
+    serve = [ROOT / "compose" / "parts" / "images" / "registry.py", "serve", "10.99.0.254:5000", folder / "registry"]
     registry = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
     cleanup.callback(os.killpg, registry.pid, signal.SIGTERM)
     assert b"/web:1" in registry.stdout.readline()

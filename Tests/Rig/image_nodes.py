@@ -20,7 +20,7 @@ __all__ = ["add", "boot_id", "image", "main", "node", "reboot", "rig", "slot", "
 @functools.cache
 def image(version="1", *options):
     """The path of a test image's .raw file; `options` go to compose/image."""
-    command = [ROOT / "compose" / "parts" / "test-image", version, *options]
+    command = [ROOT / "compose" / "parts" / "images" / "test-image", version, *options]
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 

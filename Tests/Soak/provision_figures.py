@@ -1,4 +1,4 @@
-"""The measurements of compose/figures-provision. usage: provision_figures.py CLOUD-INIT-ROOT PACKAGE"""
+"""The measurements of compose/bench provision. usage: provision_figures.py CLOUD-INIT-ROOT PACKAGE"""
 
 import json
 import pathlib

@@ -11,7 +11,7 @@ import TLS
 import WAL
 import Wire
 
-/// The process's exit code. `services/` and `compose/parts/supervise` depend on these values.
+/// The process's exit code. `services/` and `compose/parts/cluster/supervise` depend on these values.
 enum ExitStatus: Int32, Comparable {
     case clean = 0
     /// The failure may be temporary, so a restart can help.

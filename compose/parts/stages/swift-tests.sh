@@ -14,7 +14,7 @@ run_swift_tests() {
     timeout 2400 swift test --skip-build --xunit-output "$work/results.xml" "$@" 2>&1 |
         tee "$work/output" || code=$?
     # Swift Testing writes its results to a second file next to this one.
-    python3 "$root/compose/parts/xunit.py" "$work"/results*.xml >>"$tally_file"
+    python3 "$root/compose/parts/stages/xunit.py" "$work"/results*.xml >>"$tally_file"
     if ((code != 0)); then
         say "failed tests:"
         grep -E '✘|↳|[Ff]atal error|error:' "$work/output" >&2 || true

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Helpers that every stage of compose/check sources first.
 
-# shellcheck source-path=SCRIPTDIR source=talk.sh
-source "$(dirname "${BASH_SOURCE[0]}")/talk.sh"
+# shellcheck source-path=SCRIPTDIR source=../shell/talk.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../shell/talk.sh"
 tally_file=${MARTLET_TALLY:-/dev/null}
 # A folder of its own that the next run of the stage empties.
 work=${MARTLET_STAGE:-$(mktemp -d)}

@@ -7,16 +7,16 @@ import shutil
 import subprocess
 import sys
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
 BINARIES = os.path.join(ROOT, ".build", "release")
 STATE = os.environ.get("MARTLET_STATE", os.path.join(ROOT, ".martlet"))
-sys.path[:0] = [os.path.join(ROOT, "Tests", "Python"), os.path.join(ROOT, "compose", "parts")]
+sys.path[:0] = [os.path.join(ROOT, "Tests", "Python"), os.path.join(ROOT, "compose", "parts", "bench")]
 
 
 def from_parts(words):
     """The last word that shell functions of compose/parts say; ends the script when they fail, and have said why."""
     parts = os.path.join(ROOT, "compose", "parts")
-    sources = "".join(f"source '{parts}/{name}.sh'; " for name in ("talk", "install", "etcd"))
+    sources = "".join(f"source '{parts}/{name}.sh'; " for name in ("shell/talk", "shell/install", "stages/etcd"))
     said = subprocess.run(["bash", "-c", sources + words, sys.argv[0]], stdout=subprocess.PIPE, text=True)
     if said.returncode != 0:
         sys.exit(said.returncode)

@@ -90,7 +90,7 @@ start_process() {
     [[ ! -s $place/pid ]] || rm -f "$place/pid" "$place/member"
     mapfile -t command < <(member_command "$folder" "$i" "$port")
     checksum "$binaries/martlet-store" >"$place/binary"
-    setsid "$root/compose/parts/supervise" "$place" "${command[@]}" </dev/null >>"$place/log" 2>&1 &
+    setsid "$root/compose/parts/cluster/supervise" "$place" "${command[@]}" </dev/null >>"$place/log" 2>&1 &
     wait_until 5 test -s "$place/pid" || fail "cannot start member 'm$i': see '$place/log'."
 }
 

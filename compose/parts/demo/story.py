@@ -65,7 +65,7 @@ class Story:
             (overlay / path).parent.mkdir(parents=True, exist_ok=True)
             (overlay / path).write_text(text)
         for version, options in {"1": [], "2": [], self.broken: ["--overlay", str(overlay)]}.items():
-            command = [str(ROOT / "compose" / "parts" / "test-image"), version, *options]
+            command = [str(ROOT / "compose" / "parts" / "images" / "test-image"), version, *options]
             built = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
             expect(built.returncode == 0, f"cannot build version {version}")
             self.images[version] = pathlib.Path(built.stdout.strip())
@@ -120,7 +120,7 @@ class Story:
 
     def run_container(self) -> str:
         machines = self.machines
-        serve = [f"{ROOT}/compose/parts/registry.py", "serve", REGISTRY, f"{self.folder}/registry"]
+        serve = [f"{ROOT}/compose/parts/images/registry.py", "serve", REGISTRY, f"{self.folder}/registry"]
         command = [*machines.tool, "outside", *serve]
         registry = subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True)
         self.cleanup.enter_context(registry)

@@ -2,7 +2,7 @@
 # Output and process helpers for the scripts of compose/: progress goes to stderr, results to stdout.
 # Every script sources this first. Sets $root (the repository) and $state (the state directory).
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 state=${MARTLET_STATE:-$root/.martlet}
 
 # The exit codes of these scripts, and that of a member that must not be restarted.

@@ -1,7 +1,7 @@
 """The keys API over HTTP, beside etcd 3.4's own in the same run: requests a second, and what one costs all
 server processes together. The two take turns, so that both see the same machine; what counts is the ratio.
 
-Needs wrk (Debian: wrk) and what compose/parts/etcd.sh fetches.
+Needs wrk (Debian: wrk) and what compose/parts/stages/etcd.sh fetches.
 """
 
 import os

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs the other daemons of compose/up like the store members: under the systemd user manager, or under
-# parts/supervise. FOLDER/NAME has the same files as a member's directory.
+# parts/cluster/supervise. FOLDER/NAME has the same files as a member's directory.
 
 up_unit() { echo "martlet-$1-up.service"; }
 
@@ -33,7 +33,7 @@ start_daemon() {
             --property=StandardError="append:$place/log" -- "${command[@]}" ||
             fail "the systemd user manager cannot start martlet-$name: see '$place/log'."
     else
-        setsid "$root/compose/parts/supervise" "$place" "${command[@]}" </dev/null >>"$place/log" 2>&1 &
+        setsid "$root/compose/parts/cluster/supervise" "$place" "${command[@]}" </dev/null >>"$place/log" 2>&1 &
         wait_until 5 test -s "$place/member" || fail "cannot start martlet-$name: see '$place/log'."
     fi
 }
