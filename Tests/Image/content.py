@@ -8,8 +8,11 @@ import socket
 import stat
 import sys
 import tempfile
+import uuid
 
 from harness import ROOT, run, run_tests
+
+EROFS_UUID = slice(1024 + 48, 1024 + 64)
 
 
 class Image:
@@ -24,6 +27,8 @@ class Image:
         run("mcopy", "-s", "-i", f"{disk}@@{self.partitions['martlet-esp'][0]}", "::*", self.esp)
         start, size = self.partitions["martlet-root-a"]
         run("dd", f"if={disk}", f"of={self.slot}", "bs=1M", f"skip={start >> 20}", f"count={size >> 20}", "conv=sparse")
+        with self.slot.open("rb") as slot:
+            self.uuid = uuid.UUID(bytes=slot.read(2048)[EROFS_UUID])
         run("fsck.erofs", f"--extract={self.tree}", self.slot)
         self.paths = [pathlib.Path(top, name) for top, folders, files in os.walk(self.tree) for name in folders + files]
         self.files = [path for path in self.paths if stat.S_ISREG(path.lstat().st_mode)]
@@ -48,6 +53,17 @@ def test_the_kernel_command_line_has_the_slots_root_hash(image):
     uki = (image.esp / "EFI/martlet/a.efi").read_bytes()
     size, root_hash = re.search(rb"panic=-1 martlet\.verity=(\d+),(\w{64}),", uki).groups()
     run("veritysetup", "verify", "--hash-offset", size.decode(), image.slot, image.slot, root_hash.decode())
+
+
+def test_the_root_has_the_null_uuid(image):
+    assert image.uuid == uuid.UUID(int=0)
+
+
+def test_each_file_of_etc_keeps_its_content_in_an_update(image):
+    released = "6d617274-6c65-4000-8000-726f6f740000"
+    for before, after in [(image.uuid, image.uuid), (released, image.uuid), (image.uuid, released)]:
+        shown = run("unshare", "--mount", ROOT / "Tests/Image/etc-after-update", before, after).stdout
+        assert shown == "machine-id: changed\nhosts: hosts\nhosts: hosts\nmachine-id: changed\n", (before, after, shown)
 
 
 def test_trusts_only_the_release_key(image):
