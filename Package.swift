@@ -2,12 +2,16 @@
 import Glibc
 import PackageDescription
 
+/// `compose/test` asks for a build that compiles only the files that an edit affects, unoptimised.
+let isIncremental = Context.environment["MARTLET_INCREMENTAL"] != nil
+
 /// Compiles a target in one compiler process in debug builds, which takes a third less CPU time.
+let wholeModuleFlags = [
+    "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
+    "-num-threads", "1",
+]
 let wholeModule = SwiftSetting.unsafeFlags(
-    [
-        "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
-        "-num-threads", "1",
-    ], .when(configuration: .debug))
+    isIncremental ? [] : wholeModuleFlags, .when(configuration: .debug))
 
 /// Compiler settings of every target.
 let settings: [SwiftSetting] = [
@@ -30,12 +34,27 @@ let optimised = [
     "Simulation", "ClusterSimulation", "UpdateSimulation",
 ]
 let optimisation: [SwiftSetting] = [
-    .unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
+    .unsafeFlags(
+        isIncremental ? [] : ["-O", "-assert-config", "Debug"], .when(configuration: .debug))
 ]
+
+#if arch(arm64)
+    let triple = "aarch64-unknown-linux-gnu"
+#else
+    let triple = "x86_64-unknown-linux-gnu"
+#endif
+
+/// The scripts build with `--disable-index-store`, but SwiftPM cannot link tests without their index.
+let testIndex = SwiftSetting.unsafeFlags(
+    [
+        "-index-ignore-system-modules", "-index-store-path",
+        "\(Context.packageDirectory)/.build\(isIncremental ? "/test" : "")/\(triple)/debug/index/store",
+    ], .when(configuration: .debug))
 
 /// Tests use pointers without the `unsafe` keyword.
 let testSettings: [SwiftSetting] = [
     wholeModule,
+    testIndex,
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("ExistentialAny"),
     .enableExperimentalFeature("Lifetimes"),
@@ -342,3 +361,24 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// MARTLET_TARGETS keeps only the targets that it names, and what they import. The name of a group
+// of Sources stands for its tests: those whose first import is in that group.
+if let wanted = Context.environment["MARTLET_TARGETS"]?.split(separator: " ") {
+    let all = package.targets
+    func imports(of target: Target) -> [Target] {
+        target.dependencies.compactMap {
+            guard case .byNameItem(let name, _) = $0 else { return nil }
+            return all.first { $0.name == name }
+        }
+    }
+    var pending = all.filter { target in
+        let group = imports(of: target).first?.path?.split(separator: "/")[1]
+        return wanted.contains { $0 == target.name || (target.isTest && $0 == group) }
+    }
+    var kept: Set<String> = []
+    while let target = pending.popLast() {
+        if kept.insert(target.name).inserted { pending += imports(of: target) }
+    }
+    package.targets = all.filter { kept.contains($0.name) }
+}
