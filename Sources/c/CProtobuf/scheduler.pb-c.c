@@ -367,6 +367,141 @@ void   martlet__scheduler__machine_record__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__machine_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__volume_record__init
+                     (Martlet__Scheduler__VolumeRecord         *message)
+{
+  static const Martlet__Scheduler__VolumeRecord init_value = MARTLET__SCHEDULER__VOLUME_RECORD__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_record__get_packed_size
+                     (const Martlet__Scheduler__VolumeRecord *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_record__pack
+                     (const Martlet__Scheduler__VolumeRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_record__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeRecord *
+       martlet__scheduler__volume_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeRecord *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_record__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_record__free_unpacked
+                     (Martlet__Scheduler__VolumeRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__volume_usage__init
+                     (Martlet__Scheduler__VolumeUsage         *message)
+{
+  static const Martlet__Scheduler__VolumeUsage init_value = MARTLET__SCHEDULER__VOLUME_USAGE__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_usage__get_packed_size
+                     (const Martlet__Scheduler__VolumeUsage *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_usage__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_usage__pack
+                     (const Martlet__Scheduler__VolumeUsage *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_usage__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_usage__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeUsage *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_usage__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeUsage *
+       martlet__scheduler__volume_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeUsage *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_usage__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_usage__free_unpacked
+                     (Martlet__Scheduler__VolumeUsage *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_usage__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__volume_inventory__init
+                     (Martlet__Scheduler__VolumeInventory         *message)
+{
+  static const Martlet__Scheduler__VolumeInventory init_value = MARTLET__SCHEDULER__VOLUME_INVENTORY__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_inventory__get_packed_size
+                     (const Martlet__Scheduler__VolumeInventory *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_inventory__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_inventory__pack
+                     (const Martlet__Scheduler__VolumeInventory *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_inventory__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_inventory__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeInventory *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_inventory__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeInventory *
+       martlet__scheduler__volume_inventory__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeInventory *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_inventory__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_inventory__free_unpacked
+                     (Martlet__Scheduler__VolumeInventory *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_inventory__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__machine_mark__init
                      (Martlet__Scheduler__MachineMark         *message)
 {
@@ -1164,7 +1299,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[10] =
 {
   {
     "id",
@@ -1274,12 +1409,25 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "inventory",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, inventory),
+    &martlet__scheduler__volume_inventory__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
   1,   /* field[1] = boot */
   4,   /* field[4] = cpu */
   0,   /* field[0] = id */
+  9,   /* field[9] = inventory */
   3,   /* field[3] = labels */
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
@@ -1289,7 +1437,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
 static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1299,11 +1447,255 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  9,
+  10,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   1,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[7] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, kind),
+    &martlet__scheduler__volume_kind__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "namespace",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, namespace_),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unit",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine_id",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, machine_id),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "abandoned",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, abandoned),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_record__field_indices_by_name[] = {
+  6,   /* field[6] = abandoned */
+  1,   /* field[1] = kind */
+  4,   /* field[4] = machine */
+  5,   /* field[5] = machine_id */
+  0,   /* field[0] = name */
+  2,   /* field[2] = namespace */
+  3,   /* field[3] = unit */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 7 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeRecord",
+  "VolumeRecord",
+  "Martlet__Scheduler__VolumeRecord",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeRecord),
+  7,
+  martlet__scheduler__volume_record__field_descriptors,
+  martlet__scheduler__volume_record__field_indices_by_name,
+  1,  martlet__scheduler__volume_record__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_usage__field_descriptors[4] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, kind),
+    &martlet__scheduler__volume_kind__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "size",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, size),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "modified",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, modified),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_usage__field_indices_by_name[] = {
+  1,   /* field[1] = kind */
+  3,   /* field[3] = modified */
+  0,   /* field[0] = name */
+  2,   /* field[2] = size */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_usage__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeUsage",
+  "VolumeUsage",
+  "Martlet__Scheduler__VolumeUsage",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeUsage),
+  4,
+  martlet__scheduler__volume_usage__field_descriptors,
+  martlet__scheduler__volume_usage__field_indices_by_name,
+  1,  martlet__scheduler__volume_usage__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_inventory__field_descriptors[2] =
+{
+  {
+    "volumes",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__VolumeInventory, n_volumes),
+    offsetof(Martlet__Scheduler__VolumeInventory, volumes),
+    &martlet__scheduler__volume_usage__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "truncated",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeInventory, truncated),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_inventory__field_indices_by_name[] = {
+  1,   /* field[1] = truncated */
+  0,   /* field[0] = volumes */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_inventory__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeInventory",
+  "VolumeInventory",
+  "Martlet__Scheduler__VolumeInventory",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeInventory),
+  2,
+  martlet__scheduler__volume_inventory__field_descriptors,
+  martlet__scheduler__volume_inventory__field_indices_by_name,
+  1,  martlet__scheduler__volume_inventory__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_inventory__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__machine_mark__field_descriptors[4] =
@@ -1383,7 +1775,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_mark__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[5] =
 {
   {
     "text",
@@ -1433,8 +1825,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "machine_id",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Assignment, machine_id),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = {
+  4,   /* field[4] = machine_id */
   2,   /* field[2] = restarts */
   3,   /* field[3] = started */
   1,   /* field[1] = target */
@@ -1443,7 +1848,7 @@ static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__scheduler__assignment__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
 {
@@ -1453,7 +1858,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   "Martlet__Scheduler__Assignment",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Assignment),
-  4,
+  5,
   martlet__scheduler__assignment__field_descriptors,
   martlet__scheduler__assignment__field_indices_by_name,
   1,  martlet__scheduler__assignment__number_ranges,
@@ -1717,6 +2122,36 @@ const ProtobufCEnumDescriptor martlet__scheduler__rollout_phase__descriptor =
   martlet__scheduler__rollout_phase__enum_values_by_name,
   1,
   martlet__scheduler__rollout_phase__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__scheduler__volume_kind__enum_values_by_number[3] =
+{
+  { "PODMAN_VOLUME", "MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME", 0 },
+  { "STATE_DIRECTORY", "MARTLET__SCHEDULER__VOLUME_KIND__STATE_DIRECTORY", 1 },
+  { "STICKY_UNIT", "MARTLET__SCHEDULER__VOLUME_KIND__STICKY_UNIT", 2 },
+};
+static const ProtobufCIntRange martlet__scheduler__volume_kind__value_ranges[] = {
+{0, 0},{0, 3}
+};
+static const ProtobufCEnumValueIndex martlet__scheduler__volume_kind__enum_values_by_name[3] =
+{
+  { "PODMAN_VOLUME", 0 },
+  { "STATE_DIRECTORY", 1 },
+  { "STICKY_UNIT", 2 },
+};
+const ProtobufCEnumDescriptor martlet__scheduler__volume_kind__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeKind",
+  "VolumeKind",
+  "Martlet__Scheduler__VolumeKind",
+  "martlet.scheduler",
+  3,
+  martlet__scheduler__volume_kind__enum_values_by_number,
+  3,
+  martlet__scheduler__volume_kind__enum_values_by_name,
+  1,
+  martlet__scheduler__volume_kind__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
 static const ProtobufCEnumValue martlet__scheduler__assignment_target__enum_values_by_number[3] =

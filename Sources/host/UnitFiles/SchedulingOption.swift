@@ -135,7 +135,7 @@ package struct SchedulingOption: Sendable {
             meaning: """
                 Place the unit before pending units with a lower priority. If no machine has \
                 enough CPU or memory, preempt units with a lower priority, except those with \
-                Global= or Sticky=.
+                Global=, Sticky= or a volume.
                 """,
             values: "0 to \(Limits.priority)", defaultValue: "0", example: "50"),
     ]
@@ -152,7 +152,8 @@ package struct SchedulingOption: Sendable {
             name: "Update",
             meaning: """
                 Configure rolling updates. 'parallel' instances are updated at a time. 'surge' \
-                instances run in addition to Count= during the update. With 'canary', that many \
+                instances run in addition to Count= during the update, unless the unit keeps \
+                data in a volume. With 'canary', that many \
                 instances are updated first and the rest wait for approval. An instance is done \
                 once it has been up and healthy for the duration 'healthy'. If it is not done \
                 within 'deadline', or keeps failing, the update stops; with 'revert=yes' all \
@@ -182,8 +183,9 @@ package struct SchedulingOption: Sendable {
             name: "Retry",
             meaning: """
                 Restart a failed unit on the same machine up to 'attempts' times before it is \
-                rescheduled. The first delay is 'pause', and it doubles with each attempt. The \
-                count is reset after ten minutes of healthy operation.
+                rescheduled. A unit with no other place is restarted for ever; only a job is given \
+                up. The first delay is 'pause', and it doubles with each attempt, up to 30 seconds. \
+                The count is reset after ten minutes of healthy operation.
                 """,
             values: """
                 attempts=N (0 to \(Limits.attempts)) and pause=DURATION; a leading bare number \
@@ -201,10 +203,20 @@ package struct SchedulingOption: Sendable {
         SchedulingOption(
             name: "Sticky",
             meaning: """
-                Wait this long for a lost machine before rescheduling the unit, for example because \
-                its data is there. A sticky unit is never preempted or rebalanced.
+                With yes, never start the unit on another machine than its first, like a unit with \
+                a named volume; use it for data in a host path. With a duration, wait this long \
+                for a lost machine before rescheduling the unit. A sticky unit is never preempted \
+                or rebalanced.
                 """,
-            values: "a DURATION, yes (wait forever) or no", defaultValue: "no", example: "10m"),
+            values: "yes, a DURATION or no", defaultValue: "no", example: "10m"),
+        SchedulingOption(
+            name: "Ephemeral",
+            meaning: """
+                Let the unit move to another machine and leave its named volumes and its \
+                StateDirectory= behind, as for a cache. Without this, a unit that has one never \
+                starts on another machine; see 'martlet volume list'.
+                """,
+            values: "yes or no", defaultValue: "no", example: "yes"),
         SchedulingOption(
             name: "Drain",
             meaning: """

@@ -1,7 +1,7 @@
 /// Parses systemd unit names, unit files, and the scheduling options in them.
 ///
-/// Only the sections `[X-Fleet]`, `[X-Martlet]` and `[Install]` are interpreted, and the image and
-/// ports in `[Container]`. All other settings are left to systemd and podman.
+/// Only the sections `[X-Fleet]`, `[X-Martlet]` and `[Install]` are interpreted, the image and ports
+/// in `[Container]`, and where a unit keeps data. All other settings are left to systemd and podman.
 ///
 /// - `UnitName` is a valid unit name; it distinguishes templates, instances and namespaces.
 /// - `UnitFile` is a file's settings with their line numbers, following systemd.syntax(7).
@@ -13,6 +13,7 @@
 ///   stall the scheduler. Both apply at submission, never to a stored unit.
 /// - `Quadlet` is a file with a `[Container]` section, `UnitImage` the image that the agent pulls for a
 ///   unit, and `HostPorts` the ports that it allocates.
+/// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `Calendar` computes when a scheduled job is due.
 ///
 /// Invariants:

@@ -42,6 +42,11 @@ package struct UnitSpec: Equatable, Sendable {
     /// How long to wait for a lost machine before rescheduling. A sticky unit is also never
     /// preempted or rebalanced. Nil: not sticky.
     package var sticky: Instant.Span?
+    /// The podman volumes and state directories that the file names. In a template, their names
+    /// may have `%i`.
+    package var volumes: [UnitVolume] = []
+    /// The data in `volumes` may be left behind.
+    package var isEphemeral = false
     /// How many instances of a template may be down at once for drains and preemption.
     package var drain = 1
     /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
@@ -73,6 +78,7 @@ package struct UnitSpec: Equatable, Sendable {
         let implied = quadlet?.impliedOptions ?? []
         let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
+        volumes = UnitMounts(file).volumes
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
             instanceOptions = options
@@ -92,6 +98,12 @@ package struct UnitSpec: Equatable, Sendable {
         self.init(file, of: name, &faults)
     }
 
+    /// Whether the unit has data on its machine, and so never starts on another. A global unit has
+    /// its own data on each machine.
+    package var keepsData: Bool {
+        !isGlobal && (sticky == .forever || (!volumes.isEmpty && !isEphemeral))
+    }
+
     /// Whether this is a template whose instances have different options.
     package var variesByInstance: Bool { !instanceOptions.isEmpty }
 
@@ -105,6 +117,7 @@ package struct UnitSpec: Equatable, Sendable {
         var (resolved, faults) = (UnitSpec(), [UnitFault]())
         resolved.read(instanceOptions, of: instance, &faults)
         resolved.isGlobal = isGlobal
+        resolved.volumes = volumes
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
         return (resolved, faults)
     }
@@ -184,6 +197,7 @@ package struct UnitSpec: Equatable, Sendable {
         case "Sticky":
             let isFlag = Quantity.flag(value.lowercased())
             sticky = isFlag == false ? nil : isFlag == true ? .forever : try Policy.span(value)
+        case "Ephemeral": isEphemeral = try Policy.flag(value)
         case "Drain": drain = try Policy.number(value, 0...Limits.count)
         case "Secret":
             for word in UnitSpec.splitList(value) { secrets.append(try UnitSpec.parseName(word)) }
@@ -240,6 +254,9 @@ package struct UnitSpec: Equatable, Sendable {
         }
         if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
         if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
+        if isEphemeral, sticky == .forever {
+            found.append("Ephemeral=yes cannot be combined with Sticky=yes")
+        }
         if count != nil, !name.isTemplate {
             found.append("Count= requires a template: name the unit '\(name.prefix)@\(suffix)'")
         }

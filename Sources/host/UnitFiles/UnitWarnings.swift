@@ -29,6 +29,7 @@ package enum UnitWarnings {
                 ? value(setting, name) : misplaced(setting) ?? QuadletWarnings.message(for: setting)
             if let message { warnings.append(UnitFault(message, line: setting.line)) }
         }
+        warnings += VolumeWarnings.all(in: file, spec, of: name)
         return Array((warnings + policies(spec).map { UnitFault($0) }).prefix(Limits.faults))
     }
 

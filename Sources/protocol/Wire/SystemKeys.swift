@@ -16,6 +16,7 @@ package enum SystemKeys {
     package static let secrets = key("secrets/")
     package static let scheduler = key("scheduler")
     package static let reboots = key("reboots/")
+    package static let volumes = key("volumes/")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")

@@ -23,6 +23,9 @@ typedef struct Martlet__Scheduler__RebootRecord Martlet__Scheduler__RebootRecord
 typedef struct Martlet__Scheduler__MachineLabel Martlet__Scheduler__MachineLabel;
 typedef struct Martlet__Scheduler__MachineLoad Martlet__Scheduler__MachineLoad;
 typedef struct Martlet__Scheduler__MachineRecord Martlet__Scheduler__MachineRecord;
+typedef struct Martlet__Scheduler__VolumeRecord Martlet__Scheduler__VolumeRecord;
+typedef struct Martlet__Scheduler__VolumeUsage Martlet__Scheduler__VolumeUsage;
+typedef struct Martlet__Scheduler__VolumeInventory Martlet__Scheduler__VolumeInventory;
 typedef struct Martlet__Scheduler__MachineMark Martlet__Scheduler__MachineMark;
 typedef struct Martlet__Scheduler__Assignment Martlet__Scheduler__Assignment;
 typedef struct Martlet__Scheduler__UnitReport Martlet__Scheduler__UnitReport;
@@ -64,6 +67,18 @@ typedef enum _Martlet__Scheduler__RolloutPhase {
   MARTLET__SCHEDULER__ROLLOUT_PHASE__DONE = 5
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__SCHEDULER__ROLLOUT_PHASE)
 } Martlet__Scheduler__RolloutPhase;
+typedef enum _Martlet__Scheduler__VolumeKind {
+  MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME = 0,
+  /*
+   * A directory of StateDirectory=.
+   */
+  MARTLET__SCHEDULER__VOLUME_KIND__STATE_DIRECTORY = 1,
+  /*
+   * Whatever a unit with Sticky=yes keeps on its machine. It has the unit's name.
+   */
+  MARTLET__SCHEDULER__VOLUME_KIND__STICKY_UNIT = 2
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__SCHEDULER__VOLUME_KIND)
+} Martlet__Scheduler__VolumeKind;
 typedef enum _Martlet__Scheduler__AssignmentTarget {
   /*
    * Stop the unit if it is running, and remove it.
@@ -312,10 +327,76 @@ struct  Martlet__Scheduler__MachineRecord
    * does not listen.
    */
   char *listen;
+  /*
+   * Absent until the machine has looked at its disk, and from older schedulers.
+   */
+  Martlet__Scheduler__VolumeInventory *inventory;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL }
+
+
+struct  Martlet__Scheduler__VolumeRecord
+{
+  ProtobufCMessage base;
+  char *name;
+  Martlet__Scheduler__VolumeKind kind;
+  /*
+   * The unit's namespace, or empty.
+   */
+  char *namespace_;
+  char *unit;
+  char *machine;
+  /*
+   * See MachineRecord.id. A machine with the same name and another ID does not have the data.
+   */
+  char *machine_id;
+  /*
+   * An operator has given up this copy. The unit starts on another machine, without it.
+   */
+  protobuf_c_boolean abandoned;
+};
+#define MARTLET__SCHEDULER__VOLUME_RECORD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_record__descriptor) \
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A volume that a machine has found on its disk.
+ */
+struct  Martlet__Scheduler__VolumeUsage
+{
+  ProtobufCMessage base;
+  char *name;
+  Martlet__Scheduler__VolumeKind kind;
+  /*
+   * Bytes on the disk.
+   */
+  uint64_t size;
+  /*
+   * The last change of any of its files, in seconds since 1970.
+   */
+  uint64_t modified;
+};
+#define MARTLET__SCHEDULER__VOLUME_USAGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_usage__descriptor) \
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, 0, 0 }
+
+
+struct  Martlet__Scheduler__VolumeInventory
+{
+  ProtobufCMessage base;
+  size_t n_volumes;
+  Martlet__Scheduler__VolumeUsage **volumes;
+  /*
+   * The machine has more volumes than are listed.
+   */
+  protobuf_c_boolean truncated;
+};
+#define MARTLET__SCHEDULER__VOLUME_INVENTORY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_inventory__descriptor) \
+    , 0,NULL, 0 }
 
 
 struct  Martlet__Scheduler__MachineMark
@@ -352,10 +433,15 @@ struct  Martlet__Scheduler__Assignment
    * The unit was started. Used only in a machine's local state.
    */
   protobuf_c_boolean started;
+  /*
+   * For a unit that keeps data: the ID of the machine that has the data. A machine with another ID
+   * does not start the unit.
+   */
+  char *machine_id;
 };
 #define MARTLET__SCHEDULER__ASSIGNMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__assignment__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string }
 
 
 struct  Martlet__Scheduler__UnitReport
@@ -379,7 +465,7 @@ struct  Martlet__Scheduler__UnitReport
    */
   char *trouble;
   /*
-   * The unit is in a crash loop, and is moved to another machine if possible.
+   * The unit is in a crash loop. It is moved to another machine if possible, and else retried.
    */
   protobuf_c_boolean hopeless;
   /*
@@ -566,6 +652,63 @@ Martlet__Scheduler__MachineRecord *
 void   martlet__scheduler__machine_record__free_unpacked
                      (Martlet__Scheduler__MachineRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeRecord methods */
+void   martlet__scheduler__volume_record__init
+                     (Martlet__Scheduler__VolumeRecord         *message);
+size_t martlet__scheduler__volume_record__get_packed_size
+                     (const Martlet__Scheduler__VolumeRecord   *message);
+size_t martlet__scheduler__volume_record__pack
+                     (const Martlet__Scheduler__VolumeRecord   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_record__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeRecord   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeRecord *
+       martlet__scheduler__volume_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_record__free_unpacked
+                     (Martlet__Scheduler__VolumeRecord *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeUsage methods */
+void   martlet__scheduler__volume_usage__init
+                     (Martlet__Scheduler__VolumeUsage         *message);
+size_t martlet__scheduler__volume_usage__get_packed_size
+                     (const Martlet__Scheduler__VolumeUsage   *message);
+size_t martlet__scheduler__volume_usage__pack
+                     (const Martlet__Scheduler__VolumeUsage   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_usage__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeUsage   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeUsage *
+       martlet__scheduler__volume_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_usage__free_unpacked
+                     (Martlet__Scheduler__VolumeUsage *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeInventory methods */
+void   martlet__scheduler__volume_inventory__init
+                     (Martlet__Scheduler__VolumeInventory         *message);
+size_t martlet__scheduler__volume_inventory__get_packed_size
+                     (const Martlet__Scheduler__VolumeInventory   *message);
+size_t martlet__scheduler__volume_inventory__pack
+                     (const Martlet__Scheduler__VolumeInventory   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_inventory__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeInventory   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeInventory *
+       martlet__scheduler__volume_inventory__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_inventory__free_unpacked
+                     (Martlet__Scheduler__VolumeInventory *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__MachineMark methods */
 void   martlet__scheduler__machine_mark__init
                      (Martlet__Scheduler__MachineMark         *message);
@@ -668,6 +811,15 @@ typedef void (*Martlet__Scheduler__MachineLoad_Closure)
 typedef void (*Martlet__Scheduler__MachineRecord_Closure)
                  (const Martlet__Scheduler__MachineRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeRecord_Closure)
+                 (const Martlet__Scheduler__VolumeRecord *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeUsage_Closure)
+                 (const Martlet__Scheduler__VolumeUsage *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeInventory_Closure)
+                 (const Martlet__Scheduler__VolumeInventory *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__MachineMark_Closure)
                  (const Martlet__Scheduler__MachineMark *message,
                   void *closure_data);
@@ -688,6 +840,7 @@ typedef void (*Martlet__Scheduler__Verdict_Closure)
 
 extern const ProtobufCEnumDescriptor    martlet__scheduler__unit_target__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__rollout_phase__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__scheduler__volume_kind__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__assignment_target__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__unit_health__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_wish__descriptor;
@@ -698,6 +851,9 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descr
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_label__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor;

@@ -70,6 +70,34 @@ public enum RolloutPhase: RawRepresentable, Hashable, Sendable {
     }
 }
 
+public enum VolumeKind: RawRepresentable, Hashable, Sendable {
+    case podmanVolume
+    /// A directory of StateDirectory=.
+    case stateDirectory
+    /// Whatever a unit with Sticky=yes keeps on its machine. It has the unit's name.
+    case stickyUnit
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .podmanVolume
+        case 1: self = .stateDirectory
+        case 2: self = .stickyUnit
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .podmanVolume: 0
+        case .stateDirectory: 1
+        case .stickyUnit: 2
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 public enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
     /// Stop the unit if it is running, and remove it.
     case gone
@@ -578,6 +606,8 @@ package struct MachineRecord: WireMessage {
     /// The address of its scheduler's port (machine.proto), such as "10.0.0.1:2385". Empty if it
     /// does not listen.
     package var listen: String
+    /// Absent until the machine has looked at its disk, and from older schedulers.
+    package var inventory: VolumeInventory?
 
     package init() { self.init(id: "") }
 
@@ -590,7 +620,8 @@ package struct MachineRecord: WireMessage {
         memory: UInt64 = 0,
         version: String = "",
         load: MachineLoad? = nil,
-        listen: String = ""
+        listen: String = "",
+        inventory: VolumeInventory? = nil
     ) {
         self.id = id
         self.boot = boot
@@ -601,6 +632,7 @@ package struct MachineRecord: WireMessage {
         self.version = version
         self.load = load
         self.listen = listen
+        self.inventory = inventory
     }
 }
 
@@ -631,6 +663,7 @@ extension MachineRecord: @unsafe Packed {
         version = unsafe String(unpacking: raw.version)
         load = unsafe MachineLoad?(unpacking: raw.load)
         listen = unsafe String(unpacking: raw.listen)
+        inventory = unsafe VolumeInventory?(unpacking: raw.inventory)
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -644,6 +677,176 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.version = arena.copy(version)
         unsafe raw.load = arena.copy(load)
         unsafe raw.listen = arena.copy(listen)
+        unsafe raw.inventory = arena.copy(inventory)
+    }
+}
+
+package struct VolumeRecord: WireMessage {
+    package var name: String
+    package var kind: VolumeKind
+    /// The unit's namespace, or empty.
+    package var namespace: String
+    package var unit: String
+    package var machine: String
+    /// See MachineRecord.id. A machine with the same name and another ID does not have the data.
+    package var machineID: String
+    /// An operator has given up this copy. The unit starts on another machine, without it.
+    package var abandoned: Bool
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        kind: VolumeKind = VolumeKind(rawValue: 0),
+        namespace: String = "",
+        unit: String = "",
+        machine: String = "",
+        machineID: String = "",
+        abandoned: Bool = false
+    ) {
+        self.name = name
+        self.kind = kind
+        self.namespace = namespace
+        self.unit = unit
+        self.machine = machine
+        self.machineID = machineID
+        self.abandoned = abandoned
+    }
+}
+
+extension VolumeRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeRecord: @unsafe Packed {
+    static var name: StaticString { "VolumeRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeRecord>) {
+        unsafe martlet__scheduler__volume_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__VolumeRecord) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        namespace = unsafe String(unpacking: raw.namespace_)
+        unit = unsafe String(unpacking: raw.unit)
+        machine = unsafe String(unpacking: raw.machine)
+        machineID = unsafe String(unpacking: raw.machine_id)
+        abandoned = unsafe raw.abandoned != 0
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__VolumeRecord, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.namespace_ = arena.copy(namespace)
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.machine_id = arena.copy(machineID)
+        unsafe raw.abandoned = abandoned ? 1 : 0
+    }
+}
+
+/// A volume that a machine has found on its disk.
+package struct VolumeUsage: WireMessage {
+    package var name: String
+    package var kind: VolumeKind
+    /// Bytes on the disk.
+    package var size: UInt64
+    /// The last change of any of its files, in seconds since 1970.
+    package var modified: UInt64
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        kind: VolumeKind = VolumeKind(rawValue: 0),
+        size: UInt64 = 0,
+        modified: UInt64 = 0
+    ) {
+        self.name = name
+        self.kind = kind
+        self.size = size
+        self.modified = modified
+    }
+}
+
+extension VolumeUsage {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeUsage: @unsafe Packed {
+    static var name: StaticString { "VolumeUsage" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeUsage>) {
+        unsafe martlet__scheduler__volume_usage__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__VolumeUsage) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        size = unsafe raw.size
+        modified = unsafe raw.modified
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__VolumeUsage, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.size = size
+        unsafe raw.modified = modified
+    }
+}
+
+package struct VolumeInventory: WireMessage {
+    package var volumes: [VolumeUsage]
+    /// The machine has more volumes than are listed.
+    package var truncated: Bool
+
+    package init() { self.init(volumes: []) }
+
+    package init(volumes: [VolumeUsage] = [], truncated: Bool = false) {
+        self.volumes = volumes
+        self.truncated = truncated
+    }
+}
+
+extension VolumeInventory {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeInventory: @unsafe Packed {
+    static var name: StaticString { "VolumeInventory" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeInventory>) {
+        unsafe martlet__scheduler__volume_inventory__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__VolumeInventory) {
+        self.init()
+        volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
+        truncated = unsafe raw.truncated != 0
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__VolumeInventory, _ arena: Arena) {
+        unsafe raw.n_volumes = volumes.count
+        unsafe raw.volumes = arena.copy(volumes)
+        unsafe raw.truncated = truncated ? 1 : 0
     }
 }
 
@@ -711,6 +914,10 @@ package struct Assignment: WireMessage {
     package var restarts: UInt64
     /// The unit was started. Used only in a machine's local state.
     package var started: Bool
+    /// For a unit that keeps data: the ID of the machine that has the data. A machine with another
+    /// ID
+    /// does not start the unit.
+    package var machineID: String
 
     package init() { self.init(text: "") }
 
@@ -718,12 +925,14 @@ package struct Assignment: WireMessage {
         text: String = "",
         target: AssignmentTarget = AssignmentTarget(rawValue: 0),
         restarts: UInt64 = 0,
-        started: Bool = false
+        started: Bool = false,
+        machineID: String = ""
     ) {
         self.text = text
         self.target = target
         self.restarts = restarts
         self.started = started
+        self.machineID = machineID
     }
 }
 
@@ -749,6 +958,7 @@ extension Assignment: @unsafe Packed {
         target = unsafe AssignmentTarget(rawValue: Int32(bitPattern: raw.target.rawValue))
         restarts = unsafe raw.restarts
         started = unsafe raw.started != 0
+        machineID = unsafe String(unpacking: raw.machine_id)
     }
 
     func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: Arena) {
@@ -756,6 +966,7 @@ extension Assignment: @unsafe Packed {
         unsafe raw.target = .init(rawValue: UInt32(bitPattern: target.rawValue))
         unsafe raw.restarts = restarts
         unsafe raw.started = started ? 1 : 0
+        unsafe raw.machine_id = arena.copy(machineID)
     }
 }
 
@@ -769,7 +980,7 @@ package struct UnitReport: WireMessage {
     package var since: UInt64
     /// Why the assignment cannot be carried out; human-readable.
     package var trouble: String
-    /// The unit is in a crash loop, and is moved to another machine if possible.
+    /// The unit is in a crash loop. It is moved to another machine if possible, and else retried.
     package var hopeless: Bool
     /// The restart counter of the assignment that last started it.
     package var restarts: UInt64
