@@ -128,7 +128,7 @@ def exercise(label):
 
 
 def has_plain_secret(name):
-    return node(name, "grep", "-rqF", SECRET, "/var/lib/martlet/store", check=False).returncode == 0
+    return node(name, "grep", "-rqF", SECRET, "/var/lib/martlet/store", check=False).returncode != 1
 
 
 def test_an_old_member_and_scheduler_lead_new_ones():

@@ -15,6 +15,7 @@ import tempfile
 from keys_api import Line, Servers, send
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+from harness import until  # noqa: E402
 from martlet_client import Client  # noqa: E402
 
 
@@ -102,8 +103,7 @@ def reach(port, store):
 
 def meet(theirs, store):
     """Brings both to the same revision: our daemon has written down its machine."""
-    while not store.range(b"\0nodes/", b"\0nodes0").kvs:
-        pass
+    until("the machine is recorded", lambda: store.range(b"\0nodes/", b"\0nodes0").kvs)
     call(theirs, "kv/put", PUT)
     call(theirs, "kv/deleterange", {"key": FOO})
     answer = json.loads(call(theirs, "kv/range", {"key": FOO})[1])

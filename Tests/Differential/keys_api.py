@@ -15,9 +15,9 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Python"))
+from harness import until  # noqa: E402
 from loopback_ports import free_ports  # noqa: E402
 
 NAMES = ["a", "b", "c", "_h", "d.e", "%C3%A9", "%20x", "a%2Fb", "..", ".", "", "q;r", "%ff", "<&>"]
@@ -54,10 +54,8 @@ class Servers:
             subprocess.Popen(
                 [discovery, "--store", self.store, "--listen", f"127.0.0.1:{proxy}", *flags],
                 **quiet)]
-        deadline = time.monotonic() + 30
         for port in self.ports:
-            while not self.answers(port):
-                assert time.monotonic() < deadline, f"nobody answers on port {port}"
+            until(f"port {port} answers", lambda: self.answers(port))
 
     def answers(self, port):
         """Whether it takes writes; this one is refused for its path, so that it counts for nothing."""

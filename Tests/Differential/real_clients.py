@@ -14,12 +14,14 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 import types
 import unittest
 import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "Python"))
+from harness import until  # noqa: E402
+
 HTTP = 6001
 
 
@@ -120,13 +122,7 @@ def examples():
 
 
 def await_health():
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
-        try:
-            return urllib.request.urlopen(f"http://127.0.0.1:{HTTP}/health", timeout=2)
-        except OSError:
-            pass
-    raise SystemExit("FAILED nobody answers")
+    until("it answers", lambda: urllib.request.urlopen(f"http://127.0.0.1:{HTTP}/health", timeout=2), retry_on=(OSError,))
 
 
 def alone(*parts):

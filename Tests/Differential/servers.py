@@ -9,22 +9,12 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 
 from keys_api import free_ports
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+from harness import PATIENCE, until  # noqa: E402
 from martlet_client import Client  # noqa: E402
-
-PATIENCE = 60
-
-
-def until(what, condition):
-    """Polls until `condition` returns something true, and returns that."""
-    deadline = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-    return result
 
 
 def b64(text):

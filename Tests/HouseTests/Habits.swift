@@ -1,12 +1,27 @@
 import Foundation
 
-/// Tests wait for events; they never sleep.
+/// Tests of processes wait with the harness's `until`, which pauses. No other wait is defined.
+enum UntilRule {
+    static let harness = "Tests/Python/harness.py"
+
+    static func violations(_ files: [SourceFile]) -> [String] {
+        let copy = #/^\s*def (?:until|eventually)\(/#
+        let spin = #/\bos\.sched_yield\(/#
+        return files.filter { !$0.isSwift && $0.path != harness }.flatMap { file in
+            file.lines(of: file.text)
+                .filter { $0.text.contains(copy) || $0.text.contains(spin) }
+                .map { file.violation($0.number, "a second wait; use the harness's 'until'") }
+        }
+    }
+}
+
+/// Tests wait for events, never for a fixed time. Only the harness's `until` sleeps.
 enum SleepRule {
     static func violations(_ files: [SourceFile]) -> [String] {
         let call = #/\b(?:u|nano|clock_nano)?sleep\s*\(|\bTask\.sleep\b|\bThread\.sleep\b/#
             .wordBoundaryKind(.simple)
         let command = #/^\s*sleep\s+[0-9.]/#
-        return files.flatMap { file in
+        return files.filter { $0.path != UntilRule.harness }.flatMap { file in
             file.lines(of: file.code)
                 .filter { $0.text.contains(call) || !file.isSwift && $0.text.contains(command) }
                 .map { file.violation($0.number, "a test sleeps; wait for the event instead") }

@@ -18,9 +18,13 @@ import Testing
         expectNone(MainFileRule.violations(Tree.sources))
     }
 
-    @Test func testsNeverSleep() {
+    @Test func onlyTheHarnessSleeps() {
         // Cases are inputs, as users write them.
         expectNone(SleepRule.violations(Tree.tests.filter { !$0.path.hasPrefix("Tests/Cases/") }))
+    }
+
+    @Test func thereIsOneUntil() {
+        expectNone(UntilRule.violations(Tree.tests + Tree.files("compose")))
     }
 
     @Test func everyScenarioIsThere() {

@@ -89,6 +89,13 @@ import Testing
         #expect(SleepRule.violations([file("Tests/T/" + name, text)]).count == count)
     }
 
+    @Test func onlyTheHarnessDefinesAWaitAndPauses() {
+        let text = "def until(what):\n    time.sleep(0.02)\n    os.sched_yield()\nuntil(1)"
+        #expect(UntilRule.violations([file("Tests/Rig/a.py", text)]).count == 2)
+        #expect(UntilRule.violations([file(UntilRule.harness, text)]).isEmpty)
+        #expect(SleepRule.violations([file(UntilRule.harness, text)]).isEmpty)
+    }
+
     @Test(
         arguments: [
             ("var seen: Set<Int> = []\nfor x in seen {", 1),

@@ -10,7 +10,7 @@ import sys
 import tempfile
 import uuid
 
-from harness import ROOT, run, run_tests
+from commands import ROOT, run, run_tests
 
 EROFS_UUID = slice(1024 + 48, 1024 + 64)
 

@@ -14,7 +14,7 @@ import pathlib
 import re
 import sys
 
-from harness import ROOT, run, run_tests, until
+from commands import ROOT, run, run_tests, until
 
 RIG = ROOT / "compose" / "rig"
 PAGES = ["install", "getting-started", "cluster", "security"]

@@ -3,7 +3,7 @@
 import pathlib
 import sys
 
-from harness import ROOT, run, run_tests, until
+from commands import ROOT, run, run_tests, until
 
 RIG = ROOT / "compose" / "rig"
 DAEMONS = ["store", "discovery", "scheduler", "update", "provision"]

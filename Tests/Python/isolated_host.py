@@ -6,22 +6,13 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
 import urllib.parse
 import urllib.request
 
+from harness import PATIENCE, collect, run_tests, select, until
+
 CASES = pathlib.Path(__file__).resolve().parent.parent / "Cases" / "input"
-PATIENCE = 60
 SKIPPED = 77
-
-
-def until(what, question):
-    deadline = time.monotonic() + PATIENCE
-    while not (answer := question()):
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        os.sched_yield()
-    return answer
 
 
 class Host:
@@ -81,17 +72,10 @@ def enter_namespaces():
 def main(names):
     """Runs the functions test_* of `names` in order. The first argument is the folder of the programs."""
     enter_namespaces()
-    failed = False
     with tempfile.TemporaryDirectory() as folder:
         host = Host(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(folder))
         with host.running("martlet-store", "--data", f"{folder}/data", "--listen", "127.0.0.1:2390"):
             host.martlet("status", "--wait")
-            for name in [name for name in names if name.startswith("test_")]:
-                try:
-                    names[name](host)
-                    print("ok", name, flush=True)
-                except (AssertionError, OSError, subprocess.SubprocessError):
-                    failed = True
-                    print("FAILED", name, traceback.format_exc(), flush=True)
+            code = run_tests(select(collect(names)), host)
         subprocess.run(["umount", "/etc/resolv.conf"], check=True)
-    sys.exit(failed)
+    sys.exit(code)

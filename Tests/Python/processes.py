@@ -6,20 +6,11 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
 
-PATIENCE = 120
+from harness import PATIENCE, collect, run_tests, select, until
+
 BINARIES = pathlib.Path(sys.argv[1]).resolve()
 STORE = "127.0.0.1:2390"
-
-
-def until(what, question):
-    end = time.monotonic() + PATIENCE
-    while not (answer := question()):
-        assert time.monotonic() < end, f"not within {PATIENCE} s: {what}"
-        subprocess.run(["true"], check=True)  # Paces the polling.
-    return answer
 
 
 def run(*words, code=0, stdin=None):
@@ -51,11 +42,7 @@ class Processes(contextlib.ExitStack):
         return (self.folder / f"{name}.log").read_text(errors="replace")
 
     def await_log(self, name, text):
-        try:
-            until(f"{name} logs '{text}'", lambda: text in self.log(name))
-        except AssertionError:
-            print(self.log(name))
-            raise
+        until(f"{name} logs '{text}'", lambda: text in self.log(name))
 
     def store(self, *flags, name="m1", listen=STORE, peer="127.0.0.1:2391"):
         """Starts a member, and returns the address of its unix socket."""
@@ -77,18 +64,8 @@ def main(tests):
             print(f"skipped {os.path.basename(sys.argv[0])}: cannot make a network namespace")
             return
         environment = {key: value for key, value in os.environ.items()
-                       if not key.startswith(("MARTLET_", "ETCD")) and not key.lower().endswith("_proxy")}
+                       if key == "MARTLET_SOAK"
+                       or not key.startswith(("MARTLET_", "ETCD")) and not key.lower().endswith("_proxy")}
         os.execvpe("unshare", [*network, sys.executable, *sys.argv], {**environment, "MARTLET_OWN_NETWORK": "1"})
     run("ip", "link", "set", "lo", "up")
-    failed = False
-    for name, test in tests.items():
-        if not name.startswith("test_"):
-            continue
-        try:
-            with Processes() as processes:
-                test(processes)
-            print("ok", name, flush=True)
-        except Exception:  # noqa: BLE001
-            failed = True
-            print("FAILED", name, traceback.format_exc(), flush=True)
-    sys.exit(failed)
+    sys.exit(run_tests(select(collect(tests)), fixture=Processes))

@@ -9,10 +9,9 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
 
 import martlet_client
+from harness import collect, run_tests, until
 from names_house import free_port
 
 sys.path.append(martlet_client._folder.name)
@@ -43,7 +42,8 @@ class Cluster:
         self.martlet("status", "--wait")
         self.start("martlet-scheduler", "--store", f"unix:{self.socket}", "--machine", "m1", "--no-units",
                    "--listen", self.port)
-        self.until(lambda: self.ask(wire.MACHINE_STATUS, machine.MachineStatusRequest()))
+        until("the scheduler listens", lambda: self.ask(wire.MACHINE_STATUS, machine.MachineStatusRequest()),
+              retry_on=(OSError,))
 
     def start(self, program, *arguments):
         log = open(os.path.join(self.folder, program + ".log"), "w")
@@ -55,15 +55,6 @@ class Cluster:
                               capture_output=True, text=True, timeout=60)
         assert not check or done.returncode == 0, done.stderr
         return done
-
-    def until(self, question):
-        end = time.monotonic() + LIMIT
-        while True:
-            try:
-                return question()
-            except OSError:
-                assert time.monotonic() < end, "the scheduler does not listen"
-                os.sched_yield()
 
     def ask(self, method, request):
         with martlet_client.Client(self.port) as client:
@@ -141,30 +132,16 @@ def test_the_store_decides_who_gets_one_and_tells(cluster):
     refused = cluster.martlet("machine", "shell", "m1", "--user", "ann:secret", "--", "true", check=False)
     assert refused.returncode == 1 and "may not write the cluster record" in refused.stderr, refused.stderr
     # The store responds before it logs.
-    end = time.monotonic() + LIMIT
-    while not ("ann" in (log := cluster.log("martlet-store")) and "calls/shell/m1/" in log):
-        assert time.monotonic() < end, "who tried is told"
-        os.sched_yield()
+    until("who tried is told", lambda: "ann" in (log := cluster.log("martlet-store")) and "calls/shell/m1/" in log)
 
 
 def main():
-    failed = False
     with tempfile.TemporaryDirectory(prefix="martlet-calls-") as folder:
         cluster = Cluster(sys.argv[1], folder)
         try:
-            for name, test in list(globals().items()):
-                if not name.startswith("test_"):
-                    continue
-                try:
-                    test(cluster)
-                    print("ok", name)
-                except Exception:
-                    failed = True
-                    print("FAILED", name)
-                    traceback.print_exc()
+            sys.exit(run_tests(collect(globals()), cluster))
         finally:
             cluster.stop()
-    sys.exit(failed)
 
 
 main()

@@ -7,12 +7,13 @@ Prints one line for each check; exits 1 when one failed. It writes keys that beg
 "python-check/" and a compaction, so give it a store that is there to be tested.
 """
 
+import functools
 import socket
 import struct
 import sys
-import traceback
 
 import martlet_client
+from harness import run_tests, select
 from martlet_client import (FOREVER, HEADER_SIZE, MAXIMUM_FRAME, CallError, Client, Closed, Frame,
                             Watch, store, wire)
 
@@ -23,7 +24,12 @@ CHECKS = []
 
 
 def check(function):
-    CHECKS.append(function)
+    @functools.wraps(function)
+    def and_stays_healthy():
+        function()
+        healthy()
+
+    CHECKS.append(and_stays_healthy)
     return function
 
 
@@ -628,18 +634,6 @@ def keeping_what_is_not_there():
                  lambda client: client.put(key("never"), ignore_value=True))
 
 
-def run(function):
-    try:
-        function()
-        healthy()
-        print(f"ok      {function.__name__}", flush=True)
-        return True
-    except Exception as error:  # one check's failure must not hide the others
-        print(f"FAILED  {function.__name__}: {type(error).__name__}: {error}", flush=True)
-        traceback.print_exc()
-        return False
-
-
 def main():
     global ADDRESS
     if len(sys.argv) < 2:
@@ -649,10 +643,7 @@ def main():
         connect().close()
     except OSError as error:
         sys.exit(f"test_client.py: cannot reach a store at '{ADDRESS}': {error}. Is it running?")
-    wanted = [each for each in CHECKS if not sys.argv[2:] or each.__name__ in sys.argv[2:]]
-    failed = [each.__name__ for each in wanted if not run(each)]
-    print(f"{len(wanted) - len(failed)} of {len(wanted)} checks passed")
-    sys.exit(1 if failed else 0)
+    sys.exit(run_tests(select(CHECKS, sys.argv[2:])))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,8 @@ usage: test_confd.py PROGRAMS
 import os
 import subprocess
 
-from isolated_host import CASES, main, until
+from harness import until
+from isolated_host import CASES, main
 
 
 def write(path, text, encoding="utf-8"):

@@ -12,10 +12,10 @@ import socket
 import subprocess
 import sys
 import tempfile
-import traceback
 import urllib.error
 import urllib.request
 
+from harness import run_tests, until
 from names_house import free_port
 
 BINARIES = pathlib.Path(sys.argv[1]).resolve()
@@ -103,26 +103,18 @@ def health_follows_the_store_over_tls(folder):
         stack.enter_context(started(folder, "martlet-store", "--config", folder / "store.conf"))
         for port, process, wait_for in daemons:
             process.send_signal(signal.SIGHUP)
-            assert any(get(port, "/health")[0] == 200 for _ in range(20000)), get(port, "/health")
+            until("it is healthy", lambda: get(port, "/health")[0] == 200)
             assert "\nmartlet_healthy 1\n" in get(port, "/metrics")[1]
             process.terminate()
             wait_for("STOPPING=1")
             assert process.wait(LIMIT) == 0
 
 
-def main():
-    failed = False
-    for test in [version_usage_and_man_page, health_follows_the_store_over_tls]:
-        with tempfile.TemporaryDirectory() as folder:
-            try:
-                test(pathlib.Path(folder))
-                print(f"ok {test.__name__}")
-            except Exception:
-                traceback.print_exc()
-                print(f"FAILED {test.__name__}")
-                failed = True
-    return int(failed)
+@contextlib.contextmanager
+def new_folder():
+    with tempfile.TemporaryDirectory() as folder:
+        yield pathlib.Path(folder)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_tests([version_usage_and_man_page, health_follows_the_store_over_tls], fixture=new_folder))

@@ -6,14 +6,12 @@ usage: test_disaster.py MARTLET_STORE MARTLET   the paths of the two programs
 
 import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
-import time
 
+from harness import run_tests, scratch_folder, until
 from loopback_ports import free_ports
 
 program, martlet = sys.argv[1:3] if len(sys.argv) > 2 else ("martlet-store", "martlet")
@@ -53,13 +51,12 @@ class Cluster:
 
     def wait_until_on_disk(self, name):
         """A majority has what was acknowledged; this member need not be of it."""
-        deadline = time.monotonic() + LIMIT
-        while True:
+        def has_caught_up():
             members = json.loads(self.call("status", "--wait", "--json"))["members"]
             committed = max(member["commit_index"] for member in members)
-            if any(one["name"] == name and one["durable_index"] >= committed for one in members):
-                return
-            assert time.monotonic() < deadline, f"{name} does not catch up: {members}"
+            return any(one["name"] == name and one["durable_index"] >= committed for one in members)
+
+        until(f"{name} has caught up", has_caught_up)
 
     def kill(self):
         for process in self.processes:
@@ -88,10 +85,8 @@ class Load:
             self.count += 1
 
     def wait(self, count):
-        deadline = time.monotonic() + LIMIT
-        while self.count < count:
-            assert time.monotonic() < deadline and self.thread.is_alive(), "nothing is written"
-            subprocess.run(["true"], check=True)
+        until(f"{count} keys are written", lambda: self.count >= count or not self.thread.is_alive())
+        assert self.count >= count, "nothing is written"
 
     def stop(self):
         self.going = False
@@ -155,23 +150,4 @@ def all_but_one_are_lost(folder):
     alone.kill()
 
 
-def main():
-    failed = 0
-    for test in [all_are_lost, all_but_one_are_lost]:
-        folder = tempfile.mkdtemp(prefix="martlet-")
-        os.chmod(folder, 0o700)
-        try:
-            test(folder)
-            print(f"ok    {test.__name__}")
-        except (AssertionError, subprocess.TimeoutExpired) as problem:
-            failed += 1
-            print(f"FAILED {test.__name__}: {problem}")
-        finally:
-            for process in Cluster.alive:
-                process.kill()
-            Cluster.alive.clear()
-            shutil.rmtree(folder)
-    sys.exit(1 if failed else 0)
-
-
-main()
+sys.exit(run_tests([all_are_lost, all_but_one_are_lost], fixture=lambda: scratch_folder(Cluster.alive)))

@@ -13,11 +13,11 @@ import shutil
 import signal
 import struct
 import subprocess
-import sys
 
 import test_start
-from test_scenarios import CLI, ballast, drain, run, says, single, succeeds, until
-from test_start import LIMIT, Member, Skip, Trio, mounted, refused
+from harness import Skip, until
+from test_scenarios import CLI, ballast, drain, run, says, single, succeeds
+from test_start import LIMIT, Member, Trio, mounted, refused
 
 CLONE_NEWNS = 0x20000
 GROUP_MAGIC = b"MTJG"
@@ -250,7 +250,8 @@ def a_quorum_with_space_goes_on(folder):
 
         ballast(volume(folder, second))
         until("the second alarm is raised", lambda: is_named(second))
-        until("writes are refused", lambda: not succeeds(port, "store", "put", "refused", "1"))
+        until("writes are refused",
+              lambda: "space" in attempt("--host", f"127.0.0.1:{port}", "store", "put", "refused", "1").stderr)
 
         for name in (full, second):
             os.unlink(os.path.join(volume(folder, name), "ballast"))
@@ -296,8 +297,7 @@ def main():
     tests = [a_damaged_last_write_is_not_lost, a_power_cut_that_tears_every_log_needs_no_operator,
              a_single_member_says_what_became_of_its_last_write, a_quorum_with_space_goes_on,
              a_small_volume_takes_more_writes_than_it_holds, another_lmdb_version_is_named]
-    wanted = sys.argv[2:]
-    test_start.run_all([test for test in tests if not wanted or test.__name__ in wanted])
+    test_start.run_all(tests)
 
 
 if __name__ == "__main__":

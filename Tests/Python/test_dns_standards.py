@@ -10,7 +10,8 @@ import socket
 import struct
 import threading
 
-from isolated_host import CASES, PATIENCE, main, until
+from harness import PATIENCE, until
+from isolated_host import CASES, main
 
 NXDOMAIN = 3
 

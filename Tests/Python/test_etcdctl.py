@@ -10,7 +10,8 @@ import shlex
 import subprocess
 import sys
 
-from processes import BINARIES, main, until
+from harness import until
+from processes import BINARIES, main
 
 ETCD = pathlib.Path(sys.argv[2]).resolve()
 COMMANDS = """

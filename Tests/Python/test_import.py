@@ -14,7 +14,8 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from processes import BINARIES, PATIENCE, STORE, main, martlet, run, until
+from harness import PATIENCE, until
+from processes import BINARIES, STORE, main, martlet, run
 
 ETCD = pathlib.Path(sys.argv[2]).resolve()
 SOURCE, OURS = "http://127.0.0.1:12379", "http://127.0.0.1:22379"

@@ -17,16 +17,11 @@ import time
 import urllib.error
 import urllib.request
 
+from harness import Skip, run_tests, until
 from loopback_ports import free_port
 
 programs = os.path.abspath(sys.argv[1])
 LIMIT = 60
-
-
-def until(what, holds):
-    deadline = time.monotonic() + LIMIT
-    while not holds():
-        assert time.monotonic() < deadline, f"it did not happen: {what}"
 
 
 class House:
@@ -115,7 +110,6 @@ def mistakes_have_etcds_numbers(house):
         assert (got, answer.get("errorCode")) == (status, number) and answer["message"], (method, path, got, answer)
         assert answer["cause"].startswith(cause), (method, path, answer)
     assert send("GET", "a")[1]["node"]["value"] == "x", "a mistake changes nothing"
-    print("ok mistakes have etcd's numbers")
 
 
 def a_taken_port(house):
@@ -123,8 +117,7 @@ def a_taken_port(house):
     words = [sys.executable, os.path.abspath(__file__), programs, "--taken-port"]
     network = ["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]
     if subprocess.run([*network, "true"], stderr=subprocess.DEVNULL, check=False).returncode:
-        print("skipped a taken port: no network of its own can be made")
-        return
+        raise Skip("no network of its own can be made")
     subprocess.run([*network, *words], check=True)
 
 
@@ -146,7 +139,6 @@ def take_port():
         finally:
             daemon.kill()
             daemon.wait()
-    print("ok a taken port")
 
 
 def a_silent_store(house):
@@ -168,7 +160,6 @@ def a_silent_store(house):
     house.store.send_signal(signal.SIGCONT)
     until("changes are taken again", lambda: house.ask("PUT", "?value=z")[0] == 200)
     until("looks are fresh again", lambda: not is_stale())
-    print(f"ok a store that is silent ({slowest * 1000:.0f} ms for the slowest look)")
 
 
 def tokens(house):
@@ -185,15 +176,13 @@ def tokens(house):
     until("a token is asked for", lambda: house.call("kv/range", "of nobody", key="YQ==")[0] == 401)
     status, answer = house.call("kv/range", answer["token"], key="YQ==")
     assert status == 200, answer
-    print("ok tokens")
 
 
 def main():
     with tempfile.TemporaryDirectory() as place:
         town = House(place)
         try:
-            for test in (mistakes_have_etcds_numbers, a_taken_port, a_silent_store, tokens):
-                test(town)
+            sys.exit(run_tests([mistakes_have_etcds_numbers, a_taken_port, a_silent_store, tokens], town))
         finally:
             town.stop()
 

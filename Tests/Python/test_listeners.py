@@ -9,7 +9,8 @@ import json
 import socket
 import ssl
 
-from processes import PATIENCE, STORE, main, martlet, run, until
+from harness import PATIENCE, until
+from processes import STORE, main, martlet, run
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 GET = b"GET /version HTTP/1.1\r\nHost: store\r\n\r\n"

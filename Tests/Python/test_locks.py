@@ -7,13 +7,12 @@ usage: test_locks.py PROGRAM...   PROGRAM is the path of martlet-store; martlet 
 import json
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
 import tempfile
-import time
 
+from harness import run_tests, until
 from loopback_ports import free_port
 
 program = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else "martlet-store"
@@ -59,13 +58,6 @@ class Cluster:
         for member in self.members.values():
             member.kill()
             member.wait()
-
-
-def until(what, holds):
-    deadline = time.monotonic() + LIMIT
-    while not holds():
-        assert time.monotonic() < deadline, f"it did not happen: {what}"
-        subprocess.run(["true"], check=True)
 
 
 def line(cluster, name):
@@ -154,24 +146,12 @@ def waits_over_an_election(cluster, folder):
 def main():
     tests = [runs_a_command, one_at_a_time, a_dead_holder_loses_it, a_lost_lock_ends_the_command,
              elections_are_followed, waits_over_an_election]
-    folder = tempfile.mkdtemp(prefix="martlet-locks-")
-    failed = 0
-    cluster = None
-    try:
+    with tempfile.TemporaryDirectory(prefix="martlet-locks-") as folder:
         cluster = Cluster(folder)
-        for test in tests:
-            try:
-                test(cluster, folder)
-                print(f"ok      {test.__name__}", flush=True)
-            except Exception as error:  # A test that fails must not hide the next.
-                failed += 1
-                print(f"FAILED  {test.__name__}: {error}", flush=True)
-    finally:
-        if cluster:
+        try:
+            return run_tests(tests, cluster, folder)
+        finally:
             cluster.stop()
-        shutil.rmtree(folder, ignore_errors=True)
-    print(f"{len(tests) - failed} passed, {failed} failed")
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ usage: test_losses.py PROGRAM [TEST...]   PROGRAM is the path of martlet-store; 
 lie beside it. Without names of tests all are run.
 """
 
+import itertools
 import json
 import os
 import re
@@ -13,14 +14,14 @@ import resource
 import signal
 import socket
 import subprocess
-import sys
 import urllib.error
 import urllib.parse
 import urllib.request
 
 import test_start
-from test_scenarios import CLI, run, succeeds, until
-from test_start import LIMIT, Member, Skip, Trio, free_port
+from harness import Skip, until
+from test_scenarios import CLI, run, succeeds
+from test_start import LIMIT, Member, Trio, free_port
 
 DISCOVERY = os.path.join(os.path.dirname(os.path.abspath(test_start.program)), "martlet-discovery")
 
@@ -113,12 +114,16 @@ def the_leader_is_killed(folder):
     for number in range(20):
         write(number)
     trio.members[leader(trio)].stop(signal.SIGKILL)
-    number = 20
-    while len(acknowledged) < 40:
+    numbers = itertools.count(20)
+
+    def write_and_read():
         # Reads go on all the time, and never fall behind a change that was acknowledged here.
-        write(number)
+        is_taken = write(next(numbers))
         assert daemon.value(f"n/{acknowledged[-1]}") == str(acknowledged[-1])
-        number += 1
+        return is_taken
+
+    while len(acknowledged) < 40:
+        until("a change is taken", write_and_read)
     for known in acknowledged:
         assert daemon.value(f"n/{known}", quorum="true") == str(known), f"{known} was acknowledged, and is lost"
     # Whoever waited hears of each change once, in order.
@@ -240,8 +245,7 @@ def thousands_wait_for_one_key(folder, count=5_000):
 
 def main():
     tests = [the_leader_is_killed, the_quorum_is_lost, all_members_are_replaced, thousands_wait_for_one_key]
-    names = sys.argv[2:]
-    test_start.run_all([test for test in tests if not names or test.__name__ in names])
+    test_start.run_all(tests)
 
 
 if __name__ == "__main__":

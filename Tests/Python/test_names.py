@@ -13,10 +13,10 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.parse
 import urllib.request
 
+from harness import run_tests, until
 from names_house import House, free_port
 
 binaries = sys.argv[1]
@@ -48,16 +48,6 @@ class Upstream:
             self.socket.sendto(head + message[12:end] + record, sender)
 
 
-def eventually(deed):
-    """What `deed` returns once that is something; it takes a while by itself."""
-    deadline = time.monotonic() + LIMIT
-    while time.monotonic() < deadline:
-        found = deed()
-        if found:
-            return found
-    raise AssertionError("it did not come to be in time")
-
-
 def addresses(house, name, type="a"):
     answer = house.resolve(name, "--type", type, "--json")
     return [record["content"] for record in json.loads(answer.stdout)["records"]] if answer.stdout else []
@@ -65,7 +55,7 @@ def addresses(house, name, type="a"):
 
 def services_have_names(house, upstream):
     house.offer([("web", f"m{i}", f"10.0.0.{i}", 80) for i in (1, 2, 3)])
-    eventually(lambda: len(addresses(house, "web.service.martlet")) == 3)
+    until("the name resolves", lambda: len(addresses(house, "web.service.martlet")) == 3)
     firsts = {addresses(house, "web.service.martlet")[0] for _ in range(6)}
     assert firsts == {"10.0.0.1", "10.0.0.2", "10.0.0.3"}, firsts
     assert addresses(house, "_web._tcp.service.martlet", "srv")[0].startswith("0 100 80 0a0000")
@@ -75,16 +65,16 @@ def services_have_names(house, upstream):
 
 def many_come_by_tcp(house, upstream):
     house.offer([("many", f"m{i}", f"10.1.{i // 250}.{i % 250 + 1}", 80) for i in range(600)])
-    eventually(lambda: len(addresses(house, "many.service.martlet")) == 600)
+    until("the name resolves", lambda: len(addresses(house, "many.service.martlet")) == 600)
 
 
 def skydns_clients_are_heard(house, upstream):
     value = urllib.parse.urlencode({"value": json.dumps({"host": "10.2.0.1", "port": 99})}).encode()
     path = f"http://127.0.0.1:{house.keys}/v2/keys/skydns/local/skydns/east/db"
     urllib.request.urlopen(urllib.request.Request(path, value, method="PUT")).read()
-    eventually(lambda: addresses(house, "db.*.skydns.local") == ["10.2.0.1"])
+    until("the name resolves", lambda: addresses(house, "db.*.skydns.local") == ["10.2.0.1"])
     urllib.request.urlopen(urllib.request.Request(path, method="DELETE")).read()
-    eventually(lambda: not addresses(house, "db.*.skydns.local"))
+    until("the name is gone", lambda: "NXDOMAIN" in house.resolve("db.*.skydns.local").stderr)
 
 
 def others_are_asked_once(house, upstream):
@@ -125,23 +115,15 @@ def a_taken_port_stops_nothing_else(house, upstream):
 
 
 def main():
-    failed = 0
     upstream = Upstream()
     with tempfile.TemporaryDirectory() as folder:
         house = House(binaries, folder, "--dns-upstream", upstream.address)
         try:
-            for test in [services_have_names, many_come_by_tcp, skydns_clients_are_heard,
-                         others_are_asked_once, letters_are_kept_and_nonsense_is_survived,
-                         a_taken_port_stops_nothing_else]:
-                try:
-                    test(house, upstream)
-                    print("ok", test.__name__, flush=True)
-                except Exception as failure:
-                    failed = 1
-                    print("FAILED", test.__name__, repr(failure), flush=True)
+            sys.exit(run_tests([services_have_names, many_come_by_tcp, skydns_clients_are_heard,
+                                others_are_asked_once, letters_are_kept_and_nonsense_is_survived,
+                                a_taken_port_stops_nothing_else], house, upstream))
         finally:
             house.stop()
-    sys.exit(failed)
 
 
 main()

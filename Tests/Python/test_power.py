@@ -14,8 +14,9 @@ sys.path[:0] = [HERE, os.path.join(HERE, "..", "Torture")]
 sys.dont_write_bytecode = True
 
 from cluster import Shim, build_libraries  # noqa: E402
+from harness import Skip  # noqa: E402
 from power import Recorder  # noqa: E402
-from test_start import Member, Skip, free_port, martlet, run_all, select_nothing  # noqa: E402
+from test_start import Member, free_port, martlet, run_all  # noqa: E402
 
 MOST = 100  # syncs until it serves; there are fewer
 
@@ -45,14 +46,14 @@ def begin(folder, start):
 
 def dies(member):
     """Whether it does before it serves."""
-    while member.process.poll() is None:
-        try:
-            member.started()
-            member.stop()
-            return False
-        except AssertionError:
-            select_nothing()
-    return True
+    try:
+        member.started()
+    except AssertionError:
+        if member.process.poll() is None:
+            raise
+        return True
+    member.stop()
+    return False
 
 
 def a_founder_begins_anew(folder):

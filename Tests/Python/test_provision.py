@@ -11,6 +11,7 @@ import os
 import shutil
 import subprocess
 
+from harness import Skip
 from processes import BINARIES, main
 from provision_trees import CASES, KEY, RECORDS, Tree, has, messages
 
@@ -87,7 +88,7 @@ def test_case_bad_indent(processes):
 
 def test_cases_files_and_users(processes):
     if not IS_ROOT:
-        return print("skipped: owners need root")
+        raise Skip("owners need root")
     tree, result = case(processes, "02-files")
     assert result["messages"] == [] and tree.mode("opt/bin/greet") == "755 0:0"
     assert tree.mode("home/core/notes/site.txt") == "600 500:500"
@@ -219,7 +220,7 @@ def test_an_unknown_address_is_an_error_with_line_and_column(processes):
 
 def test_install_refuses_a_disk_in_use_or_with_data(processes):
     if not IS_ROOT or not os.path.exists("/dev/loop-control"):
-        return print("skipped: loop devices need root")
+        raise Skip("loop devices need root")
 
     def refusal(disk, *more):
         done = subprocess.run([BINARIES / "martlet", "install", disk, *more], capture_output=True, text=True)

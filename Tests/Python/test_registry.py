@@ -10,22 +10,15 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.parse
 import urllib.request
 
+from harness import run_tests, until
 from loopback_ports import free_port
 
 etcd, programs = sys.argv[1], os.path.abspath(sys.argv[2])
 LIMIT = 60
-
-
-def until(what, holds):
-    deadline = time.monotonic() + LIMIT
-    while not holds():
-        assert time.monotonic() < deadline, f"it did not happen: {what}"
-        subprocess.run(["true"], check=True)
 
 
 def ask(method, url, value=None):
@@ -130,19 +123,11 @@ def only_tokens_are_served_there(town):
 def main():
     folder = tempfile.mkdtemp()
     town = Town(folder)
-    failed = 0
     try:
-        for test in (only_tokens_are_served_there, three_found_a_cluster):
-            try:
-                test(town)
-                print(f"ok {test.__name__}", flush=True)
-            except (AssertionError, OSError, subprocess.SubprocessError) as error:
-                failed += 1
-                print(f"FAILED {test.__name__}: {error}", flush=True)
+        return run_tests([only_tokens_are_served_there, three_found_a_cluster], town)
     finally:
         town.stop()
         shutil.rmtree(folder, ignore_errors=True)
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -13,32 +13,16 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.error
 import urllib.request
 
 import martlet_client
+from harness import Skip, run_tests, until
 from loopback_ports import free_port
 
 binaries = sys.argv[1] if len(sys.argv) > 1 else ".build/release"
 LIMIT = 60
-
-
-class Skip(Exception):
-    pass
-
-
-def until(what, holds):
-    deadline = time.monotonic() + LIMIT
-    while True:
-        try:
-            if holds():
-                return
-        except (OSError, martlet_client.CallError, martlet_client.Closed):
-            pass
-        if time.monotonic() > deadline:
-            raise AssertionError(f"it never came to this: {what}")
-        os.sched_yield()
+UNREACHABLE = (OSError, martlet_client.CallError, martlet_client.Closed)
 
 
 class Instance:
@@ -84,7 +68,7 @@ class House:
         self.start("martlet-store", "--data", os.path.join(folder, "data"),
                    "--listen", f"127.0.0.1:{self.store_port}",
                    "--peer-listen", f"127.0.0.1:{free_port()}", "--metrics-address", "none")
-        until("the store answers", lambda: self.client().__enter__().status().role == 2)
+        until("the store answers", lambda: self.client().__enter__().status().role == 2, retry_on=UNREACHABLE)
         self.daemon = self.discover()
 
     def start(self, program, *arguments):
@@ -99,7 +83,7 @@ class House:
                             "--attach-socket", self.attach,
                             "--dns-upstream", f"127.0.0.1:{self.silence.getsockname()[1]}",
                             "--route", f"web=127.0.0.1:{self.route},connect=1s")
-        until("the keys API answers", lambda: self.keys("GET", "/health")[0] == 200)
+        until("the keys API answers", lambda: self.keys("GET", "/health")[0] == 200, retry_on=UNREACHABLE)
         return daemon
 
     def client(self):
@@ -182,7 +166,7 @@ def a_service_gets_the_address_it_asks_for(house):
         with socket.create_connection(("127.7.7.7", house.wish), timeout=LIMIT) as call:
             return call.recv(100) == b"shop"
 
-    until("it is reached there", reached)
+    until("it is reached there", reached, retry_on=UNREACHABLE)
     trace = [os.path.join(binaries, "martlet"), "--host", f"127.0.0.1:{house.store_port}", "trace"]
     done = subprocess.run([*trace, "shop"], capture_output=True, text=True, timeout=LIMIT)
     assert done.returncode == 0 and "connected in" in done.stdout, done
@@ -394,25 +378,16 @@ TESTS = [callers_reach_who_is_there, a_service_gets_the_address_it_asks_for, lab
 
 
 def main():
-    failed = 0
     with tempfile.TemporaryDirectory(prefix="martlet-routes-") as folder:
         house = House(folder)
         try:
-            for test in TESTS:
-                try:
-                    test(house)
-                    print(f"ok      {test.__name__}", flush=True)
-                except Skip as why:
-                    print(f"skipped {test.__name__}: {why}", flush=True)
-                except Exception as error:
-                    failed += 1
-                    print(f"FAILED  {test.__name__}: {error!r}", flush=True)
+            failed = run_tests(TESTS, house)
         finally:
             house.stop()
         if failed:
             with open(os.path.join(folder, "log")) as log:
                 print(log.read(), file=sys.stderr)
-    return 1 if failed else 0
+    return failed
 
 
 if __name__ == "__main__":

@@ -14,12 +14,12 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 
 import test_start
-from test_start import LIMIT, Member, Skip, Trio, free_port, mounted, refused, select_nothing
+from harness import Skip, until
+from test_start import LIMIT, Member, Trio, free_port, mounted, refused
 
 CLI = os.path.join(os.path.dirname(os.path.abspath(test_start.program)), "martlet")
 
@@ -31,13 +31,6 @@ def run(*words, code=0, port=None, **more):
                           **more)
     assert done.returncode == code, f"{words}: code {done.returncode}: {done.stdout}{done.stderr}"
     return done.stdout if code == 0 else done.stderr
-
-
-def until(what, holds, patience=3 * LIMIT):
-    deadline = time.monotonic() + patience
-    while not holds():
-        assert time.monotonic() < deadline, f"not in time: {what}"
-        select_nothing()
 
 
 def succeeds(port, *words):
@@ -416,7 +409,7 @@ def a_killed_restoration_is_noticed(folder):
     def is_killed_in_time():
         process = subprocess.Popen([CLI, "store", "restore", kept, "--data-dir", new, "--name", "m1"],
                                    stdout=subprocess.DEVNULL)
-        until("it has begun", lambda: glob.glob(new + ".new/state*") or process.poll() is not None)
+        until("it has begun", lambda: glob.glob(new + ".new/state*") or process.poll() is not None, pause=0.001)
         process.kill()
         process.wait()
         if not os.path.exists(new):
@@ -625,8 +618,6 @@ def main():
              interrupted_backups_leave_nothing, a_killed_restoration_is_noticed,
              a_clock_jumps_by_an_hour, an_expired_certificate_is_named, nobody_may_use_it,
              sockets_that_cannot_be, flags_that_go_with_join, interrupts_end_well]
-    wanted = sys.argv[2:]
-    tests = [test for test in tests if not wanted or test.__name__ in wanted]
     test_start.run_all(tests)
 
 

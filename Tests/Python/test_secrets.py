@@ -13,10 +13,9 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
-import time
 
 import test_start
+from harness import PATIENCE, until
 from martlet_client import CallError, Client, store, wire
 from test_start import Member, free_port
 
@@ -25,18 +24,10 @@ CLI = os.path.join(os.path.dirname(STORE), "martlet")
 OLD = os.environ.get("MARTLET_OLD_BINARIES")
 OLD_STORE = [f"{OLD}/martlet-store"] if OLD else [STORE, "--highest-version", "2"]
 OLD_CLI = f"{OLD}/martlet" if OLD else CLI
-PATIENCE = 120
 # Every secret of these tests contains it.
 PLAIN = "swordfish"
 NAME = b"\0secrets/db"
 PURGED = "plain text was removed"
-
-
-def until(what, question):
-    deadline = time.monotonic() + PATIENCE
-    while not question():
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        test_start.select_nothing()
 
 
 def run(*words, stdin="", code=0, cli=CLI):
@@ -260,8 +251,7 @@ def a_backup_key_file_may_be_saved_by_any_editor(folder):
 def main():
     tests = [clients_see_plain_text_and_files_do_not, a_restore_needs_the_key_for_secrets_only,
              an_upgraded_cluster_migrates, a_backup_key_file_may_be_saved_by_any_editor]
-    names = sys.argv[2:]
-    test_start.run_all([test for test in tests if not names or test.__name__ in names])
+    test_start.run_all(tests)
 
 
 if __name__ == "__main__":

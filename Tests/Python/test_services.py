@@ -5,6 +5,7 @@ usage: test_services.py STORE DISCOVERY CLI [--figures] [TEST …]   the paths o
 """
 
 import base64
+import contextlib
 import http.client
 import http.server
 import json
@@ -21,6 +22,7 @@ import tempfile
 import threading
 import time
 
+from harness import run_tests, select, until
 from loopback_ports import free_port
 
 store, discovery, cli = sys.argv[1:4]
@@ -106,15 +108,6 @@ class House:
         for process in (*self.guests, self.daemon, self.store):
             process.kill()
             process.wait()
-
-
-def until(what, question):
-    """Asks until the answer is true; each question is a conversation, which paces the asking."""
-    end = time.monotonic() + LIMIT
-    while not (answer := question()):
-        assert time.monotonic() < end, f"not within {LIMIT} s: {what}"
-        os.sched_yield()
-    return answer
 
 
 def listener(port=0):
@@ -326,7 +319,7 @@ def speaks_with_old_programs(house):
     house.martlet("keys", "rm", "/services/legacy", "--recursive", "--yes")
     until("theirs is gone", lambda: not house.instances("legacy"))
     house.ask("DELETE", "/units/new")
-    until("ours is gone", lambda: not mirror())
+    until("ours is gone", lambda: "martlet-7-m1-new" not in house.martlet("keys", "ls", "/", "--recursive"))
 
 
 def says_what_is_wrong(house):
@@ -353,7 +346,8 @@ def figures(house):
         for number in range(200):
             begun = time.monotonic()
             house.ask("PUT", f"/units/n{number}", text)
-            until("it is routable", lambda: [i for i in house.instances(f"n{number}") if i["routable"]])
+            until("it is routable", lambda: [i for i in house.instances(f"n{number}") if i["routable"]],
+                  pause=0.0001)
             spans.append((time.monotonic() - begun) * 1000)
         spans.sort()
         print(f"registered by hand -> routable: p50 {statistics.median(spans):.1f} ms, p99 {spans[197]:.1f} ms")
@@ -363,23 +357,20 @@ def figures(house):
         print(f"with 1,000 services: {resident():.1f} MB")
 
 
+@contextlib.contextmanager
+def new_house():
+    with tempfile.TemporaryDirectory() as folder:
+        house = House(folder)
+        try:
+            yield house
+        finally:
+            house.end()
+
+
 def main():
     tests = [follows_its_program, outlives_a_kill, catches_up, hears_programs, looks_at_pages, asks_name_servers,
              leaves_before_it_stops, leaves_a_name_to_whoever_has_it, has_a_manual, speaks_with_old_programs, says_what_is_wrong]
-    code = 0
-    wanted = [test for test in tests if test.__name__ in sys.argv] or tests
-    for test in [figures] if "--figures" in sys.argv else wanted:
-        with tempfile.TemporaryDirectory() as folder:
-            house = House(folder)
-            try:
-                test(house)
-                print(f"ok {test.__name__}")
-            except Exception as failure:
-                code = 1
-                print(f"FAILED {test.__name__}: {type(failure).__name__}: {failure}")
-            finally:
-                house.end()
-    return code
+    return run_tests([figures] if "--figures" in sys.argv else select(tests, sys.argv[4:]), fixture=new_house)
 
 
 sys.exit(main())

@@ -15,6 +15,8 @@ import subprocess
 import sys
 import tempfile
 
+from harness import until
+
 CLONE_NEWNET = 0x40000000
 SETTING = "/proc/sys/net/ipv4/conf/all/route_localnet"
 
@@ -65,7 +67,7 @@ def datagrams():
     return door
 
 
-def senders_do_not_speak_to_nobody(house, until):
+def senders_do_not_speak_to_nobody(house):
     """Whoever goes on sending from one port stays with his instance, but not longer than that is there."""
     one, two = datagrams(), datagrams()
 
@@ -86,7 +88,7 @@ def senders_do_not_speak_to_nobody(house, until):
 
 def main(binaries):
     import test_routes
-    from test_routes import free_port, until
+    from test_routes import free_port
 
     class House(test_routes.House):
         log = free_port()
@@ -139,15 +141,17 @@ def main(binaries):
             old = Call(house.route)
             house.offer("far", "10.9.0.2", port)
             # To another machine the kernel takes a port of its own choice, most often the caller's.
-            until("they reach another machine", lambda: reached(house.route).name == "far")
+            until("they reach another machine", lambda: Call(house.route).name == "far", retry_on=(OSError,))
             far = next(call for call in iter(lambda: Call(house.route), None) if call.name == "far")
             house.put("near", port, None)
-            until("only the other is left", lambda: {Call(house.route).name for _ in range(4)} == {"far"})
+            until("only the other is left", lambda: {Call(house.route).name for _ in range(4)} == {"far"},
+                  retry_on=(OSError,))
             assert old.goes_on() and far.goes_on(), "who is connected stays so"
             house.offer("near", "127.0.0.1", port)
-            until("both are there", lambda: {Call(house.route).name for _ in range(4)} == {"near", "far"})
+            until("both are there", lambda: {Call(house.route).name for _ in range(4)} == {"near", "far"},
+                  retry_on=(OSError,))
 
-            senders_do_not_speak_to_nobody(house, until)
+            senders_do_not_speak_to_nobody(house)
             house.daemon.send_signal(signal.SIGKILL)
             house.daemon.wait()
             assert {Call(house.route).name for _ in range(4)} == {"near", "far"}, "it goes on without the daemon"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What martlet-store says when it must not start, and how it ends.
 
-usage: test_start.py PROGRAM...   PROGRAM is the path of martlet-store
+usage: test_start.py PROGRAM [TEST...]   PROGRAM is the path of martlet-store
 """
 
 import json
@@ -12,19 +12,14 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
-import time
 import urllib.error
 import urllib.request
 
+from harness import Skip, run_tests, scratch_folder, select, until
 from loopback_ports import free_port
 
 program = sys.argv[1] if len(sys.argv) > 1 else "martlet-store"
 LIMIT = 60
-
-
-class Skip(Exception):
-    pass
 
 
 class Member:
@@ -41,17 +36,14 @@ class Member:
         Member.alive.append(self.process)
 
     def started(self):
-        deadline = time.monotonic() + LIMIT
-        while time.monotonic() < deadline:
+        def listens():
             with socket.socket(socket.AF_UNIX) as probe:
-                try:
-                    probe.connect(self.socket)
-                    return self
-                except OSError:
-                    if self.process.poll() is not None:
-                        raise AssertionError("it ended: " + self.process.stderr.read())
-                    select_nothing()
-        raise AssertionError("it does not listen")
+                if probe.connect_ex(self.socket) == 0:
+                    return True
+            assert self.process.poll() is None, "it ended: " + self.process.stderr.read()
+
+        until("it listens", listens)
+        return self
 
     def ends(self, code):
         words = self.process.communicate(timeout=LIMIT)[1]
@@ -69,12 +61,6 @@ def await_leadership(member):
         if "became leader in term" in line:
             return
     raise AssertionError("it ended before it led")
-
-
-def select_nothing():
-    """Lets other processes run for a moment."""
-    os.sched_yield()
-    subprocess.run(["true"], check=True)
 
 
 def refused(member, *patterns, code=1):
@@ -266,19 +252,14 @@ class Trio:
 
     def heals(self, name):
         """Waits until every member is sound and all hold the same."""
-        words = ""
-        deadline = time.monotonic() + 3 * LIMIT
-        while time.monotonic() < deadline:
-            try:
-                words = martlet(self.ports[name], "store", "scrub", "--now", "--json")
-                if all(m.get("health") == "sound" for m in json.loads(words)["members"]):
-                    martlet(self.ports[name], "store", "digest")
-                    martlet(self.ports[name], "status", "--wait")
-                    return
-            except AssertionError as error:
-                words = str(error)
-            select_nothing()
-        raise AssertionError(f"it does not heal: {words}")
+        def is_healed():
+            words = martlet(self.ports[name], "store", "scrub", "--now", "--json")
+            if all(m.get("health") == "sound" for m in json.loads(words)["members"]):
+                martlet(self.ports[name], "store", "digest")
+                martlet(self.ports[name], "status", "--wait")
+                return True
+
+        until("it has healed", is_healed, 3 * LIMIT, retry_on=(AssertionError,))
 
     def stop(self):
         for member in self.members.values():
@@ -323,19 +304,11 @@ def damage_of_a_state_heals(folder):
     martlet(trio.ports[name], "store", "put", "last", "one")
     path = os.path.join(folder, name, "state")
     needle = b"z" * 100_000
-    deadline = time.monotonic() + LIMIT
-    place = -1
-    while place < 0 and time.monotonic() < deadline:
-        select_nothing()
-        with open(path, "rb") as file:
-            place = file.read().find(needle)
+    # A backup begins with a checkpoint, so the file is complete when it returns.
+    martlet(trio.ports[name], "store", "backup", os.path.join(folder, "backup"), "--timeout", "60s")
+    with open(path, "rb") as file:
+        place = file.read().find(needle)
     assert place >= 0, "no checkpoint was made"
-    # Its last page is what makes it one.
-    calm, last = 0, None
-    while calm < 300:
-        select_nothing()
-        now = os.stat(path).st_mtime_ns
-        calm, last = calm + 1 if now == last else 0, now
     trio.members[name].stop(signal.SIGKILL)
     with open(path, "r+b") as file:
         file.seek(place + 50_000)
@@ -387,6 +360,16 @@ def martlet(port, *words):
     return done.stdout
 
 
+def is_done(port, excuse, *words):
+    """Whether the command succeeds. Only a refusal that contains `excuse` is accepted."""
+    try:
+        martlet(port, *words)
+        return True
+    except AssertionError as error:
+        assert excuse in str(error), error
+        return False
+
+
 def joining_and_leaving(folder):
     first, second, peer = free_port(), free_port(), free_port()
     one = Member(folder, "--listen", f"127.0.0.1:{first}", name="m1").started()
@@ -395,12 +378,8 @@ def joining_and_leaving(folder):
     two = Member(folder, "--listen", f"127.0.0.1:{second}", "--join", f"127.0.0.1:{first}",
                  "--learner", name="m2", data=os.path.join(folder, "two"), peer=peer).started()
     assert "learner" in martlet(first, "store", "member", "list")
-    for attempt in range(100):
-        try:
-            martlet(first, "store", "member", "promote", "m2")
-            break
-        except AssertionError as error:  # It may not have caught up yet.
-            assert "caught up" in str(error), error
+    # It may not have caught up yet.
+    until("it is promoted", lambda: is_done(first, "caught up", "store", "member", "promote", "m2"))
     assert "learner" not in martlet(first, "store", "member", "list")
     assert martlet(second, "store", "get", "before") == "it joined\n"
     # One that is a member already cannot join again under the same name.
@@ -412,12 +391,8 @@ def joining_and_leaving(folder):
                  data=os.path.join(folder, "two"), peer=peer).started()
     martlet(first, "status", "--wait")
     martlet(first, "store", "put", "after", "it came back")
-    for attempt in range(100):
-        try:
-            martlet(first, "store", "member", "remove", "m2", "--yes")
-            break
-        except AssertionError as error:  # Its return may be a change of members.
-            assert "in progress" in str(error), error
+    # Its return may be a change of members.
+    until("it is removed", lambda: is_done(first, "in progress", "store", "member", "remove", "m2", "--yes"))
     assert "m2" not in martlet(first, "store", "member", "list")
     assert "stopping permanently" in two.ends(4)
     martlet(first, "store", "put", "alone", "again")
@@ -508,26 +483,7 @@ def main():
 
 def run_all(tests):
     """Each in a folder of its own; ends the program."""
-    passed = failed = skipped = 0
-    for test in tests:
-        folder = tempfile.mkdtemp(prefix="martlet-start-")
-        try:
-            test(folder)
-            passed += 1
-            print(f"ok      {test.__name__}", flush=True)
-        except Skip as reason:
-            skipped += 1
-            print(f"skipped {test.__name__}: {reason}", flush=True)
-        except Exception as error:  # A test that fails must not hide the next.
-            failed += 1
-            print(f"FAILED  {test.__name__}: {error}", flush=True)
-        finally:
-            for process in Member.alive:
-                process.kill()
-            Member.alive.clear()
-            shutil.rmtree(folder, ignore_errors=True)
-    print(f"{passed} passed, {failed} failed, {skipped} skipped")
-    sys.exit(1 if failed else 0)
+    sys.exit(run_tests(select(tests, sys.argv[2:]), fixture=lambda: scratch_folder(Member.alive)))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 usage: test_templates.py PROGRAMS   PROGRAMS is the folder of martlet, martlet-store, martlet-discovery
 """
 
+import contextlib
 import os
 import select
 import shutil
@@ -13,17 +14,11 @@ import sys
 import tempfile
 import time
 
+from harness import run_tests, until
 from loopback_ports import free_port
 
 programs = os.path.abspath(sys.argv[1])
 LIMIT = 30
-
-
-def until(what, holds):
-    deadline = time.monotonic() + LIMIT
-    while not holds():
-        assert time.monotonic() < deadline, f"it did not happen: {what}"
-        subprocess.run(["true"], check=True)
 
 
 def read(path):
@@ -198,26 +193,25 @@ def who_was_not_told_is_told_later(house):
 def main():
     folder = tempfile.mkdtemp()
     house = House(folder)
-    failed = 0
+
+    @contextlib.contextmanager
+    def keeper_leaves():
+        try:
+            yield house
+            house.leave()
+        finally:
+            if house.keeper:
+                house.keeper.kill()
+                house.keeper.wait()
+                house.keeper = None
+
     try:
-        for test in (a_file_follows_the_store, what_is_wrong_spoils_nothing,
-                     a_full_disk_spoils_nothing, who_was_not_told_is_told_later):
-            try:
-                test(house)
-                house.leave()
-                print(f"ok {test.__name__}", flush=True)
-            except (AssertionError, OSError, subprocess.SubprocessError) as error:
-                failed += 1
-                print(f"FAILED {test.__name__}: {error}", flush=True)
-                if house.keeper:
-                    house.keeper.kill()
-                    house.keeper.wait()
-                    house.keeper = None
+        return run_tests([a_file_follows_the_store, what_is_wrong_spoils_nothing, a_full_disk_spoils_nothing,
+                          who_was_not_told_is_told_later], fixture=keeper_leaves)
     finally:
         house.store.kill()
         house.store.wait()
         shutil.rmtree(folder, ignore_errors=True)
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -5,15 +5,13 @@ usage: test_tls.py MARTLET-STORE MARTLET   the paths of both programs
 """
 
 import os
-import shutil
 import signal
 import ssl
 import subprocess
 import sys
-import tempfile
-import time
 
 import martlet_client
+from harness import run_tests, scratch_folder, until
 from loopback_ports import free_ports
 from martlet_client import wire
 
@@ -29,16 +27,6 @@ def run(*words, code=0, env=None):
                           env={**os.environ, **(env or {})}, check=False)
     assert done.returncode == code, f"{words}: {done.returncode}: {done.stdout}{done.stderr}"
     return done.stdout if code == 0 else done.stderr
-
-
-def until(what, condition):
-    deadline = time.monotonic() + LIMIT
-    while time.monotonic() < deadline:
-        if condition():
-            return
-        # Lets other processes run for a moment.
-        subprocess.run(["true"], check=True)
-    raise AssertionError(f"it did not happen in {LIMIT} s: {what}")
 
 
 class Member:
@@ -58,7 +46,7 @@ class Member:
             return log.read()
 
     def says(self, words):
-        until(f"'{words}' in: {self.said()}", lambda: words in self.said())
+        until(f"it says '{words}'", lambda: words in self.said())
 
     def ends(self, code, words):
         self.process.wait(timeout=LIMIT)
@@ -291,6 +279,7 @@ def new_files_are_used_without_a_restart(folder):
     watch.wait()
     run("status", env=environment(pki, [client], "bob"))
     # A new authority and all that it vouches for; here the change itself is noticed.
+    os.mkdir(os.path.join(folder, "next"))
     other = make_pki(os.path.join(folder, "next"), "m1")
     run("cert", "client", "gone", "--dir", other)
     run("cert", "revoke", f"{other}/client-gone.crt", "--dir", other, "--yes")
@@ -358,26 +347,10 @@ def one_host_needs_tls_for_clients_alone(folder):
 
 
 def main():
-    failed = 0
-    for test in [three_members_speak_tls_with_all, nobody_speaks_for_another_member,
-                 a_learner_joins_by_tls, new_files_are_used_without_a_restart, bad_files_are_named_at_the_start,
-                 one_host_needs_tls_for_clients_alone]:
-        folder = tempfile.mkdtemp(prefix="martlet-tls-")
-        try:
-            os.makedirs(os.path.join(folder, "next"))
-            test(folder)
-            print("ok", test.__name__)
-        except Exception as fault:  # noqa: BLE001
-            failed += 1
-            print("FAILED", test.__name__, repr(fault))
-        finally:
-            for process in Member.alive:
-                if process.poll() is None:
-                    process.kill()
-                process.wait()
-            Member.alive.clear()
-            shutil.rmtree(folder, ignore_errors=True)
-    sys.exit(1 if failed else 0)
+    tests = [three_members_speak_tls_with_all, nobody_speaks_for_another_member, a_learner_joins_by_tls,
+             new_files_are_used_without_a_restart, bad_files_are_named_at_the_start,
+             one_host_needs_tls_for_clients_alone]
+    sys.exit(run_tests(tests, fixture=lambda: scratch_folder(Member.alive)))
 
 
 main()

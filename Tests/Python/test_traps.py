@@ -10,9 +10,9 @@ import re
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 
+from harness import run_tests, scratch_folder
 from loopback_ports import free_ports
 
 program, martlet, simulate = sys.argv[1:4]
@@ -213,26 +213,16 @@ def changed_values_are_never_told(folder):
 
 
 def main():
-    tests = [(f"a trap leaves a recording: {number.name}",
-              lambda folder, number=number: a_trap_leaves_a_recording(folder, number))
-             for number in [signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT, signal.SIGTRAP]]
-    tests += [("a lone member with damaged pages", alone_with_damage),
-              ("damaged pages are mended by the others", damage_is_mended_by_others),
-              ("changed values are never told", changed_values_are_never_told)]
-    failed = 0
-    for name, test in tests:
-        with tempfile.TemporaryDirectory() as folder:
-            try:
-                test(folder)
-                print(f"ok {name}", flush=True)
-            except Exception as error:  # all others are to run, too
-                failed += 1
-                print(f"FAILED {name}: {type(error).__name__} {error}", flush=True)
-            finally:
-                for process in Member.alive:
-                    process.kill()
-                Member.alive.clear()
-    sys.exit(1 if failed else 0)
+    def trap(number):
+        def test(folder):
+            a_trap_leaves_a_recording(folder, number)
+
+        test.__name__ = f"a_trap_leaves_a_recording_{number.name}"
+        return test
+
+    tests = [*map(trap, [signal.SIGSEGV, signal.SIGBUS, signal.SIGABRT, signal.SIGTRAP]),
+             alone_with_damage, damage_is_mended_by_others, changed_values_are_never_told]
+    sys.exit(run_tests(tests, fixture=lambda: scratch_folder(Member.alive)))
 
 
 main()

@@ -5,6 +5,7 @@ apart, and those who mean no good. Machines are played by this script; Tests/Rig
 usage: test_units.py PROGRAMS [TEST …]     the folder with martlet, martlet-store and martlet-scheduler
 """
 
+import contextlib
 import http.client
 import json
 import os
@@ -13,11 +14,10 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-import traceback
 import urllib.parse
 
 import martlet_client
+from harness import run_tests, select, until
 from loopback_ports import free_port
 
 sys.path.append(martlet_client._folder.name)
@@ -149,15 +149,6 @@ class House:
         for process in reversed(self.processes):
             process.terminate()
             process.wait(timeout=LIMIT)
-
-
-def until(what, question):
-    """Asks until the answer is true; each question is a conversation, which paces the asking."""
-    end = time.monotonic() + LIMIT
-    while not (answer := question()):
-        assert time.monotonic() < end, f"not within {LIMIT} s: {what}"
-        os.sched_yield()
-    return answer
 
 
 def status_of(call):
@@ -296,25 +287,19 @@ def nobody_breaks_it(house):
     assert not work(house, "../../x")
 
 
+@contextlib.contextmanager
+def new_house():
+    with tempfile.TemporaryDirectory(prefix="martlet-units-") as folder:
+        house = House(folder)
+        try:
+            yield house
+        finally:
+            house.end()
+
+
 def main():
     tests = [old_tools_go_on, folders_are_applied, owners_are_kept_apart, nobody_breaks_it]
-    chosen = [test for test in tests if test.__name__ in sys.argv[2:]] or tests
-    failed = 0
-    for test in chosen:
-        with tempfile.TemporaryDirectory(prefix="martlet-units-") as folder:
-            house = None
-            try:
-                house = House(folder)
-                test(house)
-                print(f"ok {test.__name__}")
-            except Exception as error:  # each test is told of
-                failed += 1
-                traceback.print_exc()
-                print(f"FAILED {test.__name__}: {type(error).__name__}: {error}")
-            finally:
-                if house:
-                    house.end()
-    sys.exit(failed > 0)
+    sys.exit(run_tests(select(tests, sys.argv[2:]), fixture=new_house))
 
 
 main()

@@ -14,11 +14,11 @@ import random
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.request
 from xml.etree import ElementTree
 
+from harness import run_tests, until
 from names_house import free_port
 
 BINARIES = pathlib.Path(sys.argv[1]).resolve()
@@ -41,12 +41,6 @@ def send(url, body=None, **headers):
         return error.code, error.read()
     except urllib.error.URLError:
         return 0, b""
-
-
-def until(what, question):
-    deadline = time.monotonic() + 30
-    while not question():
-        assert time.monotonic() < deadline, f"timed out: {what}"
 
 
 def check_in(request=REQUEST):
@@ -107,6 +101,5 @@ with tempfile.TemporaryDirectory() as name:
     first = [an_offer_has_what_update_engine_needs, bad_requests_are_refused, a_failure_halts_the_group]
     for tests in (first, [the_halt_outlives_the_server]):
         with server(name):
-            for test in tests:
-                test(pathlib.Path(name))
-                print(f"ok {test.__name__}")
+            if run_tests(tests, pathlib.Path(name)):
+                sys.exit(1)

@@ -1,6 +1,6 @@
 """Logs, commands and shells on three nodes with real systemd, by tickets of the store, and what may befall them.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/calls.py [--programs PATH …] [TEST …]`.
+Run by `compose/check`; alone: `python3 Tests/Rig/calls.py [TEST …]`.
 """
 
 import os
@@ -62,6 +62,10 @@ def calls(name):
     return node(name, "systemctl", "list-units", "--no-legend", "--plain", "martlet-call-*").stdout.split("\n")[:-1]
 
 
+def processes(name):
+    return node(name, "ps", "-eo", "args=").stdout.splitlines()
+
+
 def other(name):
     return next(one for one in NODES if one != name)
 
@@ -79,7 +83,7 @@ class Terminal:
     def type(self, text):
         os.write(self.line, text.encode())
 
-    def until(self, text):
+    def expect(self, text):
         end = time.monotonic() + PATIENCE
         while text not in self.seen:
             ready = select.select([self.line], [], [], max(0, end - time.monotonic()))[0]
@@ -149,12 +153,12 @@ def test_a_shell_is_a_terminal():
     begin()
     shell = Terminal("n1", "machine", "shell", "n2")
     shell.type("echo I am $(id -un) on $(hostname), $(tty | cut -c1-9)\n")
-    shell.until("I am root on n2, /dev/pts/")
+    shell.expect("I am root on n2, /dev/pts/")
     shell.type("sleep 1000; echo woken $?\n")
     until("it sleeps", lambda: node("n2", "pgrep", "-f", "^sleep 1000", check=False).stdout)
     shell.type("\x03")
     shell.type("echo still $((6 * 7))\n")
-    shell.until("still 42")
+    shell.expect("still 42")
     shell.type("exit 5\n")
     assert shell.ends() == 5
     # Without a terminal Ctrl-C is a signal, for all that was started.
@@ -176,7 +180,7 @@ def test_who_vanishes_leaves_nothing():
         until("it runs", lambda: node("n2", "pgrep", "-f", f"^sleep {number}", check=False).stdout)
     node("n1", "pkill", "-KILL", "-x", "martlet")
     for number in ("1111", "2222"):
-        until("it has ended", lambda: not node("n2", "pgrep", "-f", f"^sleep {number}", check=False).stdout)
+        until("it has ended", lambda: f"sleep {number}" not in processes("n2"))
     caller.wait(timeout=PATIENCE)
     # The machine's scheduler is killed.
     caller = subprocess.Popen([RIG, "exec", "n1", "martlet", "machine", "shell", "n2", "--", "sleep", "3333"],
@@ -185,7 +189,7 @@ def test_who_vanishes_leaves_nothing():
     node("n2", "systemctl", "kill", "--signal=KILL", "martlet-scheduler.service")
     assert "was lost" in caller.communicate(timeout=PATIENCE)[1]
     assert caller.returncode == 1
-    until("it has ended", lambda: not node("n2", "pgrep", "-f", "^sleep 3333", check=False).stdout)
+    until("it has ended", lambda: "sleep 3333" not in processes("n2"))
     until("nobody is left", lambda: calls("n2") == [])
 
 

@@ -1,16 +1,13 @@
 """A cluster from `martlet cluster init`, on nodes with real systemd: n1 to n3 are members, n4 is a worker.
 
-The tests build on each other and run in order. Alone: `python3 Tests/Rig/cluster.py [--programs PATH …]`.
+The tests build on each other and run in order. Alone: `python3 Tests/Rig/cluster.py`.
 """
 
-import argparse
 import base64
 import json
 import re
-import sys
 
-import nodes
-from nodes import node, rig, until, write
+from nodes import node, rig, run_file, service_conditions, until, write
 from secure_cluster import (
     FOLDER,
     MEMBERS,
@@ -70,8 +67,7 @@ def is_denied(*words):
 
 
 def instances(service):
-    done = operator("service", "show", service, "--json", check=False)
-    return [one["condition"] for one in json.loads(done.stdout)["instances"]] if done.returncode == 0 else []
+    return service_conditions(operator("service", "show", service, "--json", check=False))
 
 
 def certificate(name):
@@ -265,21 +261,9 @@ def test_certificates_are_renewed_without_a_restart():
     assert show(WORKER, "martlet-scheduler.service", "MainPID") == process
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--programs", nargs="*", default=[], help="instead of the release build's")
-    parser.add_argument("--tally", help="where compose/check counts")
-    parser.add_argument("--keep", action="store_true", help="leave the rig up")
-    flags = parser.parse_args()
-    nodes.NODES[:] = [*MEMBERS, WORKER, SPARE]
-    tests = [test for name, test in globals().items() if name.startswith("test_")]
+def setup():
     rig("down")
-    rig("up", str(len(nodes.NODES)), *flags.programs)
-    try:
-        sys.exit(0 if all(nodes.run(test, flags.tally) for test in tests) else 1)
-    finally:
-        if not flags.keep:
-            rig("down")
+    rig("up", "5")
 
 
-main()
+run_file(__doc__, globals(), setup)

@@ -2,7 +2,7 @@
 
 from container_images import PROBE, REGISTRY, fetch, push, save, start
 from image_nodes import main, node, rig, until
-from nodes import ROOT
+from nodes import ROOT, service_conditions
 from releases import martlet, query, sh
 
 SHOP = ROOT / "Tests" / "Cases" / "shop"
@@ -127,8 +127,11 @@ def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
 
 
 def test_probes_of_an_imported_pod():
+    def conditions():
+        return service_conditions(martlet("service", "show", "checked", "--json", code=None))
+
     def is_ready():
-        return "healthy" in martlet("service", "show", "checked", code=None).stdout
+        return conditions() == ["well"]
 
     def restarts():
         return sh("n1", "systemctl show -P NRestarts checked_main")
@@ -137,7 +140,7 @@ def test_probes_of_an_imported_pod():
     until("it is ready", is_ready)
     assert sh("n1", "stat -c %a /run/pods/checked") == "700"
     inside("checked_main", "rm", "/www/ready")
-    until("it has left its service", lambda: not is_ready())
+    until("it has left its service", lambda: conditions() in ([], ["failing"]))
     inside("checked_main", "touch", "/www/ready")
     until("it is back", is_ready)
     assert restarts() == "0"

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 from image_nodes import add, boot_id, main, node, rig, until, up, write
-from nodes import RIG, ROOT
+from nodes import RIG, ROOT, is_unknown_name
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
@@ -114,7 +114,8 @@ def reboot_under_load(victim):
             until("it is connected", lambda: node(client, "test", "-p", "/run/go", check=False).returncode == 0)
             before = boot_id(victim)
             node(victim, "systemctl", "reboot", check=False)
-            until("the instance has left DNS", lambda: address(victim) not in resolved(client))
+            others = {address(host) for host in hosts - {victim}}
+            until("only the other instance is in DNS", lambda: resolved(client) == others)
             node(client, "sh", "-c", "echo >/run/go")
             assert slow.stdout.read() == f"{victim}\n", "an open connection is served to its end"
         drained = time.monotonic()
@@ -155,6 +156,7 @@ def test_a_destroyed_unit_leaves_no_container():
     for name in (roles["member"], WORKER):
         until(f"'{name}' has none", lambda name=name: node(name, "podman", "ps", "--all", "--quiet").stdout == "")
     until("the service has left DNS", lambda: resolved(roles["client"]) == set())
+    until("DNS denies the name", lambda: is_unknown_name(roles["client"], NAME))
 
 
 with cleanup:

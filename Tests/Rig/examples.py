@@ -1,6 +1,6 @@
 """The examples of services/examples, each as it stands, on three nodes with real systemd.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/examples.py [--programs PATH …] [TEST …]`.
+Run by `compose/check`; alone: `python3 Tests/Rig/examples.py [TEST …]`.
 """
 
 import json

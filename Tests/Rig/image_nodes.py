@@ -4,17 +4,15 @@ A test file defines functions named test_*, and ends with `main(__doc__, globals
 in the order of the file. They call `up` themselves, or share a rig that `main(..., setup=...)` starts.
 """
 
-import argparse
 import functools
 import subprocess
-import sys
 import tempfile
-import time
 from contextlib import contextmanager
 
-from nodes import ROOT, node, report, rig, until, write
+from nodes import ROOT, node, rig, slow, until, write
+from nodes import run_file as main
 
-__all__ = ["add", "boot_id", "image", "main", "node", "reboot", "rig", "slot", "until", "up", "write"]
+__all__ = ["add", "boot_id", "image", "main", "node", "reboot", "rig", "slot", "slow", "until", "up", "write"]
 
 
 @functools.cache
@@ -58,48 +56,4 @@ def reboot(name, *command):
     """Runs a command that reboots the node, and waits until its systemd has started again."""
     before = until(f"'{name}' is up", lambda: boot_id(name))
     node(name, *(command or ("systemctl", "reboot")), check=False)
-    until(f"'{name}' has rebooted", lambda: boot_id(name) not in ("", before), patience=60)
-
-
-def show_journals():
-    for line in rig("list", check=False).stdout.splitlines():
-        name = line.split()[0]
-        done = node(name, "journalctl", "--no-pager", "--boot", "--lines=40", check=False)
-        print(f"--- {name}\n{done.stdout}{done.stderr}", flush=True)
-
-
-def run(test, tally):
-    began = time.monotonic()
-    fault = None
-    try:
-        test()
-    except (AssertionError, LookupError, ValueError, subprocess.SubprocessError) as caught:
-        fault = caught
-    name = test.__name__.removeprefix("test_").replace("_", " ")
-    report(f"{name} ({time.monotonic() - began:.1f} s)", fault, tally)
-    if fault:
-        show_journals()
-    return fault is None
-
-
-def main(about, tests, setup=None):
-    parser = argparse.ArgumentParser(description=about)
-    parser.add_argument("--tally", help="the file in which compose/check counts")
-    parser.add_argument("--keep", action="store_true", help="leave the rig up")
-    parser.add_argument("tests", nargs="*", help="parts of the names of the tests to run")
-    flags = parser.parse_args()
-    wanted = [
-        test
-        for name, test in tests.items()
-        if name.startswith("test_") and any(part in name for part in flags.tests or [""])
-    ]
-    if not wanted:
-        parser.error("no test has such a name")
-    try:
-        if setup:
-            setup()
-        results = [run(test, flags.tally) for test in wanted]
-    finally:
-        if not flags.keep:
-            rig("down")
-    sys.exit(0 if all(results) else 1)
+    until(f"'{name}' has rebooted", lambda: boot_id(name) not in ("", before))

@@ -1,13 +1,13 @@
 """Three members of the store on three nodes with real systemd, and what may befall them.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/members.py [--programs PATH …] [TEST …]`.
+Run by `compose/check`; alone: `python3 Tests/Rig/members.py [TEST …]`.
 """
 
 import json
 import subprocess
 
 from nodes import (NODES, RIG, ROOT, get, is_active, leader, main, main_pid, node, others, properties, put,
-                   restarted, rig, settle, unit, until, write)
+                   restarted, rig, service_conditions, settle, unit, until, write)
 
 JOINING = """\
 name = {name}
@@ -228,7 +228,7 @@ def test_the_socket_belongs_to_the_group():
 def conditions(name, service):
     """How the store knows each instance of a service, asked at this node."""
     done = node(name, "martlet", "service", "show", service, "--json", "--timeout", "30s", check=False)
-    return [one["condition"] for one in json.loads(done.stdout)["instances"]] if done.returncode == 0 else []
+    return service_conditions(done)
 
 
 def test_a_unit_offers_its_service_while_it_is_up():

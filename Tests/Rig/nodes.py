@@ -1,22 +1,20 @@
 """Nodes with real systemd that hold a store of three members, for the tests beside this file.
 
-Nothing here waits by the clock: every wait asks systemd or the member until it agrees.
+Every wait asks systemd or the member until it agrees.
 """
 
 import argparse
 import json
-import os
 import pathlib
+import re
 import subprocess
 import sys
-import time
-import traceback
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-RIG = str(ROOT / "compose" / "rig")
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+from harness import IS_SOAK, PATIENCE, ROOT, collect, run_tests, select, slow, throughout, until  # noqa: E402, F401
+from rig_commands import RIG, rig_command, rig_folder  # noqa: E402, F401
+
 NODES = ["n1", "n2", "n3"]
-# How long an event may take before the test fails; generous, for busy machines.
-PATIENCE = 60
 
 CONFIG = """\
 name = {name}
@@ -33,12 +31,8 @@ TimeoutAbortSec=2s
 """
 
 
-def rig_folder():
-    return pathlib.Path(os.environ.get("MARTLET_RIG") or ROOT / ".martlet" / "rig")
-
-
 def rig(*words, check=True, stdin=None):
-    done = subprocess.run([RIG, *words], input=stdin, capture_output=True, text=True)
+    done = subprocess.run(rig_command(*words), input=stdin, capture_output=True, text=True)
     if check and done.returncode != 0:
         raise AssertionError(f"rig {' '.join(words)}: code {done.returncode}: {done.stderr.strip()}")
     return done
@@ -54,18 +48,6 @@ def write(name, path, text):
 
 def unit(name):
     return f"martlet-store@{name}.service"
-
-
-def until(what, question, patience=None):
-    """Asks until the answer is true; each question runs a program, which paces the asking."""
-    patience = patience or PATIENCE
-    end = time.monotonic() + patience
-    while True:
-        answer = question()
-        if answer:
-            return answer
-        if time.monotonic() > end:
-            raise AssertionError(f"not within {patience} s: {what}")
 
 
 def properties(name):
@@ -122,6 +104,18 @@ def online_machines(name):
     return sorted(one["machine"] for one in json.loads(done.stdout) if one["there"]) if done.returncode == 0 else None
 
 
+def service_conditions(done):
+    """The conditions in the result of `service show --json`: none for an unknown service, None without an answer."""
+    if done.returncode == 0:
+        return [one["condition"] for one in json.loads(done.stdout)["instances"]]
+    return [] if re.search("service '.*' not found", done.stderr) else None
+
+
+def is_unknown_name(name, domain):
+    """Whether a node's DNS server answers that the name does not exist. No answer is not enough."""
+    return "NXDOMAIN" in node(name, "martlet", "dns", "resolve", domain, check=False).stderr
+
+
 def others(name):
     return [other for other in NODES if other != name]
 
@@ -151,54 +145,41 @@ def settle():
 # --- running ----------------------------------------------------------------------------------------
 
 
-def report(name, fault, tally):
-    print("failed:" if fault else "passed:", name, flush=True)
-    if fault:
-        print("".join(traceback.format_exception(fault)), flush=True)
-        # Of a stage only its end is shown, and this line.
-        place = traceback.extract_tb(fault.__traceback__)[1]
-        name += f": line {place.lineno}: {repr(fault)[:300]}"
-    if tally:
-        with open(tally, "a") as file:
-            file.write(f"{'failed' if fault else 'passed'} 1 {name}\n")
+def show_journals():
+    for line in rig("list", check=False).stdout.splitlines():
+        name = line.split()[0]
+        for selection in (["--lines=40", "--unit=martlet-*"], ["--lines=40", "--boot"]):
+            done = node(name, "journalctl", "--no-pager", "--output=short-precise", *selection, check=False)
+            print(f"--- {name} {selection[1]}\n{done.stdout}{done.stderr}", flush=True)
 
 
-def show_daemons():
-    for name in NODES:
-        done = rig("exec", name, "journalctl", "--no-pager", "-n", "30", "-u", "martlet-*", check=False)
-        print(f"--- {name}\n{done.stdout}", flush=True)
-
-
-def run(test, tally):
-    began = time.monotonic()
-    name = test.__name__.removeprefix("test_").replace("_", " ")
-    fault = None
-    try:
-        test()
-    except (AssertionError, KeyError, ValueError) as caught:
-        fault = caught
-    report(f"{name} ({time.monotonic() - began:.1f} s)", fault, tally)
-    if fault:
-        show_daemons()
-    return fault is None
-
-
-def main(about, tests):
-    """Runs those of a file's tests that the command line names, on a rig of their own."""
+def run_file(about, tests, setup=None):
+    """Runs those of a file's tests that the command line names, and takes the rig down."""
     parser = argparse.ArgumentParser(description=about)
-    parser.add_argument("--programs", nargs="*", default=[], help="instead of the release build's")
-    parser.add_argument("--tally", help="where compose/check counts")
+    parser.add_argument("--tally", help="the file in which a stage counts")
     parser.add_argument("--keep", action="store_true", help="leave the rig up")
-    parser.add_argument("tests", nargs="*", help="parts of the names of the wanted tests")
+    parser.add_argument("tests", nargs="*", help="parts of the names of the tests to run")
     flags = parser.parse_args()
-    wanted = [test for name, test in tests.items() if name.startswith("test_")]
-    if flags.tests:
-        wanted = [test for test in wanted if any(part in test.__name__ for part in flags.tests)]
-    rig("down")
-    rig("up", str(len(NODES)), *flags.programs)
+    wanted = select(collect(tests), flags.tests)
     try:
-        install()
-        sys.exit(0 if all([run(test, flags.tally) for test in wanted]) else 1)
+        if setup and wanted:
+            try:
+                setup()
+            except Exception:
+                show_journals()
+                raise
+        sys.exit(run_tests(wanted, on_failure=show_journals, tally=flags.tally))
     finally:
         if not flags.keep:
             rig("down")
+
+
+def main(about, tests):
+    """Runs a file's tests on a store of three members."""
+
+    def setup():
+        rig("down")
+        rig("up", str(len(NODES)))
+        install()
+
+    run_file(about, tests, setup)

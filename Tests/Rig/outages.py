@@ -8,13 +8,10 @@ import json
 import re
 
 import image_nodes
-import nodes
 import secure_cluster
-from nodes import node, rig, until, write
+from nodes import is_unknown_name, node, rig, service_conditions, until, write
 from secure_cluster import MEMBERS, is_healthy, journal, martlet, show
 
-# After a restore, leases of the old cluster must expire first.
-nodes.PATIENCE = 120
 DAEMONS = {"discovery": 4404, "scheduler": 4405}
 # More than the 128 calls that dbus-daemon lets one connection have open.
 UNITS = 140
@@ -53,9 +50,9 @@ def await_healthy(name):
 
 
 def instances(service, name="n2"):
-    """The number of the service's records in the store."""
-    done = martlet(name, "service", "show", service, "--json", check=False)
-    return len(json.loads(done.stdout)["instances"]) if done.returncode == 0 else 0
+    """The number of the service's records in the store, or None without an answer."""
+    conditions = service_conditions(martlet(name, "service", "show", service, "--json", check=False))
+    return None if conditions is None else len(conditions)
 
 
 def await_log(name, daemon, text):
@@ -220,7 +217,7 @@ def test_discovery_resynchronises_after_a_restore():
     for name in MEMBERS:
         systemctl(name, "start", store(name))
     until("n1 has published its services again", lambda: instances("six") == UNITS - 1)
-    until("n3 follows the restored store", lambda: resolves("six") and not resolves("five"))
+    until("n3 follows the restored store", lambda: resolves("six") and is_unknown_name("n3", "five.service.martlet"))
     for daemon in ("discovery", "provision"):
         await_log("n3", daemon, "was restored or replaced")
 

@@ -205,8 +205,10 @@ def test_member_is_named_by_its_address_and_keeps_its_secrets():
     secret = output("sed", "-n", "s/^token = .*[.]//p", "/etc/martlet/provision.conf")
     key = output("sed", "-n", "2p", "/etc/martlet/pki/ca.key")
     assert secret and secret in config and key in config
+    # The one readable copy shows that the search has run.
+    write("n1", "/run/control", secret)
     search = ("grep", "-rlsF", "-D", "skip", "-e", secret, "-e", key, "/etc", "/var/lib/martlet", "/run")
-    assert node("n1", "runuser", "-u", "core", "--", *search, check=False).stdout == ""
+    assert node("n1", "runuser", "-u", "core", "--", *search, check=False).stdout == "/run/control\n"
     shown = output("journalctl", "--boot") + console() + json.dumps(status())
     assert secret not in shown and key not in shown
     assert apply(config)["changes"] == []

@@ -71,9 +71,10 @@ def test_the_keys_of_cloud_init_take_effect():
 
 def test_no_secret_is_readable_or_logged():
     search = ("grep", "-rlsF", "-D", "skip", "s3cret", "/etc", "/var", "/run")
-    assert (
-        node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False).stdout == ""
-    )
+    # The one readable copy shows that the search has run.
+    write("n1", "/run/control", "s3cret")
+    found = node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False)
+    assert found.stdout == "/run/control\n", found
     assert "s3cret" not in output("journalctl", "--boot", "--output=verbose") + output("systemctl", "show", "*")
 
 

@@ -69,7 +69,9 @@ def configure(name, text):
 
 
 def history(name):
-    return [row["event"] for row in (query("update", "history", "--machine", name) or {}).get("history", [])]
+    """Waits for an answer, so that a failed command is not taken for an empty history."""
+    answer = until(f"{name} tells its history", lambda: query("update", "history", "--machine", name))
+    return [row["event"] for row in answer["history"]]
 
 
 def await_event(name, text):

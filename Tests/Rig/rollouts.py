@@ -50,6 +50,11 @@ def plan(*options, code=1):
     return martlet("update", "plan", "2", *SKIP, *options, code=code).stdout
 
 
+def is_unblocked():
+    done = martlet("update", "plan", "2", *SKIP, code=None)
+    return done.returncode == 0 and "blocker" not in done.stdout
+
+
 def order():
     return [row["machine"] for row in query("update", "plan", "2", *SKIP)["machines"]]
 
@@ -83,7 +88,7 @@ def test_the_plan_names_each_blocker():
     martlet("update", "hold", "--machine", "n4", "--reason", "audit")
     until("the hold blocks it", lambda: "'n4' is on hold (audit)" in plan(code=None))
     martlet("update", "unhold", "--all")
-    until("nothing blocks it", lambda: "blocker" not in plan(code=None))
+    until("nothing blocks it", is_unblocked)
     sh("n4", "systemctl stop martlet-update")
     assert "'n4' does not answer" in plan()
     sh("n4", "systemctl start martlet-update")
@@ -99,7 +104,7 @@ def test_a_member_does_not_reboot_while_another_is_down():
     for verb in ("hold", "unhold"):
         martlet("update", verb, "--machine", other)
     sh(down, f"systemctl start martlet-store.socket martlet-store@{down}")
-    until("nothing blocks it", lambda: "blocker" not in plan(code=None))
+    until("nothing blocks it", is_unblocked)
     assert reboots(other) == 0
 
 

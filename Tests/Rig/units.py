@@ -1,12 +1,11 @@
 """Units on three nodes with real systemd, by a scheduler on each, and what may befall them.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/units.py [--programs PATH …] [TEST …]`.
+Run by `compose/check`; alone: `python3 Tests/Rig/units.py [TEST …]`.
 """
 
 import os
-import time
 
-from nodes import NODES, main, node, online_machines, others, rig, settle, unit, until, write
+from nodes import NODES, main, node, online_machines, others, rig, settle, throughout, unit, until, write
 
 JOB = """\
 [Service]
@@ -56,8 +55,7 @@ OUTAGE = float(os.environ.get("MARTLET_RIG_OUTAGE", 12))
 
 def where(unit):
     """The nodes on which systemd has the unit up."""
-    return [name for name in NODES
-            if node(name, "systemctl", "is-active", unit, check=False).stdout == "active\n"]
+    return [name for name in NODES if show(name, unit, "ActiveState") == "active"]
 
 
 def invocations(unit):
@@ -187,8 +185,7 @@ def test_an_exclusive_unit_ends_where_the_store_is_out_of_reach():
     until("its scheduler is back", lambda: node(
         home, "systemctl", "is-active", "martlet-scheduler.service", check=False).stdout == "active\n")
     # Longer than its fence would stand without the scheduler.
-    end = time.monotonic() + 12
-    until("it goes on", lambda: show(home, "only.service", "InvocationID") == before and time.monotonic() > end)
+    throughout("it goes on", lambda: show(home, "only.service", "InvocationID") == before, 12)
     # Nobody is there to end it but systemd.
     neighbour, = where("any.service")
     run = show(neighbour, "any.service", "InvocationID")
@@ -317,9 +314,7 @@ def test_a_thousand_units_do_not_need_the_store():
     before = crowd("active")
     for name in NODES:
         node(name, "systemctl", "stop", "martlet-store.socket", unit(name))
-    end = time.monotonic() + OUTAGE
-    while time.monotonic() < end:
-        assert crowd("active") == before
+    throughout("all keep running", lambda: crowd("active") == before, OUTAGE)
     for name in NODES:
         node(name, "systemctl", "start", "--no-block", "martlet-store.socket", unit(name))
     begin()
@@ -358,7 +353,7 @@ def test_a_user_without_rights_has_a_cluster_of_his_own():
     assert ada("systemctl", "--user", "is-active", "own.service").stdout == "active\n"
     assert where("own.service") == [], "the machine's systemd has nothing to do with it"
     ada("martlet", "unit", "destroy", "--yes", "own.service")
-    until("it is gone", lambda: ada("systemctl", "--user", "is-active", "own.service", check=False).returncode != 0)
+    until("it is gone", lambda: ada("systemctl", "--user", "is-active", "own.service", check=False).stdout == "inactive\n")
     node("n1", "systemctl", "stop", "user@1234.service")
 
 

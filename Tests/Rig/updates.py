@@ -1,6 +1,6 @@
 """Other texts for units that run already: a few at a time, and back when one fails; and jobs that end.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/updates.py [--programs PATH …] [TEST …]`.
+Run by `compose/check`; alone: `python3 Tests/Rig/updates.py [TEST …]`.
 """
 
 from nodes import NODES, main, node, online_machines, settle, until, write

@@ -10,9 +10,9 @@ import struct
 import subprocess
 import sys
 import threading
-import time
 
 from clients import BROKEN, CallError, Client
+from harness import until
 from power import Recorder
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -273,13 +273,6 @@ class Cluster:
             self.door(place, "pass")
         self.revive(may_fall)
 
-    def until(self, what, holds, patience=LIMIT):
-        deadline = time.monotonic() + patience
-        while not holds():
-            if time.monotonic() > deadline:
-                raise Trouble(f"timed out after {patience} s waiting for {what}")
-            self.halt.wait(0.1)
-
     def accepts(self, member):
         try:
             with Client("unix:" + member.socket, timeout=2.0) as client:
@@ -299,7 +292,7 @@ class Cluster:
             found["digests"] = {status.digest for status in statuses}
             return True
 
-        self.until("all members to reach the same index", same)
+        until("all members to reach the same index", same)
         if len(found["digests"]) != 1:
             raise Trouble("members at the same index have different digests")
 

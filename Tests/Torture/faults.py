@@ -6,6 +6,8 @@ import errno
 import os
 import signal
 
+from harness import until
+
 FAULTS = {}
 PAGE = 4096
 
@@ -175,7 +177,7 @@ def damage_log(hand, middle):
     def segments():
         return sorted(name for name in os.listdir(folder) if name.startswith("segment-"))
 
-    hand.cluster.until(f"{member.name} to write its log", segments)
+    until(f"{member.name} to write its log", segments)
     member.kill()
     path = os.path.join(folder, segments()[-1])
     end = written_part(path)
@@ -192,7 +194,7 @@ def damage_log(hand, middle):
                 file.seek(place)
                 file.write(bytes(byte ^ hand.chance.randrange(1, 256) for byte in old))
     member.start()
-    hand.cluster.until(f"{member.name} to serve requests again", lambda: hand.cluster.accepts(member))
+    until(f"{member.name} to serve requests again", lambda: hand.cluster.accepts(member))
     hand.wait(0.5, 2)
 
 
@@ -223,8 +225,8 @@ def damage_state(hand):
         hand.wait(0, 0.3)
         member.kill()
         member.start()
-    hand.cluster.until(f"{member.name} to serve requests again or exit",
-                       lambda: member.has_ended() or hand.cluster.accepts(member))
+    until(f"{member.name} to serve requests again or exit",
+          lambda: member.has_ended() or hand.cluster.accepts(member))
     if member.has_ended():
         # Not even the others' names could be read; its seat would go to a new member. But this time the
         # disk thinks better of it.

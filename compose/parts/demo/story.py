@@ -96,11 +96,11 @@ class Story:
             voters = [row for row in status["members"] if row.get("role") in ("leader", "follower")]
             return len(voters) == len(self.members) and bool(status.get("machines") == count)
 
-        self.machines.until(f"the cluster of {count} is healthy", is_healthy)
+        self.machines.wait_for(f"the cluster of {count} is healthy", is_healthy)
 
     def await_update_daemon(self, name: str) -> None:
         """A join restarts it, and the scheduler may be ready first."""
-        self.machines.until(
+        self.machines.wait_for(
             f"martlet-update answers on {name}", lambda: self.machines.query("update", "status", "--machine", name)
         )
 
@@ -137,7 +137,7 @@ class Story:
         return f"on {' and '.join(sorted(hosts))}; it answers through the route and by DNS"
 
     def await_page(self, url: str, hosts: set[str]) -> None:
-        self.machines.until(
+        self.machines.wait_for(
             f"{url} answers", lambda: self.machines.on(WORKER, "curl", "-fsS", url).strip() in hosts
         )
 
@@ -147,14 +147,14 @@ class Story:
             healthy = {row["machine"] for row in instances if row["condition"] == "well"}
             return healthy if len(healthy) == len(instances) == 2 else set()
 
-        return self.machines.until("'web' is healthy on two machines", hosts)
+        return self.machines.wait_for("'web' is healthy on two machines", hosts)
 
     def update(self) -> str:
         if not self.is_cluster:
             # The installed boot loader claims an older version. The next step boots with its replacement.
             self.machines.on("n1", "sed", "-i", "s/LoaderInfo: systemd-boot 2/LoaderInfo: systemd-boot 1/", LOADER)
             self.update_machine("n1")
-            self.machines.until(
+            self.machines.wait_for(
                 "the boot loader is replaced", lambda: not self.machines.on("n1", "cmp", LOADER, SHIPPED_LOADER)
             )
             return "n1 runs version 2 from slot b, with its boot loader"
@@ -182,7 +182,7 @@ class Story:
         """Also waits until the cluster and the service have recovered from the reboot."""
         # The store keeps the record of the previous boot until its lease expires, so a count of
         # the machines does not show that this one is back. Its scheduler's health does.
-        self.machines.until(
+        self.machines.wait_for(
             f"{name} is registered", lambda: self.machines.on(name, "curl", "-fsS", SCHEDULER_HEALTH)
         )
         self.await_health(len(self.members) + self.is_cluster)
@@ -190,7 +190,7 @@ class Story:
         states = [(slot["state"], slot["running"], slot["next"]) for slot in slots]
         expect(states == [(other, False, False), ("good", True, True)], f"{name}'s slots: {slots}")
         read_version = '. /usr/lib/os-release; echo "$IMAGE_VERSION"'
-        booted = self.machines.until(
+        booted = self.machines.wait_for(
             f"{name} is reachable", lambda: self.machines.on(name, "sh", "-c", read_version).strip()
         )
         expect(booted == "2", f"{name} has booted version {booted}")

@@ -6,11 +6,14 @@ import pathlib
 import re
 import shlex
 import subprocess
-import time
+import sys
 from collections.abc import Callable
 from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "Tests" / "Python"))
+from harness import Timeout, until  # noqa: E402
+
 Result = TypeVar("Result")
 Word = str | pathlib.Path
 
@@ -74,19 +77,12 @@ class Machines:
     def query(self, *words: Word) -> Any:
         return json.loads(self.martlet(*words, "--json", "--timeout", "30s").stdout)
 
-    def until(self, what: str, probe: Callable[[], Result]) -> Result:
-        """Polls until `probe` returns something true. A probe that fails is repeated."""
-        deadline = time.monotonic() + self.timeout
-        while True:
-            try:
-                result = probe()
-                if result:
-                    return result
-                last = repr(result)
-            except StepFailed as error:
-                last = str(error)
-            expect(time.monotonic() < deadline, f"timed out waiting until {what}; last: {last}")
-            time.sleep(2 if self.is_virtual else 0.1)
+    def wait_for(self, what: str, probe: Callable[[], Result]) -> Result:
+        """A probe that fails is repeated. Questions are costly for emulated machines, so they get few."""
+        try:
+            return until(what, probe, self.timeout, retry_on=(StepFailed,), pause=2 if self.is_virtual else None)
+        except Timeout as error:
+            raise StepFailed(str(error)) from None
 
     def logs(self) -> str:
         """The end of each machine's journal, for a failed step."""

@@ -32,7 +32,7 @@ def requests_from(
     command = [*machines.tool, "exec", name, "bash", "-c", CLIENT, "client", interval]
     with tempfile.TemporaryFile("a+") as output:
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=output) as client:
-            machines.until(f"the client on '{name}' runs", lambda: output.seek(0, 2))
+            machines.wait_for(f"the client on '{name}' runs", lambda: output.seek(0, 2))
             yield
             expect(client.poll() is None, f"the client on '{name}' ended early")
         output.seek(0)
