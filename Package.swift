@@ -254,18 +254,64 @@ let package = Package(
         // cli
         library("cli/KeyImport", ["Base"]),
         library(
-            "cli/Command",
+            "cli/CommandBase",
             [
-                "KeyImport", "Fetch", "Timeline",
-                "Join",
-                "Client", "EventLoop", "TLS", "Wire", "Base", "Archive", "Disk", "Salvage", "DNS",
-                "Catalog", "Offers", "Balance", "Templates", "TemplateFiles", "UnitFiles",
-                "Tickets", "Roff", "Fleet", "Daemon", "Records", "Placement", "Kubernetes",
-                "ReleaseBundle", "UpdateEngine", "Omaha", "OmahaServer",
-                "CloudConfig", "DataSources", "Installer", "Provisioner", "Secrets",
+                "Daemon", "Client", "EventLoop", "TLS", "Wire", "Base", argumentParser,
+            ]),
+        library(
+            "cli/ClusterQueries",
+            [
+                "CommandBase", "Fleet", "Join", "Placement", "Records", "Timeline", "UnitFiles",
+                "UpdateEngine", "Client", "EventLoop", "Wire", "Base",
+            ]),
+        library(
+            "cli/StoreCommands",
+            [
+                "CommandBase", "Fetch", "KeyImport", "Client", "EventLoop", "Wire", "Base",
                 argumentParser,
             ]),
-        program("cli/martlet", ["Command"]),
+        library(
+            "cli/BackupCommands",
+            [
+                "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
+                "Wire", "Base", argumentParser,
+            ]),
+        library(
+            "cli/UnitCommands",
+            [
+                "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
+                "Placement", "Records", "Templates", "Tickets", "UnitFiles", "UpdateEngine",
+                "Client", "EventLoop", "Wire", "Base", argumentParser,
+            ]),
+        library(
+            "cli/ServiceCommands",
+            [
+                "CommandBase", "Balance", "Catalog", "DNS", "Offers", "TemplateFiles", "Templates",
+                "Client", "EventLoop", "Wire", "Base", argumentParser,
+            ]),
+        library(
+            "cli/UpdateCommands",
+            [
+                "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Omaha", "OmahaServer",
+                "Placement", "Records", "ReleaseBundle", "UnitFiles", "UpdateEngine", "Client",
+                "EventLoop", "Wire", "Base", argumentParser,
+            ]),
+        library(
+            "cli/ClusterCommands",
+            [
+                "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources", "Fleet",
+                "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
+                argumentParser,
+            ]),
+        library(
+            "cli/Command",
+            [
+                "BackupCommands", "ClusterCommands", "ClusterQueries", "CommandBase",
+                "ServiceCommands", "StoreCommands", "UnitCommands", "UpdateCommands", "Fleet",
+                "Roff", "UpdateEngine", "Client", "EventLoop", "Wire", "Base", argumentParser,
+            ]),
+        program("cli/martlet", ["Command", "CommandBase"]),
         // compat
         library("compat/Compat", ["Containers", "Base"]),
         program(
@@ -339,8 +385,9 @@ let package = Package(
         tests(
             "CommandTests",
             [
-                "Command", "Client", "Fleet", "RPC", "EventLoop", "TLS", "Wire", "Base", "Roff",
-                "Join", argumentParser,
+                "Command", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
+                "ServiceCommands", "UpdateCommands", "Client", "Fleet", "RPC", "EventLoop", "TLS",
+                "Wire", "Base", "Roff", "Join", argumentParser,
             ],
             resources: ["Golden"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),

@@ -5,7 +5,7 @@ import RPC
 import TLS
 import Testing
 
-@testable import Command
+@testable import CommandBase
 
 /// `martlet cert` from the authority to a call that is made with what came of it.
 @Suite struct CertificateTests {
@@ -140,7 +140,7 @@ import Testing
             let text = try Descriptor.readAll(path: "\(folder)/ca.crl")
             let lists = try RevocationList.all(pem: text.span)
             for name in ["alice", "bob"] {
-                let found = try CADirectory.certificates("\(folder)/client-\(name).crt")
+                let found = try Certificate.read(path: "\(folder)/client-\(name).crt")
                 #expect(lists[0].revokes(found[0]))
             }
         }
@@ -153,8 +153,8 @@ import Testing
         #expect(run(stage, "cert ca \(folder)") == 0)
         #expect(run(stage, "cert member m1 --dir \(folder) --address 127.0.0.1") == 0)
         #expect(run(stage, "cert client alice --dir \(folder)") == 0)
-        let chain = try CADirectory.certificates("\(folder)/member-m1.crt")
-        let authorities = try CADirectory.certificates("\(folder)/ca.crt")
+        let chain = try Certificate.read(path: "\(folder)/member-m1.crt")
+        let authorities = try Certificate.read(path: "\(folder)/ca.crt")
         let text = try Descriptor.readAll(path: "\(folder)/member-m1.key")
         let key = try PrivateKey(pem: text.span)
         let papers = try CertifiedKey(chain: chain, key: key)

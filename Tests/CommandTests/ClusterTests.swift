@@ -2,7 +2,7 @@ import EventLoop
 import Foundation
 import Testing
 
-@testable import Command
+@testable import CommandBase
 
 /// `martlet cluster init`, and the config file that it writes.
 @Suite struct ClusterTests {

@@ -5,6 +5,7 @@ import RPC
 import Testing
 
 @testable import Command
+@testable import CommandBase
 
 /// Runs the CLI in this process against a fake store, and captures its output.
 final class CommandHarness {

@@ -5,7 +5,9 @@ import Glibc
 import Roff
 import Testing
 
+@testable import BackupCommands
 @testable import Command
+@testable import CommandBase
 
 /// The command tree as a whole: examples, help, completions and man pages.
 @Suite struct TableTests {
@@ -84,7 +86,7 @@ import Testing
         let help = HelpText.render(RestoreVerb.self, includeHidden: false)
         let usage = help.split(separator: "\n").drop { !$0.hasPrefix("USAGE: ") }
             .prefix { $0 != "ARGUMENTS:" }
-        #expect(usage.count > 1 && usage.allSatisfy { $0.count <= Limits.columns })
+        #expect(usage.count > 1 && usage.allSatisfy { $0.count <= CommandBase.Limits.columns })
     }
 
     @Test func helpIsAnAnswer() {

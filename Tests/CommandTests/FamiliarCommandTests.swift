@@ -2,6 +2,8 @@ import ArgumentParser
 import Testing
 
 @testable import Command
+@testable import CommandBase
+@testable import UnitCommands
 
 /// Commands and spellings that users know from etcdctl, fleetctl, systemctl and kubectl.
 @Suite struct FamiliarCommandTests {

@@ -2,7 +2,8 @@ import Base
 import Testing
 import Wire
 
-@testable import Command
+@testable import CommandBase
+@testable import StoreCommands
 
 /// Files as other systems save them, and text that a terminal would act on.
 @Suite struct ForeignTextTests {

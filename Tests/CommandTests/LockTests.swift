@@ -4,8 +4,6 @@ import Glibc
 import Testing
 import Wire
 
-@testable import Command
-
 /// `lock` and `elect` with the commands they run.
 @Suite struct LockTests {
     private func stage() -> CommandHarness {

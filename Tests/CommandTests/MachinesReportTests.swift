@@ -3,7 +3,7 @@ import Fleet
 import Testing
 import Wire
 
-@testable import Command
+@testable import UnitCommands
 
 struct MachinesReportTests {
     private func book() -> SchedulerState {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Command
+@testable import CommandBase
+@testable import StoreCommands
 
 @Suite struct MetricsTextTests {
     static let text = """

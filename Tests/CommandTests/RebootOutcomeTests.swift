@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import Command
+@testable import UpdateCommands
 
 /// What `martlet update reboot --wait` concludes from a machine's status.
 @Suite struct RebootOutcomeTests {

@@ -4,7 +4,7 @@ import Glibc
 import Testing
 import Wire
 
-@testable import Command
+@testable import CommandBase
 
 @Suite struct WatchRunTests {
     @Test func itPrintsWhatHappened() {

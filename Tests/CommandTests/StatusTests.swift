@@ -1,8 +1,6 @@
 import Testing
 import Wire
 
-@testable import Command
-
 /// The unit counts of `martlet status`.
 @Suite struct StatusTests {
     private let stage = CommandHarness()

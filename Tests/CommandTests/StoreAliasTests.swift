@@ -1,8 +1,6 @@
 import EventLoop
 import Testing
 
-@testable import Command
-
 /// The earlier names of `martlet store` flags, values and commands keep working.
 @Suite struct StoreAliasTests {
     @Test(arguments: [

@@ -2,7 +2,8 @@ import Base
 import Testing
 import Wire
 
-@testable import Command
+@testable import CommandBase
+@testable import StoreCommands
 
 @Suite struct TopTests {
     private static func metrics(puts: Int, waits: Int, cpu: Double) -> MetricsText {

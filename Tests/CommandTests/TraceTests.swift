@@ -3,8 +3,6 @@ import EventLoop
 import Testing
 import Wire
 
-@testable import Command
-
 @Suite struct TraceTests {
     let stage = CommandHarness()
 

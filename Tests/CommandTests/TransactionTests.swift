@@ -2,7 +2,8 @@ import Base
 import Testing
 import Wire
 
-@testable import Command
+@testable import CommandBase
+@testable import StoreCommands
 
 @Suite struct ByteTests {
     @Test func bytesThatAreNoTextBecomeBase64AndComeBack() throws {

@@ -3,8 +3,6 @@ import Glibc
 import Testing
 import Wire
 
-@testable import Command
-
 /// What the program prints, as transcripts: `$` a command, then its standard output, then each line
 /// of standard error after `!`, then the exit code when it is not 0.
 @Suite struct TranscriptTests {

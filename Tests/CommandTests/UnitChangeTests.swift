@@ -6,7 +6,8 @@ import Testing
 import UnitFiles
 import Wire
 
-@testable import Command
+@testable import CommandBase
+@testable import UnitCommands
 
 private let service = "[Service]\nExecStart=/bin/true\n"
 private let counted = service + "[X-Martlet]\nCount=2\n"

@@ -3,7 +3,8 @@ import Base
 import Glibc
 import Testing
 
-@testable import Command
+@testable import ServiceCommands
+@testable import UnitCommands
 
 /// Renamed flags of `unit`, `machine`, `token` and `top` keep their old names as hidden aliases.
 @Suite struct UnitFlagAliasTests {

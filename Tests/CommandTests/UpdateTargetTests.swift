@@ -2,7 +2,7 @@ import Client
 import EventLoop
 import Testing
 
-@testable import Command
+@testable import UpdateCommands
 
 /// What `martlet update` advises when it cannot connect to the local socket.
 @Suite struct UpdateTargetTests {

@@ -14,6 +14,12 @@ import Testing
         #expect(folders.subtracting(targets.map(\.name)).sorted() == [])
     }
 
+    @Test func targetsOfCommandsCompileInParallel() {
+        let targets = Manifest(Tree.package).targets.filter { $0.name.hasSuffix("Commands") }
+        #expect(targets.count > 1)
+        #expect(targets.flatMap(\.imports).filter { $0.hasSuffix("Commands") } == [])
+    }
+
     @Test func everyLibraryHasAMainFile() {
         expectNone(MainFileRule.violations(Tree.sources))
     }

@@ -1,32 +1,22 @@
-/// The implementation of the `martlet` command-line client.
+/// The command tree of the `martlet` client.
 ///
-/// One ArgumentParser command tree, rooted at `Martlet`, defines parsing, help, shell completions
-/// and man pages. A leaf of the tree is a `Verb`: its arguments are properties, and `perform` does
-/// the work through a `CommandContext`, which holds the `Client` and the `Terminal`.
+/// One ArgumentParser tree, rooted at `Martlet`, defines parsing, help, shell completions and man
+/// pages. Its verbs are in the targets named `…Commands`, which compile in parallel. Only
+/// `martlet status`, which spans them, is here.
 ///
 /// - `run` is the entry point. It takes the arguments, environment and terminal as parameters, so
 ///   tests run the whole program in their own process.
-/// - Results go to standard output, as text or with `--json` as JSON. Diagnostics, prompts and
-///   progress bars go to standard error.
-/// - Exit codes: 0 success, 1 failure, 2 usage error. A command that runs another program exits
-///   with that program's code.
-/// - Destructive commands prompt for confirmation unless `--yes` is given.
 /// - Every command accepts the global options (`GlobalOptions`); only the root's help lists them.
 /// - `CommandLookup` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
 ///   fleetctl and kubectl to ours.
 ///
-/// Imports: `Client`, `Wire`, `EventLoop`, `TLS`, `Base`, `Daemon`, `Roff`, ArgumentParser, the C
-/// library, and the libraries whose data or files the commands handle (see Package.swift).
+/// Imports: `CommandBase`, `ClusterQueries`, the targets of commands, `Roff`, ArgumentParser.
 /// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
-internal import Base
+package import CommandBase
 package import EventLoop
 
 package enum Command {
-    package static let version = "0.2.0"
-    /// The default socket of the store member on this machine.
-    package static let socket = "/run/martlet/store.sock"
-
     /// Runs a command line and returns its exit code.
     package static func run(
         _ arguments: [String], _ terminal: Terminal, environment: [String: String],
@@ -89,7 +79,7 @@ package enum Command {
         _ error: any Error, _ path: String, _ terminal: Terminal
     ) throws(CommandError) {
         guard Martlet.exitCode(for: error) == .success else {
-            let message = CommandLookup.oneLineMessage(Martlet.message(for: error))
+            let message = Formatting.oneLineMessage(Martlet.message(for: error))
             let quoted = message.split(separator: "'").map(String.init)
             if quoted.count > 1, quoted[0] == "unknown option ",
                 let advice = FamiliarCommands.hint(forOption: quoted[1], of: path)
@@ -99,6 +89,6 @@ package enum Command {
             let hasSuggestion = message.contains("Did you mean")
             throw .usage(hasSuggestion ? message : "\(message). Try '\(path) --help'")
         }
-        terminal.print(Martlet.fullMessage(for: error, columns: Limits.columns))
+        terminal.print(Martlet.fullMessage(for: error, columns: CommandBase.Limits.columns))
     }
 }

@@ -1,6 +1,7 @@
 // The `martlet` command-line client. Passes the process's arguments, environment and terminal to
 // `Command.run`, which does all the work, and exits with its exit code.
 internal import Command
+internal import CommandBase
 
 // `run` flushes standard output before it returns.
 let environment = Descriptor.environment()

@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Base
+internal import CommandBase
 
 /// Finds the subcommand that a command line names, and words the error when there is none.
 enum CommandLookup {
@@ -119,13 +120,5 @@ enum CommandLookup {
             .map { "\($0._commandName) \(word)" }
         guard nested.isEmpty else { return nested }
         return Suggestion.nearest(to: word, among: names(of: command)).map { [$0] } ?? []
-    }
-
-    /// A message of ArgumentParser in our style: one line, with a lower-case start and no period.
-    static func oneLineMessage(_ message: String) -> String {
-        let line = message.split(separator: "\n").map { part in
-            String(part.drop { $0 == " " })
-        }.joined(separator: " ")
-        return line.prefix(1).lowercased() + line.dropFirst().dropLast(line.hasSuffix(".") ? 1 : 0)
     }
 }

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import CommandBase
 
 /// The output of `--help`. Only the root command lists the global options.
 enum HelpText {
@@ -7,7 +8,8 @@ enum HelpText {
 
     static func render(_ command: any ParsableCommand.Type, includeHidden: Bool) -> String {
         let message = {
-            Martlet.helpMessage(for: command, includeHidden: includeHidden, columns: Limits.columns)
+            Martlet.helpMessage(
+                for: command, includeHidden: includeHidden, columns: CommandBase.Limits.columns)
         }
         guard command != Martlet.self else { return message() }
         var lines = GlobalOptions.hidden(in: message).split(
@@ -22,7 +24,7 @@ enum HelpText {
         let parts = usage.split(separator: " [")
         var lines = [String(parts[0])]
         for part in parts.dropFirst() {
-            if lines[lines.count - 1].count + part.count + 2 > Limits.columns {
+            if lines[lines.count - 1].count + part.count + 2 > CommandBase.Limits.columns {
                 lines.append(String(repeating: " ", count: 8))
             }
             lines[lines.count - 1] += " [\(part)"

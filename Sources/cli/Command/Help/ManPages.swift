@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Base
+package import CommandBase
 package import Roff
 
 /// Generates man pages from the command tree: martlet(1), and one for each of its subcommands.
@@ -71,7 +72,7 @@ package enum ManPages {
 
     private static func head(_ command: JSON, _ path: [String]) -> [String] {
         Roff.head(
-            title(path), section: 1, version: Command.version, command["abstract"]?.text ?? "")
+            title(path), section: 1, version: Program.version, command["abstract"]?.text ?? "")
     }
 
     private static let exitCodes: KeyValuePairs = [

@@ -1,0 +1,192 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+package import CommandBase
+internal import Join
+internal import Wire
+
+package struct ClusterNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "cluster", "Create a cluster's credentials, cloud-configs and join tokens.",
+            [ClusterInitVerb.self, JoinTokenNoun.self, ClusterForgetVerb.self])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct ClusterInitVerb: Verb {
+    package static let examples = [
+        Example(
+            "Set up a cluster of three members",
+            "martlet cluster init --member m1=10.0.0.1 --member m2=10.0.0.2 --member m3=10.0.0.3"),
+        Example(
+            "Set up one member with SSH access",
+            "martlet cluster init ./lab --member 10.0.0.1 --ssh-key id_ed25519.pub"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "init", "Write the CA, your credentials and the cloud-configs of a new cluster.",
+            more: """
+                Machines that boot with member.yaml form the cluster, and machines that boot with \
+                worker.yaml join it. No file is ever overwritten. If there is no \
+                ~/.config/martlet/config, your credentials are also installed there.
+                """)
+    }
+
+    @Argument(help: "The output directory. It is created if it does not exist.")
+    package var dir = "martlet-cluster"
+
+    @Option(
+        help: ArgumentHelp(
+            "The IP address of a member and, optionally, its host name. Repeat for each member.",
+            valueName: "[name=]address"))
+    package var member: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Public SSH keys that may log in as 'core'. May be repeated.", valueName: "file"))
+    package var sshKey: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A setting of martlet-store(8) for all members. May be repeated.",
+            valueName: "key=value"))
+    package var storeOption: [String] = []
+
+    @Flag(help: "Do not install the credentials as ~/.config/martlet/config.")
+    package var noInstall = false
+
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let files = try prepare()
+        try ClusterFiles.write(files.all, into: dir)
+        let installed = install(files, session)
+        if files.members.count.isMultiple(of: 2) {
+            session.note(
+                "\(files.members.count) members tolerate no more failures than "
+                    + "\(files.members.count - 1); an odd number is better")
+        }
+        session.print(
+            Rendering.object([
+                ("member_config", .string("\(dir)/member.yaml")),
+                ("worker_config", .string("\(dir)/worker.yaml")),
+                ("config", .string("\(dir)/config")),
+                ("installed", installed.map { .string($0) } ?? .null),
+                ("ca_sha256", .string(files.token.caHash)),
+            ]), or: nextSteps(files, installed: installed))
+    }
+
+    private func prepare() throws(CommandError) -> ClusterFiles {
+        guard !dir.isEmpty else { throw .usage("the directory name is empty") }
+        guard !member.isEmpty else {
+            throw .usage("specify each member with --member [NAME=]ADDRESS")
+        }
+        if member.contains(where: { $0.contains(",") }) {
+            let flags = member.flatMap { $0.split { $0 == "," || $0 == " " } }.map {
+                "--member \($0)"
+            }
+            throw .usage(
+                "--member takes one member; repeat the flag: \(flags.joined(separator: " "))")
+        }
+        let keys = try sshKey.map(ClusterInitVerb.publicKeys).flatMap { $0 }
+        do {
+            return ClusterFiles(
+                members: try ClusterMember.list(member), sshKeys: keys,
+                storeOptions: try StoreOption.list(storeOption), now: Validity.now)
+        } catch {
+            throw .usage(error.description)
+        }
+    }
+
+    private static func publicKeys(in path: String) throws(CommandError) -> [String] {
+        let lines = try Descriptor.readText(path: path).split(separator: 0x0A)
+            .map { String(decoding: $0.drop { $0 == 0x20 || $0 == 0x09 }, as: UTF8.self) }
+            .filter { !$0.isEmpty && !$0.hasPrefix("#") }
+        // The key itself is a word in Base64 that begins with the length of the key type's name.
+        let isKey = { (line: String) in
+            line.split(whereSeparator: \.isWhitespace).dropFirst().contains { $0.hasPrefix("AAAA") }
+        }
+        guard !lines.isEmpty, lines.allSatisfy(isKey) else {
+            throw .usage("'\(path)' is not a file of public SSH keys, such as id_ed25519.pub")
+        }
+        return lines
+    }
+
+    /// The path of the installed config; nil if it was not installed.
+    private func install(_ files: ClusterFiles, _ session: CommandContext) -> String? {
+        guard !noInstall, let path = session.userConfigPath else { return nil }
+        guard !Descriptor.exists(path) else {
+            session.note("'\(path)' already exists and was not changed")
+            return nil
+        }
+        do {
+            try ClusterFiles.write(
+                files.credentials(in: "pki-\(files.token.caHash.prefix(8))"),
+                into: String(path.dropLast("/config".count)))
+            return path
+        } catch {
+            session.note("your credentials were not installed as '\(path)': \(error.message)")
+            return nil
+        }
+    }
+
+    private func nextSteps(_ files: ClusterFiles, installed: String?) -> String {
+        let addresses = files.members.map(\.address).joined(separator: ", ")
+        let config = installed == nil ? " --config \(dir)/config" : ""
+        let lines = [
+            "Wrote the CA, your credentials and two cloud-configs to \(dir).",
+            installed.map { "Installed your credentials as \($0)." },
+            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.", "",
+            "Next:",
+            "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
+            "  2. Run: martlet status --wait\(config)",
+            "  3. Boot any number of workers with \(dir)/worker.yaml.",
+            "On a Debian host with the package, run 'martlet provision apply FILE' instead of booting.",
+        ]
+        return lines.compactMap { $0 }.joined(separator: "\n")
+    }
+}
+
+package struct ClusterForgetVerb: Verb {
+    package static let examples = [
+        Example(
+            "Forget a worker before its replacement boots with the same name",
+            "martlet cluster forget w1 --yes")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "forget", "Free the name of a worker, and delete its store user.",
+            more: """
+                The worker loses its access to the store. A machine that has the token can then \
+                join with this name.
+                """)
+    }
+
+    @Argument(help: "The worker's name.") package var name: String
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        if let fault = Join.fault(inName: name) { throw .usage(fault) }
+        let key = Identity.key(of: name)
+        let found: RangeResponse = try session.call("look up '\(name)'") {
+            $0.range(RangeRequest(key: key), session.retryPolicy, then: $1)
+        }
+        guard let record = found.kvs.first else {
+            throw .failed("no machine has joined as '\(name)'")
+        }
+        guard Identity(decoding: record.value)?.role != .member else {
+            throw .failed("'\(name)' is a member. Try 'martlet store member remove \(name)'")
+        }
+        try session.confirm(yes, "forget the worker '\(name)'")
+        let _: DeleteRangeResponse = try session.call("forget '\(name)'") {
+            $0.delete(DeleteRangeRequest(key: key), session.retryPolicy, then: $1)
+        }
+        session.print(
+            Rendering.object([("forgotten", .string(name))]), or: "forgot the worker '\(name)'")
+    }
+}

@@ -1,0 +1,14 @@
+internal import Base
+
+/// The size limits, intervals and default timeouts of these commands.
+enum Limits {
+    /// Bytes of a cloud-config that goes through the store.
+    static let rolledOutConfig = 1 << 20
+    /// How long a machine may take to accept a request, and how long it waits for the confirmation.
+    static let changePickup = Instant.Span.seconds(30)
+    static let revertAfter = Instant.Span.seconds(60)
+    static let changeLeaseSeconds: Int64 = 30
+    /// How long certificates are valid, unless told otherwise: an authority's, and all others.
+    static let authorityDays = 3_650
+    static let certificateDays = 365
+}

@@ -1,0 +1,95 @@
+package import ArgumentParser
+internal import Base
+internal import CloudConfig
+internal import ClusterQueries
+package import CommandBase
+internal import Fleet
+internal import Join
+internal import Provisioner
+internal import Records
+internal import Wire
+
+package struct MachineResetVerb: Verb {
+    package static let examples = [
+        Example(
+            "Take a machine out of the cluster and provision it again", "martlet machine reset w1"),
+        Example("Reset this machine, as root", "martlet machine reset --local --yes"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "reset", "Return a machine to its state before provisioning, and reboot it.",
+            more: """
+                Deletes the machine's store data, certificates and provisioning history, and the files and \
+                units that its cloud-config wrote. Users, SSH keys, container images and the data of \
+                applications stay. The next boot provisions it from its boot source as a new machine.
+
+                A named machine is also removed from the cluster; drain it first. With --local the \
+                cluster is not contacted: run 'martlet machine remove' afterwards.
+                """)
+    }
+    @Argument(help: "The name of the machine.") package var machine: String?
+    @Flag(help: "Reset the machine that runs this command.") package var local = false
+    @Flag(help: "With --local, do not reboot.") package var noReboot = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        if let machine, !local, !noReboot { return try reset(machine, session) }
+        guard machine == nil, local else {
+            throw .usage("specify either a machine, or --local with an optional --no-reboot")
+        }
+        try session.confirm(yes, "delete this machine's store data, certificates and configuration")
+        let provisioner = try withCommandError { () throws(Diagnostic) in
+            try Provisioner(root: nil, on: session.loop)
+        }
+        let outcome = provisioner.reset(reboots: !noReboot)
+        if let error = outcome.diagnostics.first(where: { $0.kind == .error }) {
+            throw .failed("cannot reset this machine: \(error.message)")
+        }
+        session.print(
+            outcome.json,
+            or: noReboot ? "this machine was reset" : "this machine was reset, and reboots")
+    }
+
+    private func reset(_ name: String, _ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let machine = try session.resolveMachine(name, book)
+        guard book.machines[machine] != nil else {
+            throw .failed(
+                "cannot reset '\(machine)': it is offline. Try 'martlet machine remove \(machine)'")
+        }
+        let members = try session.members().members
+        let member = members.first { $0.name == machine }
+        guard member == nil || members.count > 1 else {
+            throw .failed(
+                "cannot reset '\(machine)': it is the only member, and all data would be lost. Run this on it with --local"
+            )
+        }
+        try session.confirm(
+            yes,
+            "remove '\(machine.printable)' from the cluster, delete its store data and reboot it")
+        let channel = try ChangeChannel(session, locks: true)
+        defer { channel.close() }
+        var request = ChangeRequest(id: "", action: .reset)
+        (request.source, request.jobSeconds, request.confirmationSeconds) = (
+            "martlet machine reset", 1, 60
+        )
+        // The store refuses a removal that would cost its quorum; the machine is then not told to go on.
+        let report = try channel.send(request, text: nil, to: machine) { () throws(CommandError) in
+            if let member { try session.remove(member) }
+        }
+        guard report?.state == .done else {
+            throw .failed(
+                "'\(machine)' has not confirmed the reset. On it, run 'martlet machine reset --local'"
+            )
+        }
+        channel.close()
+        _ = try session.deleteRecords(of: machine, book, onlyIfOffline: false)
+        session.print(
+            .array([.string(machine)]),
+            or: Rendering.escapedLines([
+                "'\(machine)' was removed from the cluster, and resets and reboots"
+            ]))
+    }
+}

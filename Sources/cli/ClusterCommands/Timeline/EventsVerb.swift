@@ -1,0 +1,87 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Timeline
+internal import UnitFiles
+internal import Wire
+
+package struct EventsVerb: Verb {
+    package static let examples = [
+        Example("Find out why a unit restarted", "martlet events --unit web@1.service"),
+        Example("Watch a machine", "martlet events --machine m1 --follow"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "events", "Show what happened in the cluster, and who asked for it.",
+            more: """
+                The timeline has the last 10,000 updates, configuration changes, placements, health \
+                changes and requests. The events of a unit include those of its template or \
+                instances, and those of the machines that it was on. With --json, each event is one line.
+                """)
+    }
+    @Option(help: "Show only the events of this machine.") package var machine: String?
+    @Option(help: "Show only the events of this unit.") package var unit: String?
+    @Flag(name: .shortAndLong, help: "Keep printing new events.") package var follow = false
+    @Option(name: [.customShort("n"), .long], help: "The number of recent events to show.")
+    package var lines: UInt32 = 100
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let name = try unit.map { (unit) throws(CommandError) in
+            try session.unitName(unit).description
+        }
+        var events: [TimelineEvent] = []
+        var keys: Set<[UInt8]> = []
+        let add = { (pair: KeyValue) in
+            guard keys.insert(pair.key).inserted, let event = TimelineEvent(decoding: pair.value)
+            else { return }
+            events.append(event)
+        }
+        try session.scan(Timeline.prefix, "read the timeline", each: add)
+        let recent = Timeline.select(events, machine: machine, unit: name).suffix(Int(lines))
+        for event in recent { show(event, session) }
+        guard follow else {
+            return recent.isEmpty && !session.isJSON
+                ? session.terminal.print("no events found") : ()
+        }
+        session.terminal.flush()
+        let interrupt = Interrupt(session)
+        defer { interrupt.close() }
+        let replica = try session.client().replica(
+            Timeline.prefix, to: SystemKeys.end(of: Timeline.prefix)
+        ) { notice in
+            let known = events.count
+            notice.replay(
+                reset: {},
+                apply: { pair, value in if value == nil { keys.remove(pair.key) } else { add(pair) }
+                })
+            let new = events[known...]
+            let earliest = new.map(\.time).min() ?? .max
+            for event in Timeline.select(events, machine: machine, unit: name)
+            where event.time >= earliest && new.contains(event) {
+                show(event, session)
+            }
+            events.removeFirst(max(0, events.count - Timeline.capacity))
+            session.terminal.flush()
+        }
+        defer { replica.cancel() }
+        while !session.loop.run(
+            for: .seconds(3_600), until: { interrupt.came || session.terminal.writeError != nil })
+        {}
+    }
+
+    private func show(_ event: TimelineEvent, _ session: CommandContext) {
+        let names = [event.units.joined(separator: ", "), event.machine].filter { !$0.isEmpty }
+        let subject = event.kind == .request ? event.user : names.joined(separator: " on ")
+        let kind =
+            event.kind.rawValue + String(repeating: " ", count: 13 - event.kind.rawValue.count)
+        let words = [UTC.text(seconds: UInt64(event.time / 1_000)), kind, subject, event.text]
+        session.print(
+            event.json, or: TerminalText.escape(words.filter { !$0.isEmpty }.joined(separator: " "))
+        )
+    }
+}

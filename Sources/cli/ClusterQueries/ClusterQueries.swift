@@ -1,0 +1,8 @@
+/// How commands read and change the cluster's records of units, machines and updates.
+///
+/// - `clusterSnapshot` and `watchUnits` read a `SchedulerState`, and `updateCluster` the updates.
+/// - `resolveMachine`, `unitName` and `MachineSelector` turn arguments into names.
+/// - `GuardedWrite` changes keys that nobody else has changed, and records who asked for it.
+///
+/// Imports: `CommandBase`, `Client`, and the libraries that define the records.
+/// Never: a command, `RPC`, `Store`.

@@ -1,0 +1,68 @@
+internal import Base
+package import CommandBase
+package import Fleet
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// Chooses machines: those that match any of the names or patterns, no exclusion, and all requirements.
+package struct MachineSelector {
+    package struct Match {
+        package var name: String
+        package var isOnline: Bool
+    }
+
+    private let text: String
+    private var patterns: [(text: String, glob: Glob)] = []
+    private var exclusions: [(text: String, glob: Glob)] = []
+    private var requirements: [Requirement] = []
+
+    package init(_ text: String) throws(CommandError) {
+        self.text = text
+        let terms = text.split { $0 == "," || $0 == " " }.map(String.init)
+        guard !terms.isEmpty else {
+            throw .usage("--machines is empty; use 'all' for every machine")
+        }
+        for term in terms {
+            do {
+                if term.contains(where: "=<>".contains) {
+                    requirements.append(try Requirement(term))
+                } else if term.hasPrefix("!") {
+                    exclusions.append((term, try Glob(Array(term.utf8.dropFirst()))))
+                } else {
+                    patterns.append((term, try Glob(Array((term == "all" ? "*" : term).utf8))))
+                }
+            } catch {
+                throw .usage("invalid --machines: \((error as? UnitFault)?.message ?? "\(error)")")
+            }
+        }
+    }
+
+    /// Sorted by name. A name or pattern that matches nothing is an error, because it may be misspelled.
+    /// `provisioned` names further machines: the scheduler forgets one that is offline and has no units.
+    package func matches(in book: SchedulerState, provisioned: [String]) throws(CommandError)
+        -> [Match]
+    {
+        let has = { (glob: Glob, name: String) in
+            let bytes = Array(name.utf8)
+            return glob.matches(bytes.span)
+        }
+        let known = Set(book.machineNames + provisioned).sorted()
+        let names = known.filter { name in
+            let labels = (book.machines[name] ?? MachineRecord()).labels(marked: book.marks[name])
+            return (patterns.isEmpty || patterns.contains { has($0.glob, name) })
+                && !exclusions.contains { has($0.glob, name) }
+                && requirements.allSatisfy { wanted in
+                    wanted.isMet(by: labels.filter { $0.name == wanted.label }.map(\.value))
+                }
+        }
+        let unmatched = (patterns + exclusions).first { term in
+            !known.contains { has(term.glob, $0) }
+        }?.text
+        guard unmatched == nil, !names.isEmpty else {
+            throw .failed(
+                "no machine matches '\((unmatched ?? text).printable)'. Try 'martlet machine list'")
+        }
+        return names.map { Match(name: $0, isOnline: book.machines[$0] != nil) }
+    }
+}

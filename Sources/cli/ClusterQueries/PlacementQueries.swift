@@ -1,0 +1,58 @@
+internal import Base
+internal import Fleet
+package import Placement
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+extension SchedulerState {
+    package func units(on machine: String) -> [String] {
+        locations.keys.filter { currentLocations($0).contains { $0.machine == machine } }.sorted()
+    }
+
+    /// The units that a drain must move: all on the machine except global ones.
+    package func toMove(from machine: String) -> [String] {
+        var specs = SpecCache(self)
+        return units(on: machine).filter { specs[$0]?.spec.isGlobal == false }
+    }
+
+    /// The units that `MachineID=` pins to the machine, except jobs, which end on their own.
+    package func pinnedUnits(on machine: String) -> Set<String> {
+        var specs = SpecCache(self)
+        let id = machines[machine]?.id ?? machine
+        return Set(
+            toMove(from: machine).filter { unit in
+                guard let spec = specs[unit]?.spec, !spec.isJob, let name = try? UnitName(unit)
+                else { return false }
+                return [machine, id, String(id.prefix(8))].contains(
+                    spec.resolved(for: name).machine)
+            })
+    }
+
+    /// The scheduler's placement state, rebuilt from the store's current data.
+    package func placement() -> Placement {
+        var placement = Placement(seed: 0)
+        for name in machines.keys.sorted() {
+            let machine = Machine(machines[name]!, marks[name], name: name)
+            placement.set(machine: name, machine, at: .zero)
+        }
+        for text in locations.keys.sorted() {
+            guard let unit = try? UnitName(text) else { continue }
+            for place in locations[text]! {
+                placement.set(unit, on: place.machine, place.assignment?.assigned)
+                placement.heard(
+                    unit, on: place.machine, place.report?.condition,
+                    version: place.report?.version ?? 0)
+            }
+        }
+        for text in desiredStates.keys.sorted() {
+            guard let unit = try? UnitName(text) else { continue }
+            var faults: [UnitFault] = []
+            let unitSpec = UnitSpec(UnitFile(desiredStates[text]!.text), of: unit, &faults)
+            // Only the leading scheduler knows which instances of a job should run.
+            guard faults.isEmpty, !unitSpec.isJob else { continue }
+            placement.set(unit: unit, desiredStates[text]!.placementState(unitSpec))
+        }
+        return placement
+    }
+}

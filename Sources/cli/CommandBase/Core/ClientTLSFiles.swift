@@ -1,0 +1,69 @@
+package import TLS
+
+/// The paths of the CA certificate, client certificate and key for TLS: from `--ca`, `--cert` and
+/// `--key`, then the environment, then the config file.
+package struct ClientTLSFiles: Equatable {
+    package var caCertificate: String
+    package var certificate: String?
+    package var key: String?
+
+    /// Nil if no CA certificate is configured, which means no TLS.
+    init?(_ reach: GlobalOptions, _ environment: [String: String], _ config: ClientConfig? = nil)
+        throws(CommandError)
+    {
+        func setting(_ option: String?, _ variable: String) -> String? {
+            if let option { return option }
+            return environment[variable].flatMap { $0.isEmpty ? nil : $0 }
+        }
+        certificate = setting(reach.cert, "MARTLET_CERT")
+        key = setting(reach.key, "MARTLET_KEY")
+        if certificate == nil, key == nil, let config {
+            (certificate, key) = (config.certificate, config.key)
+            guard (certificate == nil) == (key == nil) else {
+                throw .usage("\(config.path): 'cert-file' and 'key-file' must be set together")
+            }
+        }
+        guard (certificate == nil) == (key == nil) else {
+            throw .usage("--cert and --key (MARTLET_CERT, MARTLET_KEY) must be set together")
+        }
+        guard let authority = setting(reach.ca, "MARTLET_CA") ?? config?.ca else {
+            guard certificate == nil else {
+                throw .usage(
+                    "--cert and --key also need --ca (MARTLET_CA) to verify the server")
+            }
+            return nil
+        }
+        self.caCertificate = authority
+    }
+
+    func keyring() throws(CommandError) -> Keyring {
+        let authorities = try Certificate.read(path: caCertificate)
+        var papers: CertifiedKey?
+        if let certificate, let key {
+            let chain = try Certificate.read(path: certificate)
+            let text = try Descriptor.readAll(path: key)
+            do throws(CertificateError) {
+                papers = try CertifiedKey(chain: chain, key: try PrivateKey(pem: text.span))
+            } catch {
+                throw .failed("cannot use key '\(key)' with certificate '\(certificate)': \(error)")
+            }
+        }
+        do throws(CertificateError) {
+            return Keyring(try TLSContext(certifiedKey: papers, authorities: authorities))
+        } catch {
+            throw .failed("cannot use certificate '\(certificate ?? caCertificate)': \(error)")
+        }
+    }
+}
+
+extension Certificate {
+    /// Reads all certificates in a PEM file.
+    package static func read(path: String) throws(CommandError) -> [Certificate] {
+        let text = try Descriptor.readAll(path: path)
+        do throws(CertificateError) {
+            return try Certificate.all(pem: text.span)
+        } catch {
+            throw .failed("cannot use '\(path)': \(error)")
+        }
+    }
+}

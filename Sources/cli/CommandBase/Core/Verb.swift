@@ -1,0 +1,38 @@
+package import ArgumentParser
+
+/// A leaf of the command tree.
+package protocol Verb: ParsableCommand {
+    static var examples: [Example] { get }
+    var globalOptions: GlobalOptions { get }
+    func perform(_ session: CommandContext) throws(CommandError)
+}
+
+/// A valid command line and its description.
+package struct Example: Equatable, Sendable {
+    package var what: String
+    package var line: String
+
+    package init(_ what: String, _ line: String) {
+        self.what = what
+        self.line = line
+    }
+}
+
+extension Verb {
+    /// A command's configuration: its name, a summary, optional details, and its examples.
+    package static func entry(
+        _ name: String, _ abstract: String, more: String = "", aliases: [String] = []
+    ) -> CommandConfiguration {
+        let shown = examples.map { "  # \($0.what)\n  \($0.line)" }.joined(separator: "\n")
+        let discussion = (more.isEmpty ? "" : more + "\n\n") + "EXAMPLES:\n" + shown
+        return CommandConfiguration(
+            commandName: name, abstract: abstract, discussion: discussion, aliases: aliases)
+    }
+}
+
+/// The configuration of a command that only groups subcommands.
+package func noun(
+    _ name: String, _ abstract: String, _ verbs: [any ParsableCommand.Type]
+) -> CommandConfiguration {
+    CommandConfiguration(commandName: name, abstract: abstract, subcommands: verbs)
+}

@@ -1,0 +1,207 @@
+package import ArgumentParser
+internal import Balance
+internal import Base
+internal import Catalog
+package import CommandBase
+internal import EventLoop
+internal import Wire
+
+package struct TraceVerb: Verb {
+    package static let examples = [
+        Example("Find out why a service is unreachable", "martlet trace web")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "trace", "Trace each step from a service name to a connection.",
+            more: """
+                Follows the same steps as martlet-discovery: it lists the instances in the \
+                catalog, selects those that can receive traffic, picks one by the load-balancing \
+                policy, and connects to it from this machine. Exits with 0 if an instance accepts \
+                the connection, and with 1 otherwise.
+                """)
+    }
+
+    @Argument(help: "The name of the service.") package var name: String
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        guard !name.isEmpty, !name.contains("/") else {
+            throw .usage("invalid service name '\(name)': it must not be empty or contain '/'")
+        }
+        let catalog = try CatalogReader(session).catalog(service: name)
+        var trace = Trace(name, catalog[name])
+        trace.connect(on: session.loop)
+        session.print(trace.json, or: trace.words(session.terminal.paint))
+        guard trace.isConnected else { throw CommandError(.silent, "") }
+    }
+}
+
+/// The steps that a name takes to a connection.
+private struct Trace {
+    struct Attempt {
+        var address: String
+        var took: Instant.Span
+        var failure: String?
+    }
+
+    private let name: String
+    private let service: Service
+    private let wish: LabelRoute?
+    private(set) var attempts: [Attempt] = []
+
+    init(_ name: String, _ service: Service) {
+        self.name = name
+        self.service = service
+        wish = LabelRoute.of(name, service.instances)
+    }
+
+    var isConnected: Bool { attempts.last.map { $0.failure == nil } ?? false }
+
+    private var policy: Frontend.Policy {
+        if case .route(let frontend)? = wish { frontend.policy } else { .roundRobin }
+    }
+
+    /// As a route would do it: one after the other, until one takes it.
+    mutating func connect(on loop: Loop) {
+        var balancer = Balancer(policy)
+        _ = balancer.setBackends(
+            service.routable.filter { $0.transport == .tcp }.map(Backend.init))
+        var tried: [Int] = []
+        while !isConnected,
+            let choice = balancer.choose(for: 0, besides: tried, at: Loop.clock)
+        {
+            tried.append(choice.backendID)
+            attempts.append(Trace.attempt(choice.backend, on: loop))
+        }
+    }
+
+    private static func attempt(_ backend: Backend, on loop: Loop) -> Attempt {
+        let address = Address.host(backend.address, port: backend.port)
+        let began = Loop.clock
+        var outcome: Connect.Outcome?
+        Connect.start(on: loop, to: address, limit: CommandBase.Limits.traceConnect) {
+            outcome = $0
+        }
+        _ = loop.run(for: .seconds(3_600)) { outcome != nil }
+        let took = Loop.clock.since(began)
+        switch outcome {
+        case .success(let stream)?:
+            stream.close()
+            return Attempt(address: address.description, took: took)
+        case .failure(let failure)?:
+            return Attempt(
+                address: address.description, took: took, failure: "\(failure.reason)")
+        case nil:
+            return Attempt(address: address.description, took: took, failure: "timed out")
+        }
+    }
+
+    // MARK: Words
+
+    func words(_ paint: (String, Terminal.Colour) -> String) -> String {
+        let name = TerminalText.escape(name)
+        guard !service.instances.isEmpty else {
+            return
+                "catalog    service '\(name)' not found. Try 'martlet service list'"
+        }
+        let count = Formatting.count(service.instances.count, "instance")
+        var lines = ["catalog    \(count) of '\(name)'", instances]
+        lines.append("health     \(condition)")
+        lines.append("route      \(TerminalText.escape(route))")
+        lines.append("selected   \(TerminalText.escape(choice))")
+        lines += attempts.map { attempt in
+            let time = Trace.milliseconds(attempt.took)
+            let address = TerminalText.escape(attempt.address)
+            return attempt.failure.map {
+                "connect    " + paint("\(address) failed: \($0)", .red)
+            } ?? "connect    " + paint("\(address) connected in \(time) ms", .green)
+        }
+        return lines.joined(separator: "\n")
+    }
+
+    private var instances: String {
+        var table = Table(["             MACHINE", "UNIT", "ADDRESS", "STATE"])
+        for instance in service.instances {
+            let reason = instance.reason.isEmpty ? "" : ": \(instance.reason)"
+            table.addEscaped([
+                "             \(instance.machine)", instance.unit, Trace.address(instance),
+                Rendering.label(instance.condition) + reason,
+            ])
+        }
+        return table.text
+    }
+
+    private var condition: String {
+        let routable = service.routable.count
+        let doubt =
+            service.isDoubted ? "; most are failing, so the last healthy set stays in use" : ""
+        return routable == 0
+            ? "no instance can receive traffic"
+            : "\(Formatting.count(routable, "instance")) can receive traffic\(doubt)"
+    }
+
+    private var route: String {
+        switch wish {
+        case .route(let frontend)?: "\(frontend.address), declared by the service"
+        case .refused(let why)?: "the declared route was rejected: \(why)"
+        case nil: "none declared; a machine may have one from 'martlet-discovery --route'"
+        }
+    }
+
+    private var choice: String {
+        guard let first = attempts.first else {
+            return service.routable.isEmpty ? "none" : "skipped: not a TCP service"
+        }
+        return "\(first.address) by \(policy.rawValue)"
+    }
+
+    var json: JSON {
+        Rendering.object([
+            ("service", .string(name)),
+            ("instances", .array(service.instances.map(Trace.json))),
+            ("routable", .array(service.routable.map { .string(Trace.address($0)) })),
+            ("policy", .string(policy.rawValue)),
+            (
+                "attempts",
+                .array(
+                    attempts.map { attempt in
+                        Rendering.object([
+                            ("address", .string(attempt.address)),
+                            ("microseconds", .integer(Int64(attempt.took.nanoseconds / 1_000))),
+                            ("failure", attempt.failure.map { JSON.string($0) } ?? .null),
+                        ])
+                    })
+            ),
+            ("connected", .bool(isConnected)),
+        ])
+    }
+
+    private static func json(_ instance: Instance) -> JSON {
+        Rendering.object([
+            ("machine", .string(instance.machine)), ("unit", .string(instance.unit)),
+            ("address", .string(address(instance))),
+            ("condition", .string(name(of: instance.condition))),
+            ("reason", .string(instance.reason)),
+        ])
+    }
+
+    private static func address(_ instance: Instance) -> String {
+        Address.host(instance.address, port: UInt16(truncatingIfNeeded: instance.port)).description
+    }
+
+    private static func name(of condition: ServiceCondition) -> String {
+        switch condition {
+        case .healthy: "healthy"
+        case .starting: "starting"
+        case .failing: "failing"
+        case .draining: "draining"
+        case .unrecognized: "of a newer kind"
+        }
+    }
+
+    private static func milliseconds(_ span: Instant.Span) -> String {
+        let tenths = (span.nanoseconds + 50_000) / 100_000
+        return "\(tenths / 10).\(tenths % 10)"
+    }
+}

@@ -1,0 +1,18 @@
+internal import Base
+
+/// The size limits, intervals and default timeouts of these commands.
+enum Limits {
+    /// How long `unit start` waits without progress, unless told otherwise.
+    static let units = Instant.Span.seconds(30)
+    /// Bytes of a secret.
+    static let secret = 256 << 10
+    /// How long `machine drain` and `unit update` wait unless told otherwise.
+    static let drain = Instant.Span.seconds(600)
+    /// Complaints of systemd about one unit that are told.
+    static let verifyMessages = 20
+    /// How long systemd may take to look at a unit.
+    static let verify = Instant.Span.seconds(30)
+    /// Machines, or units, that `why` looks at one by one, and those that it names.
+    static let reasons = 1_000
+    static let shownReasons = 20
+}

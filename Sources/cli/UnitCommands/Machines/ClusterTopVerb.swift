@@ -1,0 +1,84 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import Wire
+
+package struct ClusterTopVerb: Verb {
+    package static let examples = [
+        Example("Watch machines and units", "martlet top"),
+        Example("Print one sample for a script", "martlet top --once --json"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "top", "Show a live view of machines and units.",
+            more: """
+                Shows each machine's load average, memory usage, and CPU and memory pressure (the \
+                share of time in which tasks were stalled). Pending and failed units are listed \
+                below, with the reason. Press 'q' to quit. For the store, see 'martlet store \
+                top'.
+                """)
+    }
+    @Flag(help: "Print one sample and exit.") package var once = false
+    @Option(help: ArgumentHelp("The refresh interval. Default: 1s.", valueName: "duration"))
+    package var interval: DurationArgument?
+    /// A hidden alias of `--interval`.
+    @Option(help: .private) package var every: DurationArgument?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let survey = MachinePoller(session)
+        defer { survey.close() }
+        let screen = LiveScreen(session, every: (interval ?? every)?.span ?? .seconds(1))
+        defer { screen.end() }
+        try screen.run(once: once) { stop throws(CommandError) in try survey.sample(stop) }
+    }
+}
+
+/// Reads the units and machines from the store, and polls each machine for its resource usage.
+private final class MachinePoller {
+    private let session: CommandContext
+    private var connections: [String: MachineConnection] = [:]
+
+    /// The most machines polled per sample. The others are shown without resource usage.
+    private static let maximumMachines = 200
+
+    init(_ session: CommandContext) { self.session = session }
+
+    func sample(_ stop: () -> Bool) throws(CommandError) -> MachinesReport {
+        let book = try session.clusterSnapshot()
+        var answers: [String: MachineStatusResponse] = [:]
+        var open = 0
+        for name in book.machines.keys.sorted().prefix(MachinePoller.maximumMachines) {
+            guard let line = try connection(to: name, book) else { continue }
+            open += 1
+            line.status(within: .seconds(1)) { outcome in
+                open -= 1
+                answers[name] = try? outcome.get()
+            }
+        }
+        while open > 0, !stop() {
+            _ = session.loop.run(for: CommandBase.Limits.keyEvery) { open == 0 }
+        }
+        return MachinesReport(book, answers)
+    }
+
+    private func connection(to machine: String, _ book: SchedulerState) throws(CommandError)
+        -> MachineConnection?
+    {
+        let address = book.machines[machine].flatMap { try? Address($0.listen) }
+        if let line = connections[machine], line.address == address { return line }
+        connections[machine]?.close()
+        connections[machine] = nil
+        guard let address else { return nil }
+        let line = try session.client().machine(at: address)
+        connections[machine] = line
+        return line
+    }
+
+    func close() { for line in connections.values { line.close() } }
+}

@@ -1,0 +1,123 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import Placement
+internal import Records
+internal import Wire
+
+package struct MachineDrainVerb: Verb {
+    package static let examples = [
+        Example("Drain a machine before maintenance", "martlet machine drain m1"),
+        Example("Preview where its units would move", "martlet machine drain m1 --dry-run"),
+        Example(
+            "Stop units that have not moved after an hour", "martlet machine drain m1 --deadline 1h"
+        ),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "drain", "Cordon a machine and move its units to other machines.",
+            more: """
+                Each unit is started on another machine before it is stopped on this one, unless \
+                it sets Exclusive=. A unit that fits on no other machine stays, unless --deadline \
+                is given. Global units also stay. The command waits until no units are left to \
+                move, for at most --timeout (default: 10m), and names each unit that cannot \
+                move. It fails at once if only units pinned with MachineID= are left.
+                """)
+    }
+    @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @Flag(help: "Do not wait for the drain to finish.") package var noBlock = false
+    @Flag(help: "Only print where each unit would move, or why it cannot.") package var dryRun =
+        false
+    @Option(
+        help: ArgumentHelp(
+            "Stop units that have not moved after this time, such as '30m'.", valueName: "duration")
+    )
+    package var deadline: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let end = try deadline.map { text throws(CommandError) in
+            guard let span = Quantity.span(text) else {
+                throw .usage(
+                    "invalid --deadline '\(text)': use a duration such as '30s', '10m' or '2h'")
+            }
+            return Loop.wallClock + span
+        }
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let machine = try session.resolveMachine(machine, book)
+        if dryRun { return try printDryRun(machine, book, session) }
+        try session.updateMachines([machine], "is draining") {
+            $0.cordoned = true
+            $0.draining = true
+            $0.deadline = end?.nanoseconds ?? 0
+        }
+        let pinned = book.pinnedUnits(on: machine)
+        for unit in pinned.sorted() {
+            session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
+        }
+        if !noBlock { try wait(for: machine, pinned, session) }
+    }
+
+    private func wait(
+        for machine: String, _ pinned: Set<String>, _ session: CommandContext
+    ) throws(CommandError) {
+        var (shown, named) = (-1, pinned)
+        let span = session.globalOptions.timeout?.span ?? Limits.drain
+        let (after, isOver) = try session.watchUnits(for: span, in: nil) { book in
+            let left = book.toMove(from: machine)
+            for unit in left {
+                guard let reason = book.pendingReasons[unit], named.insert(unit).inserted else {
+                    continue
+                }
+                session.note("'\(unit)' cannot move yet: \(TerminalText.escape(reason))")
+                shown = -1
+            }
+            if left.count != shown {
+                session.terminal.show(bar: "\(Formatting.count(left.count, "unit")) left to move")
+            }
+            shown = left.count
+            return left.isEmpty || (deadline == nil && left.allSatisfy(pinned.contains))
+        }
+        let left = after.toMove(from: machine)
+        guard isOver else {
+            throw .failed(
+                "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
+                    + (left.compactMap { after.pendingReasons[$0] }.first ?? "the drain continues"))
+        }
+        guard left.isEmpty else {
+            throw .failed(
+                "'\(machine)' still runs \(Formatting.names(left)), pinned there with MachineID=. "
+                    + "Use 'martlet unit unload', or drain with --deadline to stop such units")
+        }
+        session.note("'\(machine)' drained")
+    }
+
+    private func printDryRun(
+        _ machine: String, _ book: SchedulerState, _ session: CommandContext
+    ) throws(CommandError) {
+        guard let record = book.machines[machine] else {
+            throw .failed("machine '\(machine)' is offline: its units are rescheduled or pending")
+        }
+        let moves = book.placement().rehearse(
+            emptying: Machine(record, book.marks[machine], name: machine), at: .zero)
+        var table = Table(["UNIT", "DESTINATION", "BLOCKED-BY"])
+        var rows: [JSON] = []
+        for move in moves {
+            switch move {
+            case .moves(let unit, let target):
+                table.add([unit, target, "-"])
+                rows.append(Rendering.object([("unit", .string(unit)), ("to", .string(target))]))
+            case .stays(let unit, let reason):
+                table.add([unit, "-", reason])
+                rows.append(
+                    Rendering.object([("unit", .string(unit)), ("because", .string(reason))]))
+            }
+        }
+        session.print(
+            .array(rows), or: moves.isEmpty ? "'\(machine)' has no units to move" : table.text)
+    }
+}

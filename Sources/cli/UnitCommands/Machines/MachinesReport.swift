@@ -1,0 +1,141 @@
+package import Base
+internal import ClusterQueries
+package import CommandBase
+package import Fleet
+package import Wire
+
+/// The cluster's machines and units at one moment: who carries how much, and what does not run.
+package struct MachinesReport: LiveReport {
+    private let book: SchedulerState
+    /// What each machine says of itself; nil when it does not answer.
+    private let answers: [String: MachineStatusResponse]
+
+    package init(_ book: SchedulerState, _ answers: [String: MachineStatusResponse]) {
+        self.book = book
+        self.answers = answers
+    }
+
+    private var here: Int { book.machines.count }
+
+    /// Places of units, and those of them where it runs.
+    private var places: (all: Int, up: Int) {
+        let all = book.units.flatMap(book.currentLocations)
+        return (all.count, all.count { $0.report?.active == "active" })
+    }
+
+    /// What waits or fails, and why.
+    private func troubles(pendingLabel: String) -> [(unit: String, machine: String, why: String)] {
+        book.units.flatMap { unit -> [(String, String, String)] in
+            let failing = book.currentLocations(unit).compactMap {
+                place -> (String, String, String)? in
+                guard let report = place.report, report.active != "active",
+                    place.assignment?.target != .held
+                else { return nil }
+                let why =
+                    report.trouble.isEmpty ? "\(report.active) (\(report.sub))" : report.trouble
+                return (unit, place.machine, why)
+            }
+            guard let reason = book.pendingReasons[unit] else { return failing }
+            return failing + [(unit, "-", "\(pendingLabel): \(reason)")]
+        }
+    }
+
+    // MARK: Words
+
+    package func lines(
+        columns: Int, rows: Int, _ paint: (String, Terminal.Colour) -> String
+    ) -> [String] {
+        let troubles = troubles(pendingLabel: "pending")
+        let machines = machineLines
+        let colour: Terminal.Colour =
+            here < book.machineNames.count ? .red : troubles.isEmpty ? .green : .yellow
+        var lines = [headline(troubles.count), ""]
+        // At least a third is for what is not well.
+        let share = troubles.isEmpty ? rows : max(4, rows / 3 * 2)
+        let shown = machines.prefix(max(2, share == .max ? .max : share - lines.count))
+        lines += shown
+        if shown.count < machines.count {
+            lines[lines.count - 1] = "and \(machines.count - shown.count + 1) more machines"
+        }
+        if !troubles.isEmpty {
+            var table = Table(["UNIT", "MACHINE", "STATE"])
+            for trouble in troubles.prefix(200) {
+                table.add([trouble.unit, trouble.machine, trouble.why])
+            }
+            lines += [""] + table.text.split(separator: "\n").map(String.init)
+        }
+        return lines.prefix(max(1, rows)).enumerated().map { index, line in
+            let cut = String(line.prefix(max(1, columns)))
+            return index == 0 ? paint(cut, colour) : cut
+        }
+    }
+
+    private func headline(_ troubles: Int) -> String {
+        let (all, up) = places
+        let away = book.machineNames.count - here
+        return Formatting.count(here, "machine") + (away > 0 ? " online, \(away) offline" : "")
+            + ", \(Formatting.count(up)) of \(Formatting.count(all, "unit")) active"
+            + (troubles > 0 ? ", \(Formatting.count(troubles, "problem"))" : "")
+    }
+
+    private var machineLines: [String] {
+        var table = Table(
+            ["MACHINE", "STATE", "UNITS", "LOAD", "MEMORY", "CPU-PRESSURE", "MEMORY-PRESSURE"],
+            right: [2, 3, 4, 5, 6])
+        for name in book.machineNames {
+            let units = Formatting.count(book.units(on: name).count)
+            let state = Rendering.stateLabel(name, book)
+            guard let answer = answers[name] else {
+                table.add([name, state, units, "-", "-", "-", "-"])
+                continue
+            }
+            table.add([
+                name, state, units, MachinesReport.hundredths(answer.load),
+                "\(MachinesReport.share(answer)) %",
+                "\(MachinesReport.hundredths(answer.processorPressure)) %",
+                "\(MachinesReport.hundredths(answer.memoryPressure)) %",
+            ])
+        }
+        return table.text.split(separator: "\n").map(String.init)
+    }
+
+    private static func hundredths(_ number: UInt32) -> String {
+        "\(number / 100).\(number / 10 % 10)\(number % 10)"
+    }
+
+    /// Of its memory, what is in use.
+    private static func share(_ answer: MachineStatusResponse) -> UInt64 {
+        guard answer.memory > 0 else { return 0 }
+        return (answer.memory - min(answer.memory, answer.memoryAvailable)) * 100 / answer.memory
+    }
+
+    // MARK: JSON
+
+    package var json: JSON {
+        Rendering.object([
+            ("machines", .array(book.machineNames.map(json))),
+            (
+                "troubles",
+                .array(
+                    troubles(pendingLabel: "waits").map {
+                        Rendering.object([
+                            ("unit", .string($0.unit)), ("machine", .string($0.machine)),
+                            ("is", .string($0.why)),
+                        ])
+                    })
+            ),
+        ])
+    }
+
+    private func json(_ machine: String) -> JSON {
+        let answer = answers[machine]
+        return Rendering.object([
+            ("machine", .string(machine)), ("is", .string(Rendering.state(machine, book))),
+            ("answers", .bool(answer != nil)),
+            ("units", .integer(Int64(book.units(on: machine).count))),
+            ("load", .number(MachinesReport.hundredths(answer?.load ?? 0))),
+            ("memory", .integer(Int64(clamping: answer?.memory ?? 0))),
+            ("memory_available", .integer(Int64(clamping: answer?.memoryAvailable ?? 0))),
+        ])
+    }
+}

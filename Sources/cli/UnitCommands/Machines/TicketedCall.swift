@@ -1,0 +1,124 @@
+internal import Base
+internal import Client
+internal import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import Tickets
+internal import Wire
+
+/// One call to a machine's agent: writes a ticket to the store, presents it to the agent, and
+/// forwards the output.
+final class TicketedCall {
+    typealias Then = (Result<UInt32, ClientFailure>) -> Void
+
+    private let client: Client
+    private let connection: MachineConnection
+    private let onOutput: (MachineOutput) -> Void
+    private var then: Then?
+    private var lease: Int64 = 0
+    /// Set when the first output arrives.
+    private(set) var call: MachineCall?
+    private var pending: MachineCall?
+    var onStart: () -> Void = {}
+
+    /// Starts the call described by `ticket`, whose secret is generated here. `then` receives the
+    /// command's exit code.
+    init(
+        _ client: Client, to address: Address, _ kind: Ticket.Purpose, on machine: String,
+        _ ticket: CallTicket, _ window: Window? = nil,
+        onOutput: @escaping (MachineOutput) -> Void, then: @escaping Then
+    ) {
+        self.client = client
+        self.onOutput = onOutput
+        self.then = then
+        connection = client.machine(at: address)
+        var ticket = ticket
+        ticket.secret = (0..<4).flatMap { _ in
+            let word = Loop.seed()
+            return (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) }
+        }
+        let key = Ticket(kind, on: machine, Loop.seed(), Loop.seed()).key
+        writeTicket(
+            key, ticket, MachineCallRequest(key: key, secret: ticket.secret, window: window))
+    }
+
+    private func writeTicket(_ key: [UInt8], _ ticket: CallTicket, _ request: MachineCallRequest) {
+        let patience = CallPolicy(timeout: CommandBase.Limits.timeout)
+        client.grant(LeaseGrantRequest(ttl: Tickets.Limits.life), patience) { [weak self] outcome in
+            guard let self, then != nil else { return }
+            guard case .success(let granted) = outcome else { return fail(outcome.map { _ in }) }
+            lease = granted.id
+            let put = PutRequest(key: key, value: ticket.encoded, lease: granted.id)
+            client.put(put, patience) { [weak self] outcome in
+                guard let self, then != nil else { return }
+                guard case .success = outcome else { return fail(outcome.map { _ in }) }
+                startCall(request)
+            }
+        }
+    }
+
+    private func startCall(_ request: MachineCallRequest) {
+        pending = connection.call(
+            request,
+            onOutput: { [weak self] output in
+                guard let self else { return }
+                if call == nil {
+                    call = pending
+                    onStart()
+                }
+                onOutput(output)
+            },
+            then: { [weak self] outcome in self?.end(outcome.map(\.code)) })
+    }
+
+    private func fail(_ outcome: Result<Void, ClientFailure>) {
+        if case .failure(let failure) = outcome { end(.failure(failure)) }
+    }
+
+    private func end(_ outcome: Result<UInt32, ClientFailure>) {
+        let completion = then.take()
+        client.loop.nextTurn { [closing = connection] in closing.close() }
+        completion?(outcome)
+    }
+
+    /// Cancels the call, which hangs up the remote command.
+    func cancel() {
+        guard then != nil else { return }
+        then = nil
+        pending?.cancel()
+        // The cancellation must be sent before the connection is closed.
+        client.loop.nextTurn { [closing = connection] in closing.close() }
+    }
+}
+
+extension CommandContext {
+    /// Where a machine can be asked.
+    func address(of machine: String, _ book: SchedulerState) throws(CommandError) -> Address {
+        guard let record = book.machines[machine] else {
+            throw .failed("machine '\(machine)' is not online. Try 'martlet machine list'")
+        }
+        guard let address = try? Address(record.listen) else {
+            throw .failed(
+                "machine '\(machine)' does not accept remote calls: its martlet-scheduler "
+                    + "\(record.version) has no listen address"
+            )
+        }
+        return address
+    }
+
+    /// With what somebody can do about it.
+    func commandError(
+        _ what: String, on machine: String, _ address: Address, _ failure: ClientFailure
+    )
+        -> CommandError
+    {
+        if case .unreachable = failure, address.isLoopback {
+            return .failed(
+                "cannot \(what): martlet-scheduler on '\(machine)' is stopped, or listens "
+                    + "only on loopback (\(address)). To allow remote calls, start it with "
+                    + "certificates (--cert-file) or an address (--listen)"
+            )
+        }
+        return commandError(what, failure)
+    }
+}

@@ -1,0 +1,176 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import Tickets
+internal import UnitFiles
+internal import Wire
+
+package struct UnitJournalVerb: Verb {
+    package static let examples = [
+        Example("Show the most recent logs of a unit", "martlet unit journal web.service"),
+        Example("Follow the logs", "martlet unit journal -f web.service"),
+        Example(
+            "Show the logs of all instances of a template",
+            "martlet unit journal --lines 100 worker@.service"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "journal", "Show the logs of a unit from the machines that run it.",
+            more: """
+                With --follow, new entries are printed until Ctrl-C, even if the unit moves to \
+                another machine. With --json, each entry is one object with the journal's fields.
+                """)
+    }
+    @Argument(help: "The name of the unit or template.") package var unit: String
+    @Flag(name: .shortAndLong, help: "Keep printing new log entries.")
+    package var follow = false
+    @Option(name: [.customShort("n"), .long], help: "The number of recent log lines to show.")
+    package var lines: UInt32 = 10
+    @Option(help: "Read the logs on this machine, even if the unit no longer runs there.")
+    package var machine: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.snapshotWithJobs()
+        let name = try session.resolveUnit(unit, book)
+        let paper = CallTicket(lines: lines, follow: follow, json: session.isJSON)
+        let reader = try JournalReader(session, name, paper) { text in
+            let shown =
+                session.isJSON ? text : Array(TerminalText.escape(text, keepingLayout: true).utf8)
+            session.terminal.print(shown)
+            session.terminal.flush()
+        }
+        defer { reader.close() }
+        let interrupt = Interrupt(session)
+        defer { interrupt.close() }
+        reader.connect(at: book, on: machine)
+        if reader.isDone, reader.failures.isEmpty, !follow {
+            throw .failed(
+                "\(Rendering.reason(name.description, book)). "
+                    + "Use --machine to read its logs on a machine where it ran"
+            )
+        }
+        func isOver() -> Bool {
+            interrupt.came || !reader.failures.isEmpty || session.terminal.writeError != nil
+        }
+        if follow {
+            // What was lost is looked for again though nothing is heard.
+            let pulse = Timer(on: session.loop) { _ in }
+            pulse.start(every: .seconds(1))
+            defer { pulse.close() }
+            while !isOver() {
+                _ = try session.watchUnits(for: .seconds(3_600), in: session.namespace) { book in
+                    reader.connect(at: book, on: machine)
+                    return isOver()
+                }
+            }
+        } else {
+            while !isOver(), !reader.isDone {
+                _ = session.loop.run(for: .seconds(3_600)) { isOver() || reader.isDone }
+            }
+        }
+        if let failure = reader.failures.first { throw .failed(failure) }
+    }
+}
+
+/// The options that `unit exec` and `machine shell` share.
+package struct TTYOptions: ParsableArguments {
+    @Flag(name: .customLong("no-tty"), help: "Do not allocate a TTY, even on a terminal.")
+    package var noTTY = false
+    /// A hidden alias of `--no-tty`.
+    @Flag(help: .private) package var noTerminal = false
+    package init() {}
+
+    var isAllowed: Bool { !noTTY && !noTerminal }
+}
+
+package struct UnitExecVerb: Verb {
+    package static let examples = [
+        Example("Open a shell in a unit", "martlet unit exec web.service"),
+        Example("Run one command", "martlet unit exec web.service -- ls -l /var/lib/web"),
+        Example(
+            "Run a command with a file as its input",
+            "martlet unit exec db.service -- psql <dump.sql"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "exec", "Run a command inside a running unit.",
+            more: """
+                The command runs in the unit's cgroup and namespaces, with the unit's user and \
+                environment and no additional privileges. The unit's system call filter does not \
+                apply to it. If the unit runs a container, the command runs in the container, \
+                with the container's user and system call filter.
+
+                martlet exits with the command's exit code. If standard input and output are a \
+                terminal, a TTY is allocated; press Ctrl-] three times to disconnect.
+                """)
+    }
+    @Argument(help: "The name of the unit.") package var unit: String
+    @Option(help: "The machine to use if the unit runs on several.") package var machine: String?
+    @OptionGroup package var tty: TTYOptions
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'. Default: a shell.")
+    package var command: [String] = []
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot()
+        let name = try session.resolveUnit(unit, book)
+        guard !name.isTemplate else { throw .failed(Rendering.needsInstance(name)) }
+        let running = book.currentLocations(name.description).filter {
+            $0.report?.active == "active"
+        }
+        .map(\.machine)
+        guard let place = machine ?? running.first else {
+            throw .failed("'\(name)' is not running. Try 'martlet unit why \(name)'")
+        }
+        guard running.contains(place) else {
+            throw .failed(
+                "'\(name)' is not running on '\(place)'. Try 'martlet unit status \(name)'")
+        }
+        guard machine != nil || running.count == 1 else {
+            throw .usage(
+                "'\(name)' runs on \(running.joined(separator: ", ")): choose one with --machine")
+        }
+        let remote = try RemoteCommand(
+            session, "run a command in '\(name)'", on: place, book, wantsTerminal: tty.isAllowed)
+        try remote.run(.exec(name), command)
+    }
+}
+
+package struct MachineShellVerb: Verb {
+    package static let examples = [
+        Example("Open a shell on a machine", "martlet machine shell m1"),
+        Example("Run one command", "martlet machine shell m1 -- df -h"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "shell", "Run a shell or a command on a machine, as root.",
+            more: """
+                The machine's martlet-scheduler runs the command, so you need no account there. \
+                The store authorizes the call ('martlet store role grant ROLE --machine-access shell') and \
+                records it in its audit log. A scheduler started with --user runs the command as \
+                its own user. On a terminal, press Ctrl-] three times to disconnect.
+                """)
+    }
+    @Argument(help: "The name of the machine.") package var machine: String
+    @OptionGroup package var tty: TTYOptions
+    @Argument(parsing: .postTerminator, help: "The command to run, after '--'. Default: a shell.")
+    package var command: [String] = []
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let machine = try session.resolveMachine(machine, book)
+        let remote = try RemoteCommand(
+            session, "run a command on '\(machine)'", on: machine, book,
+            wantsTerminal: tty.isAllowed)
+        try remote.run(.shell, command)
+    }
+}

@@ -1,0 +1,191 @@
+internal import Base
+internal import ClusterQueries
+internal import CommandBase
+internal import Fleet
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// The state that a command has requested for a unit or template, and waits for.
+struct UnitGoal {
+    enum Kind {
+        case started
+        case restarted
+        case loaded
+        case stopped
+        case unloaded
+        case destroyed
+    }
+
+    enum Progress: Equatable {
+        /// `next` has not arrived. `done` grows with each instance or machine that does.
+        case waiting(done: Int, next: String)
+        /// With the line to print.
+        case reached(String)
+        case failed(String)
+    }
+
+    let name: UnitName
+    let kind: Kind
+    private let wish: UnitWish
+    private let spec: UnitSpec
+    private let hash: UInt64
+    /// The unit was running, and gets another file by a rolling update.
+    private let isUpdate: Bool
+    /// The unit itself, or the instances that a template's count creates.
+    private let units: [String]
+
+    init(_ change: UnitChange, _ kind: Kind) {
+        let (name, old) = (change.name, change.old?.spec)
+        self.name = name
+        self.kind = kind
+        wish = change.new ?? UnitWish()
+        spec = UnitSpec(wish.text, of: name)
+        hash = Hash64.of(Array(wish.text.utf8))
+        isUpdate =
+            kind == .started && old?.target == .launched && old?.text != wish.text && !spec.isJob
+        units =
+            name.isTemplate
+            ? (0..<(wish.instanceCount(spec) ?? 0)).map { name.instance($0 + 1).description }
+            : [name.description]
+    }
+
+    /// How long the goal may make no progress.
+    var patience: Instant.Span {
+        let pause = isUpdate ? spec.update.deadline : spec.update.healthy
+        let isRolling = isUpdate || kind == .restarted
+        return Instant.Span(
+            nanoseconds: Limits.units.nanoseconds + (isRolling ? pause.nanoseconds : 0))
+    }
+
+    func progress(in book: SchedulerState) -> Progress {
+        switch kind {
+        case .stopped, .unloaded, .destroyed: return departure(book)
+        case .loaded: return arrival(book)
+        case .started, .restarted:
+            return spec.isJob ? job(book) : isUpdate ? update(book) : arrival(book)
+        }
+    }
+
+    // MARK: Stopping
+
+    private func departure(_ book: SchedulerState) -> Progress {
+        let open = book.placedUnits(of: name).filter { unit in
+            !(book.locations[unit] ?? []).allSatisfy { hasLeft($0, book) }
+        }
+        guard let next = open.first else { return .reached("\(name) \(kind)") }
+        return .waiting(done: -open.count, next: next)
+    }
+
+    /// An offline machine has no reports, and is not waited for.
+    private func hasLeft(_ place: SchedulerState.UnitLocation, _ book: SchedulerState) -> Bool {
+        let target = place.assignment?.target ?? .gone
+        guard let report = place.report else {
+            return target == .gone || book.machines[place.machine] == nil
+        }
+        return kind == .stopped && target != .running && !report.ended
+            && ["inactive", "failed"].contains(report.active)
+    }
+
+    // MARK: Starting
+
+    private func arrival(_ book: SchedulerState) -> Progress {
+        guard name.isTemplate else { return arrival(of: name.description, book) }
+        var (done, next) = (0, String?.none)
+        for unit in units where book.desiredStates[unit] == nil {
+            switch arrival(of: unit, book) {
+            case .failed(let message): return .failed(message)
+            case .reached: done += 1
+            case .waiting: next = next ?? unit
+            }
+        }
+        return next.map { .waiting(done: done, next: $0) }
+            ?? .reached("\(name) has \(Formatting.count(done, "instance")) \(kind)")
+    }
+
+    /// A global unit must arrive on all of its machines, and any other on one.
+    private func arrival(of unit: String, _ book: SchedulerState) -> Progress {
+        let places = book.currentLocations(unit).filter {
+            $0.report != nil || book.machines[$0.machine] != nil
+        }
+        let arrived = places.filter { $0.report.map(hasArrived) ?? false }
+        if let first = arrived.first, !spec.isGlobal || arrived.count == places.count {
+            let machines = spec.isGlobal ? arrived.map(\.machine) : [first.machine]
+            let state = first.report?.ended == true ? "finished" : "\(kind)"
+            return .reached("\(unit) \(state) on \(machines.joined(separator: ", "))")
+        }
+        if let message = places.lazy.compactMap({ failure(of: unit, $0) }).first {
+            return .failed(message)
+        }
+        let hasFile = places.contains {
+            $0.report?.hash == hash || $0.assignment?.text == wish.text
+        }
+        if let reason = book.pendingReasons[unit], !hasFile {
+            return .failed("'\(unit)' is pending: \(reason)")
+        }
+        return .waiting(done: arrived.count, next: unit)
+    }
+
+    private func isCurrent(_ report: UnitReport) -> Bool {
+        report.hash == hash && report.restarts == wish.restarts
+    }
+
+    private func hasArrived(_ report: UnitReport) -> Bool {
+        guard isCurrent(report), !report.hopeless, report.trouble.isEmpty else { return false }
+        if kind == .loaded || report.ended { return true }
+        return isUpdate ? report.passesChecks : report.active == "active"
+    }
+
+    private func failure(of unit: String, _ place: SchedulerState.UnitLocation) -> String? {
+        guard let report = place.report, isCurrent(report) else { return nil }
+        if report.hopeless || !report.trouble.isEmpty {
+            let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
+            return "'\(unit)' on '\(place.machine)': \(why)"
+        }
+        guard report.active == "failed" else { return nil }
+        return "'\(unit)' failed on '\(place.machine)' and will be retried. "
+            + "See 'martlet unit status \(unit)'"
+    }
+
+    private func update(_ book: SchedulerState) -> Progress {
+        switch (book.rolloutState(of: name, hash), arrival(book)) {
+        case (.failed(let message), _): .failed(message)
+        case (.held(let advice), _): .reached("\(name) is partly updated; \(advice)")
+        case (.running, .reached): .waiting(done: .max, next: name.description)
+        case (_, let progress): progress
+        }
+    }
+
+    /// A job has started once one of its instances runs. A short one may have ended by then.
+    private func job(_ book: SchedulerState) -> Progress {
+        guard spec.schedule == nil else { return .reached("\(name) scheduled") }
+        switch book.jobState(of: name.description) {
+        case .failed?:
+            let summary = book.jobSummary(of: name.description) ?? "failed"
+            return jobFailure("the job '\(name)' \(summary)")
+        case .succeeded?: return .reached("\(name) succeeded")
+        case .scheduled?, nil: break
+        }
+        for unit in units {
+            let progress = arrival(of: unit, book)
+            // The machine reports the last attempt before the leader records it.
+            let isFinal = book.currentLocations(unit).compactMap(\.report).contains {
+                $0.hopeless && isCurrent($0)
+            }
+            if isFinal, case .failed(let message) = progress { return jobFailure(message) }
+            guard case .waiting = progress else { return progress }
+        }
+        return .waiting(done: 0, next: name.description)
+    }
+
+    private func jobFailure(_ message: String) -> Progress {
+        .failed(
+            "\(message). See 'martlet unit status \(name)'. "
+                + JobResult.retryAdvice(name.description))
+    }
+}
+
+extension UnitReport {
+    /// It is active, and has passed its health checks if it has any.
+    var passesChecks: Bool { active == "active" && health != .unproven && health != .unwell }
+}

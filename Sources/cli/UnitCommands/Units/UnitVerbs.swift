@@ -1,0 +1,683 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterQueries
+package import CommandBase
+internal import Fleet
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+package struct UnitNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "unit", "Run and manage systemd units in the cluster.",
+            [
+                UnitStartVerb.self, UnitStopVerb.self, UnitRestartVerb.self, UnitSubmitVerb.self,
+                UnitLoadVerb.self, UnitUnloadVerb.self, UnitDestroyVerb.self, UnitListVerb.self,
+                UnitListFilesVerb.self, UnitStatusVerb.self, UnitCatVerb.self, UnitVerifyVerb.self,
+                UnitDiffVerb.self, UnitApplyVerb.self, UnitScaleVerb.self, UnitWhyVerb.self,
+                UnitUpdateVerb.self, UnitRevertVerb.self, UnitJournalVerb.self, UnitExecVerb.self,
+                UnitImportVerb.self, UnitExportNoun.self,
+            ])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct UnitArguments: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp(
+            "Unit names, such as 'web.service' or 'web@1.service', or paths of unit files. "
+                + "The suffix '.service' is optional. The Quadlet file 'web.container' is 'web.service'.",
+            valueName: "unit"))
+    package var units: [String] = []
+    package init() {}
+
+    /// The unit names, each with the path at which its local file may exist.
+    func named(_ session: CommandContext) throws(CommandError) -> [(name: UnitName, path: String)] {
+        guard !units.isEmpty else { throw .usage("specify at least one unit") }
+        var named: [(UnitName, String)] = []
+        var seen: Set<UnitName> = []
+        for word in units {
+            let unit = try session.unitFile(word)
+            if seen.insert(unit.name).inserted { named.append(unit) }
+        }
+        return named
+    }
+}
+
+extension CommandContext {
+    /// The unit name and local path for an argument. The file's `Namespace=` applies if no other
+    /// namespace is given.
+    func unitFile(_ word: String) throws(CommandError) -> (name: UnitName, path: String) {
+        let base = word.split(separator: "/").last.map(String.init) ?? word
+        let plain = try CommandContext.unitName(base, of: nil)
+        let path = LocalUnitFile.preferringQuadlet(
+            String(word.dropLast(base.count)) + plain.description,
+            isAsked: word.hasSuffix(Quadlet.suffix))
+        guard namespace == nil, plain.namespace == nil, Descriptor.exists(path) else {
+            return (try unitName(base), path)
+        }
+        let file = UnitFile(try LocalUnitFile.text(at: path))
+        return (try CommandContext.unitName(base, of: file.value("X-Martlet", "Namespace")), path)
+    }
+}
+
+extension UnitName {
+    /// The name without its namespace, which is the name of the local file.
+    fileprivate var own: Substring {
+        description[
+            (description.firstIndex(of: ":").map(description.index(after:))
+                ?? description.startIndex)...]
+    }
+}
+
+/// The options that `unit start`, `unit load` and `unit submit` share.
+package struct UnitSubmitOptions: ParsableArguments {
+    @Flag(help: "Do not wait for the operation to finish.") package var noBlock = false
+    @Flag(help: "Replace the unit file stored in the cluster with the local file.")
+    package var replace = false
+    package init() {}
+}
+
+// MARK: Desired state
+
+extension CommandContext {
+    /// The unit file to use, in fleet's order: the cluster's, the local one, the cluster's template,
+    /// the local template.
+    private func text(
+        _ name: UnitName, _ path: String, _ known: UnitWish?, replace: Bool
+    ) throws(CommandError) -> String {
+        if Descriptor.exists(path) {
+            let file = try LocalUnitFile(path, as: name)
+            guard let known, !replace else {
+                if file.text != known?.text { try admit(file, count: known?.count ?? 0) }
+                return file.text
+            }
+            if !file.isSame(as: known.text) {
+                note(
+                    "ignoring '\(path)', which differs from the unit file in the cluster. "
+                        + "Add --replace to use it")
+            }
+        }
+        if let known { return known.text }
+        if let text = try templateText(name, path) { return text }
+        throw .failed(
+            "unit '\(name)' not found in the cluster, and there is no file '\(path)'. "
+                + "Try 'martlet unit list-files'")
+    }
+
+    /// The file of an instance's template, checked with `%i` expanded.
+    private func templateText(_ name: UnitName, _ path: String) throws(CommandError) -> String? {
+        guard let template = name.template else { return nil }
+        if let text = try storedUnit(template)?.spec.text {
+            _ = try LocalUnitFile(name: name, path: name.description, text: text).check()
+            return text
+        }
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
+        let local = LocalUnitFile.preferringQuadlet(folder + template.own)
+        guard Descriptor.exists(local) else { return nil }
+        let file = try LocalUnitFile(local, as: name)
+        try admit(file)
+        return file.text
+    }
+
+    /// The spec of the instance's template, if its file has `Count=`. Throws if the template does
+    /// not have this instance in the state `target`.
+    private func countedTemplate(
+        of name: UnitName, _ target: UnitTarget
+    ) throws(CommandError) -> StoredUnitSpec? {
+        guard let template = name.template, let stored = try storedUnit(template),
+            UnitSpec(stored.spec.text, of: template).count != nil
+        else { return nil }
+        guard stored.spec.covers(name), stored.spec.target != .inactive else {
+            throw .failed(
+                "'\(template)' has Count=, and '\(name)' is not one of its running instances. "
+                    + "Use 'martlet unit scale \(template) COUNT'")
+        }
+        guard target == .inactive || target == stored.spec.target else { throw try notStored(name) }
+        return stored
+    }
+
+    private func plan(
+        _ target: UnitTarget, for name: UnitName, _ path: String, replace: Bool
+    ) throws(CommandError) -> UnitChange {
+        let known = try storedUnit(name)
+        var wish = known?.spec ?? UnitWish()
+        wish.text = try text(name, path, known?.spec, replace: replace)
+        if name.isTemplate, target != .inactive,
+            wish.instanceCount(UnitSpec(wish.text, of: name)) == nil
+        {
+            throw .usage(
+                Rendering.needsInstance(name)
+                    + ", or set the number of instances with Count= or 'martlet unit scale'")
+        }
+        // Submitting again does not stop what runs.
+        if target != .inactive || known == nil { wish.target = target }
+        return UnitChange(name: name, old: known, new: wish)
+    }
+
+    /// Makes `unit start` start a unit again that was started before and has exited since.
+    private func restartExited(_ changes: inout [UnitChange]) throws(CommandError) {
+        let unchanged = changes.indices.filter {
+            changes[$0].isNoOp && !changes[$0].name.isTemplate
+        }
+        guard !unchanged.isEmpty else { return }
+        let book = try clusterSnapshot(of: try scope(of: unchanged.map { changes[$0].name }))
+        for index in unchanged {
+            let places = book.currentLocations(changes[index].name.description)
+            guard !places.isEmpty, places.allSatisfy({ $0.report?.ended == true }),
+                changes[index].new?.isJob(changes[index].name) == false
+            else { continue }
+            changes[index].new?.restarts += 1
+        }
+    }
+
+    /// Sets the desired state of the units in one transaction, and waits until it is reached.
+    fileprivate func setDesiredState(
+        _ target: UnitTarget, _ units: UnitArguments, _ options: UnitSubmitOptions
+    ) throws(CommandError) {
+        let named = try units.named(self)
+        var changes: [UnitChange] = []
+        try commit("change \(Formatting.names(named.map(\.name)))") { () throws(CommandError) in
+            var (own, inherited) = ([UnitChange](), [UnitChange]())
+            for (name, path) in named {
+                if !Descriptor.exists(path), name.template != nil, try storedUnit(name) == nil,
+                    let template = try countedTemplate(of: name, target)
+                {
+                    // The instance follows its template. A copy of the file would be invalid for it.
+                    inherited.append(UnitChange(name: name, old: template, new: template.spec))
+                } else {
+                    own.append(try plan(target, for: name, path, replace: options.replace))
+                }
+            }
+            if target == .launched { try restartExited(&own) }
+            changes = own + inherited
+            return own.map(\.write)
+        }
+        warnOfPortConflicts(in: changes) { (try? storedUnits()) ?? [:] }
+        guard target == .inactive || options.noBlock else {
+            return try waitForArrival(
+                changes.map { UnitGoal($0, target == .loaded ? .loaded : .started) })
+        }
+        print(
+            .array(changes.map { .string($0.name.description) }),
+            or: changes.map { "\($0.name) " + ($0.isNoOp ? "unchanged" : target.acknowledgement) }
+                .joined(separator: "\n"))
+    }
+}
+
+extension UnitWish {
+    fileprivate func isJob(_ name: UnitName) -> Bool { UnitSpec(text, of: name).isJob }
+}
+
+extension UnitTarget {
+    /// The desired state in text output.
+    fileprivate var label: String { self == .launched ? "started" : word }
+
+    /// What a command reports when it sets this state and does not wait for it.
+    fileprivate var acknowledgement: String {
+        self == .inactive ? label : "will be \(label)"
+    }
+
+    /// The desired state in JSON.
+    fileprivate var word: String {
+        switch self {
+        case .inactive: "submitted"
+        case .loaded: "loaded"
+        case .launched: "launched"
+        case .unrecognized(let number): "target \(number)"
+        }
+    }
+}
+
+package struct UnitStartVerb: Verb {
+    package static let examples = [
+        Example(
+            "Start a unit from a file in the current directory", "martlet unit start web.service"),
+        Example("Start two instances of a template", "martlet unit start worker@1 worker@2"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "start", "Start units in the cluster and wait until they are active.",
+            more: """
+                All units are changed in one transaction. For a template, the command waits for \
+                every instance. Without --timeout, it gives up after 30 seconds without progress.
+                """)
+    }
+    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var options: UnitSubmitOptions
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try session.setDesiredState(.launched, units, options)
+    }
+}
+
+package struct UnitLoadVerb: Verb {
+    package static let examples = [
+        Example("Load a unit without starting it", "martlet unit load web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("load", "Schedule units onto machines without starting them.")
+    }
+    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var options: UnitSubmitOptions
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try session.setDesiredState(.loaded, units, options)
+    }
+}
+
+package struct UnitSubmitVerb: Verb {
+    package static let examples = [
+        Example("Store a template in the cluster", "martlet unit submit worker@.service"),
+        Example(
+            "Replace the file of an existing unit", "martlet unit submit --replace web.service"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("submit", "Store unit files in the cluster without starting them.")
+    }
+    @OptionGroup package var units: UnitArguments
+    @OptionGroup package var options: UnitSubmitOptions
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try session.setDesiredState(.inactive, units, options)
+    }
+}
+
+/// The units of `unit stop`, `unload`, `restart` and `destroy`, and whether to wait for them.
+package struct UnitChangeArguments: ParsableArguments {
+    @OptionGroup package var units: UnitArguments
+    @Flag(help: "Do not wait for the operation to finish.") package var noBlock = false
+    package init() {}
+
+    /// Modifies the specs of the units, and waits until they have reached `goal`.
+    fileprivate func modify(
+        _ session: CommandContext, until goal: UnitGoal.Kind,
+        _ body: (UnitName, inout UnitWish) -> Void
+    ) throws(CommandError) {
+        let changes = try session.modifyUnits(try units.named(session).map(\.name), body)
+        try session.finish(changes, goal, noBlock: noBlock)
+    }
+}
+
+package struct UnitStopVerb: Verb {
+    package static let examples = [
+        Example("Stop a unit", "martlet unit stop web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("stop", "Stop units and leave them loaded on their machines.")
+    }
+    @OptionGroup package var arguments: UnitChangeArguments
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try arguments.modify(session, until: .stopped) { name, wish in
+            // systemd may have started a loaded unit as a dependency; its machine needs a new assignment.
+            // A job would take that for a new run.
+            if wish.target == .loaded, !wish.isJob(name) { wish.restarts += 1 }
+            wish.target = .loaded
+        }
+    }
+}
+
+package struct UnitUnloadVerb: Verb {
+    package static let examples = [
+        Example("Unload a unit; its file stays in the cluster", "martlet unit unload web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("unload", "Stop units and remove them from their machines.")
+    }
+    @OptionGroup package var arguments: UnitChangeArguments
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try arguments.modify(session, until: .unloaded) { $1.target = .inactive }
+    }
+}
+
+package struct UnitRestartVerb: Verb {
+    package static let examples = [
+        Example("Restart a unit", "martlet unit restart web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("restart", "Restart units on their current machines.")
+    }
+    @OptionGroup package var arguments: UnitChangeArguments
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try arguments.modify(session, until: .restarted) {
+            $1.target = .launched
+            $1.restarts += 1
+        }
+    }
+}
+
+package struct UnitScaleVerb: Verb {
+    package static let examples = [
+        Example("Run the instances worker@1 to worker@5", "martlet unit scale worker@.service 5")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("scale", "Set the number of instances of a template.")
+    }
+    @Argument(help: "The template, such as 'worker@.service'.") package var template: String
+    @Argument(help: "The desired number of instances.") package var count: UInt32
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let name = try session.unitName(template)
+        guard name.isTemplate else {
+            throw .usage("'\(template)' is not a template: use a name such as 'worker@.service'")
+        }
+        guard count <= UnitFiles.Limits.count else {
+            throw .usage("a template can have at most \(UnitFiles.Limits.count) instances")
+        }
+        guard try session.storedUnit(name) != nil else {
+            throw .failed(
+                "unit '\(name)' not found. Submit it first: 'martlet unit submit \(name)'")
+        }
+        _ = try session.modifyUnits([name]) { _, wish throws(CommandError) in
+            try check(wish, of: name)
+            wish.count = count
+            wish.target = count == 0 ? .inactive : .launched
+        }
+        session.print(
+            Rendering.object([
+                ("unit", .string(name.description)), ("count", .integer(Int64(count))),
+            ]),
+            or: "\(name) scaled to \(Formatting.count(Int(count), "instance"))")
+    }
+
+    private func check(_ wish: UnitWish, of name: UnitName) throws(CommandError) {
+        let spec = UnitSpec(wish.text, of: name)
+        guard !spec.isGlobal else {
+            throw .failed("cannot scale '\(name)': it runs on every machine (Global=)")
+        }
+        guard count > wish.instanceCount(spec) ?? 0 else { return }
+        do throws(UnitFault) {
+            try UnitCost.check(wish.text, spec, of: name, instances: Int(count) + spec.update.surge)
+        } catch {
+            throw .failed("cannot scale '\(name)': \(error)")
+        }
+    }
+}
+
+package struct UnitDestroyVerb: Verb {
+    package static let examples = [
+        Example("Destroy a unit without confirmation", "martlet unit destroy web.service --yes")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("destroy", "Stop units and delete them from the cluster.")
+    }
+    @OptionGroup package var arguments: UnitChangeArguments
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let names = try arguments.units.named(session).map(\.name)
+        try session.confirm(yes, "stop and delete \(Formatting.names(names))")
+        var changes: [UnitChange] = []
+        let what = "destroy \(Formatting.names(names))"
+        for name in names { try requirePermission(for: name, what, session) }
+        let scope = try session.scope(of: names)
+        try session.commit(what) { () throws(CommandError) in
+            let book = try session.clusterSnapshot(of: scope)
+            var writes: [GuardedWrite] = []
+            changes = []
+            for name in names {
+                let change = UnitChange(name: name, old: try session.storedUnit(name), new: nil)
+                writes += [change.write] + (try removals(for: change, book, of: scope, session))
+                changes.append(change)
+            }
+            return writes
+        }
+        for change in changes { forgetDigests(of: change, session) }
+        try session.finish(changes, .destroyed, noBlock: arguments.noBlock)
+    }
+
+    /// A unit that is created again then gets the present image of its tag. A user who may change only a
+    /// namespace's units cannot delete them.
+    private func forgetDigests(of change: UnitChange, _ session: CommandContext) {
+        guard let text = change.old?.spec.text, text.contains("Image") else { return }
+        let prefix = SystemKeys.key(UnitImage.pinPrefix(of: change.name))
+        let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        let write = GuardedWrite(
+            key: prefix, operation: Operation(operation: .deleteRange(request)))
+        _ = try? session.commit("delete the image digests", [write])
+    }
+
+    /// The store audits writes but not reads, so it is a write that must be refused. This one
+    /// could delete only a key that does not exist.
+    private func requirePermission(
+        for name: UnitName, _ what: String, _ session: CommandContext
+    ) throws(CommandError) {
+        let key = SystemKeys.units + Array(name.description.utf8)
+        if try session.mayRead(key, what) { return }
+        _ = try session.commit(what, [GuardedWrite(key: key, revision: 0, operation: .delete(key))])
+    }
+
+    /// The writes that stop the copies which the scheduler has not assigned, as after a restore.
+    private func removals(
+        for change: UnitChange, _ book: SchedulerState, of scope: String?, _ session: CommandContext
+    ) throws(CommandError) -> [GuardedWrite] {
+        if change.old == nil, let error = try session.managedByTemplate(change.name) { throw error }
+        // The snapshot of one namespace has no assignments, so there every copy looks unassigned.
+        guard change.old == nil || scope == nil else { return [] }
+        guard change.old != nil || !book.placedUnits(of: change.name).isEmpty else {
+            throw try session.notStored(change.name)
+        }
+        return book.removals(ofUnassigned: change.name).map {
+            GuardedWrite(key: $0.key, revision: nil, operation: .put($0.key, $0.value ?? []))
+        }
+    }
+}
+
+// MARK: Inspection
+
+/// Which units a list shows.
+package struct UnitFilter: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp(
+            "List only units that match a glob pattern, such as 'web*'.", valueName: "pattern"))
+    package var patterns: [String] = []
+    package init() {}
+
+    func names(_ all: [String], _ session: CommandContext) throws(CommandError) -> [String] {
+        guard !patterns.isEmpty else { return all }
+        var globs: [Glob] = []
+        for pattern in patterns {
+            let owner = pattern.contains(":") ? nil : session.namespace
+            do throws(Glob.Fault) {
+                globs.append(try Glob(Array(((owner.map { $0 + ":" } ?? "") + pattern).utf8)))
+            } catch {
+                throw .usage("invalid pattern '\(pattern)': \(error)")
+            }
+        }
+        return all.filter { name in
+            let bytes = Array(name.utf8)
+            let stem = Array(name.prefix(upTo: name.lastIndex(of: ".") ?? name.endIndex).utf8)
+            return globs.contains { $0.matches(bytes.span) || $0.matches(stem.span) }
+        }
+    }
+}
+
+package struct UnitListVerb: Verb {
+    package static let examples = [
+        Example("List all units", "martlet unit list"),
+        Example(
+            "List the failed units of one machine", "martlet unit list --state failed --machine m1"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("list", "List units and where they run.", aliases: ["ls"])
+    }
+    @OptionGroup package var filter: UnitFilter
+    @Option(help: "List only units on this machine.") package var machine: String?
+    @Option(
+        help: ArgumentHelp(
+            "List only units in this state: a systemd active state, such as 'active' or "
+                + "'failed', or 'pending' (not assigned to a machine)."))
+    package var state: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.snapshotWithJobs()
+        let machine = try machine.map { name throws(CommandError) in
+            try session.resolveMachine(name, book)
+        }
+        // "waits" is a hidden alias of "pending".
+        let wantsPending = [nil, "pending", "waits"].contains(state)
+        let all = Set(book.units).union(book.jobs.keys.filter { book.jobState(of: $0) != nil })
+        let names = try filter.names(all.sorted(), session).filter { name in
+            let places = book.currentLocations(name).filter {
+                (machine ?? $0.machine) == $0.machine
+            }
+            if places.isEmpty, let job = book.jobState(of: name) {
+                return [nil, book.jobResults(of: name).first?.machine].contains(machine)
+                    && [nil, job.activeState, job.rawValue].contains(state)
+            }
+            if places.isEmpty { return machine == nil && wantsPending }
+            return state == nil || places.contains { $0.report?.active == state }
+        }
+        session.print(
+            .array(names.map { Rendering.json($0, book) }), or: Rendering.plainText(names, book))
+    }
+}
+
+package struct UnitListFilesVerb: Verb {
+    package static let examples = [Example("List all unit files", "martlet unit list-files")]
+    package static var configuration: CommandConfiguration {
+        entry("list-files", "List the submitted unit files and their desired states.")
+    }
+    @OptionGroup package var filter: UnitFilter
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot()
+        let names = try filter.names(book.desiredStates.keys.sorted(), session)
+        let counts = names.map { text -> Int? in
+            guard let name = try? UnitName(text), name.isTemplate,
+                let wish = book.desiredStates[text]
+            else { return nil }
+            return wish.instanceCount(UnitSpec(wish.text, of: name)) ?? 0
+        }
+        var table = Table(["UNIT", "HASH", "DESIRED", "INSTANCES"])
+        for (name, count) in zip(names, counts) {
+            let wish = book.desiredStates[name]!
+            table.add([
+                name, Rendering.hash(wish.text), wish.target.label,
+                count.map(String.init) ?? "-",
+            ])
+        }
+        session.print(
+            .array(
+                zip(names, counts).map { name, count in
+                    let wish = book.desiredStates[name]!
+                    return Rendering.object([
+                        ("unit", .string(name)), ("hash", .string(Rendering.hash(wish.text))),
+                        ("target", .string(wish.target.word)),
+                        ("count", .integer(Int64(count ?? 0))),
+                    ])
+                }), or: names.isEmpty ? "no unit files found" : table.text)
+    }
+}
+
+extension CommandContext {
+    func resolveUnit(_ unit: String, _ book: SchedulerState) throws(CommandError) -> UnitName {
+        let name = try unitName(unit)
+        let all = Set(book.units).union(book.desiredStates.keys).sorted()
+        guard all.contains(name.description) || !book.jobResults(of: name.description).isEmpty
+        else {
+            let near = Suggestion.nearest(to: name.description, among: all)
+            throw .failed(
+                "unit '\(name)' not found. "
+                    + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet unit list'"))
+        }
+        return name
+    }
+}
+
+package struct UnitStatusVerb: Verb {
+    package static let examples = [
+        Example("Show the status of a unit", "martlet unit status web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("status", "Show the state of a unit and its most recent logs.")
+    }
+    @Argument(help: "The name of the unit.") package var unit: String
+    @Option(name: [.customShort("n"), .long], help: "The number of log lines to show.")
+    package var lines: UInt32 = 10
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.snapshotWithJobs()
+        let name = try session.resolveUnit(unit, book)
+        let said = lines == 0 ? [] : try session.lastLines(name, lines, book)
+        session.print(
+            Rendering.json(name.description, book, saying: said),
+            or: ([Rendering.plainText(name.description, book)] + (said.isEmpty ? [] : [""])
+                + said.map { TerminalText.escape($0, keepingLayout: true) })
+                .joined(separator: "\n"))
+    }
+}
+
+package struct UnitWhyVerb: Verb {
+    package static let examples = [
+        Example("Find out why a unit is pending", "martlet unit why web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "why", "Explain where a unit is scheduled, or why it is pending.",
+            more: "Applies the scheduler's rules to each machine and shows what rules it out.")
+    }
+    @Argument(help: "The name of the unit.") package var unit: String
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.snapshotWithJobs(andRollouts: true)
+        let name = try session.resolveUnit(unit, book).description
+        var reasons = [Rendering.reason(name, book)] + book.jobDetails(of: name)
+        reasons += book.rolloutDetails(of: name) + PlacementExplainer(book).lines(unit: name)
+        let words = Rendering.escapedLines(reasons)
+        session.print(
+            Rendering.object([("unit", .string(name)), ("reason", .string(words))]), or: words)
+    }
+}
+
+package struct UnitCatVerb: Verb {
+    package static let examples = [
+        Example("Print the file of a unit", "martlet unit cat web.service")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry("cat", "Print a unit file as it is stored in the cluster.")
+    }
+    @Argument(help: "The name of the unit.") package var unit: String
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let book = try session.clusterSnapshot()
+        let name = try session.resolveUnit(unit, book).description
+        let text = book.desiredState(of: name)?.text ?? ""
+        guard !session.isJSON else {
+            return session.print(
+                Rendering.object([("unit", .string(name)), ("text", .string(text))]))
+        }
+        session.terminal.print(Array(text.utf8) + (text.utf8.last == 0x0A ? [] : [0x0A]))
+    }
+}

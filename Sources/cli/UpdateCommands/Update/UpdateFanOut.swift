@@ -1,0 +1,102 @@
+internal import Base
+internal import Client
+internal import ClusterQueries
+internal import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import UpdateEngine
+internal import Wire
+
+/// What one machine answered.
+struct UpdateAnswer {
+    var target: UpdateTarget
+    var result: Result<UpdateStatusResponse, CommandError>
+}
+
+/// One request to the machine of the flags, or to all machines.
+extension UpdateTargetFlags {
+    typealias Call = (MachineConnection, Instant.Span, @escaping (UpdateResult) -> Void) -> Void
+
+    /// The machines by name; an offline one has no address.
+    func resolveAll(_ session: CommandContext) throws(CommandError) -> [UpdateTarget] {
+        guard all else { return [try resolve(session)] }
+        guard machine == nil, address == nil else {
+            throw .usage("--all cannot be combined with --machine or --address")
+        }
+        let book = try session.clusterSnapshot(allNamespaces: true)
+        let known = (try? session.updateCluster())?.records.keys.sorted() ?? []
+        return Set(book.machineNames + known).sorted().map { UpdateTarget($0, book.machines[$0]) }
+    }
+
+    /// Asks the machines at once.
+    static func ask(_ targets: [UpdateTarget], _ session: CommandContext, _ call: Call)
+        throws(CommandError) -> [UpdateAnswer]
+    {
+        let timeout = session.globalOptions.timeout?.span ?? UpdateLimits.request
+        var answers = targets.map {
+            UpdateAnswer(target: $0, result: .failure(.failed("the machine is offline")))
+        }
+        var lines: [MachineConnection] = []
+        var open = 0
+        defer { for line in lines { line.close() } }
+        for (index, target) in targets.enumerated() where target.address != nil {
+            lines.append(try target.connect(session))
+            open += 1
+            call(lines.last!, timeout) { result in
+                answers[index].result = result.mapError { .failed(target.reason($0)) }
+                open -= 1
+            }
+        }
+        // Each call ends by its own timeout.
+        _ = session.loop.run(for: CommandBase.Limits.maximumTimeout) { open == 0 }
+        return answers
+    }
+
+    /// Prints the answers, and fails if a machine has. `what` and a machine's name follow "cannot".
+    func report(
+        _ answers: [UpdateAnswer], _ what: String, _ session: CommandContext,
+        json: (UpdateStatusResponse) -> JSON = \.json, text: ([UpdateAnswer]) -> String
+    ) throws(CommandError) {
+        let failures = answers.compactMap { answer -> String? in
+            guard case .failure(let error) = answer.result else { return nil }
+            return "cannot \(what) \(answer.target.name): \(error.message)"
+        }
+        if !all, let failure = failures.first { throw .failed(failure) }
+        let rows = answers.map { answer in
+            switch answer.result {
+            case .success(var status):
+                if all { status.machine = answer.target.machine }
+                return json(status)
+            case .failure(let error):
+                return Rendering.object([
+                    ("machine", .string(answer.target.machine)), ("error", .string(error.message)),
+                ])
+            }
+        }
+        if session.isJSON || failures.count < answers.count {
+            session.print(all ? .array(rows) : rows[0], or: text(answers))
+        }
+        for failure in failures.dropLast() { session.note(failure) }
+        if let failure = failures.last { throw .failed(failure) }
+    }
+
+    /// `resolveAll`, `ask` and `report`, with some lines of text for each machine.
+    func run(
+        _ what: String, _ session: CommandContext, _ call: Call,
+        json: (UpdateStatusResponse) -> JSON = \.json,
+        text: (UpdateTarget, UpdateStatusResponse) -> String
+    ) throws(CommandError) {
+        try report(try Self.ask(try resolveAll(session), session, call), what, session, json: json)
+        {
+            $0.text(text)
+        }
+    }
+}
+
+extension [UpdateAnswer] {
+    /// Of the machines that have answered.
+    func text(_ lines: (UpdateTarget, UpdateStatusResponse) -> String) -> String {
+        compactMap { answer in (try? answer.result.get()).map { lines(answer.target, $0) } }.joined(
+            separator: "\n")
+    }
+}

@@ -1,0 +1,142 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import ClusterQueries
+package import CommandBase
+internal import UpdateEngine
+internal import Wire
+
+package struct UpdateStatusVerb: Verb {
+    package static let examples = [
+        Example("Show the slots of this machine", "martlet update status"),
+        Example(
+            "Show all machines, the rollout and the reboot lock", "martlet update status --all"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "status", "Show the releases in a machine's two slots.",
+            more: "With --all, the exit code is 1 if a machine does not respond.")
+    }
+
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let answers = try UpdateTargetFlags.ask(try target.resolveAll(session), session) {
+            $0.updateStatus(within: $1, then: $2)
+        }
+        try target.report(answers, "read the slots of", session) { answers in
+            guard target.all else { return answers.text { $1.text } }
+            var table = Table(UpdateStatusResponse.columns)
+            for answer in answers {
+                table.add(
+                    [answer.target.machine] + ((try? answer.result.get())?.row ?? ["no answer"]))
+            }
+            return ([table.text] + ((try? session.updateCluster())?.notices ?? [])).joined(
+                separator: "\n")
+        }
+    }
+}
+
+package struct UpdateHistoryVerb: Verb {
+    package static let examples = [
+        Example("Show what happened to a machine", "martlet update history --machine m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "history", "Show a machine's last 100 downloads, installations, reboots and failures.")
+    }
+
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let answers = try UpdateTargetFlags.ask(try target.resolveAll(session), session) {
+            $0.updateStatus(within: $1, then: $2)
+        }
+        try target.report(answers, "read the history of", session, json: \.historyJSON) { answers in
+            let events = answers.flatMap { answer in
+                let status = try? answer.result.get()
+                return (status?.history ?? []).map { (machine: status!.machine, event: $0) }
+            }
+            var table = Table(["TIME", "MACHINE", "EVENT"])
+            for (machine, event) in events.sorted(by: { $0.event.time < $1.event.time }) {
+                table.add([UTC.text(seconds: event.time), machine, event.text])
+            }
+            return events.isEmpty ? "no updates yet" : table.text
+        }
+    }
+}
+
+package struct UpdateWhyVerb: Verb {
+    package static let examples = [
+        Example("Find out why a machine has not updated", "martlet update why --machine m1")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "why", "Explain what a machine waits for, and why its last update failed.",
+            more: "After a failed boot it also shows the end of that boot's log.")
+    }
+
+    @OptionGroup package var target: UpdateTargetFlags
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try target.run(
+            "read the state of", session, { $0.updateStatus(within: $1, then: $2) },
+            json: \.explanationJSON, text: { $1.explanation })
+    }
+}
+
+extension UpdateStatusResponse {
+    fileprivate var historyJSON: JSON {
+        let events = history.map {
+            Rendering.object([
+                ("time", .string(UTC.text(seconds: $0.time))), ("event", .string($0.text)),
+            ])
+        }
+        return Rendering.object([("machine", .string(machine)), ("history", .array(events))])
+    }
+
+    private var reasons: [String] {
+        guard let record else {
+            return [detail.isEmpty ? "its martlet-update is too old to explain" : detail]
+        }
+        var lines =
+            activity != "idle"
+            ? ["it is \(activityText)"] : detail.isEmpty ? [] : ["it is \(detail)"]
+        if source.isEmpty {
+            lines.append(
+                "it has no 'server' or 'source' in /etc/martlet/update.conf, so only a rollout or an installation updates it"
+            )
+        } else {
+            lines += [
+                "its source is \(source)",
+                "last check: \(lastCheck.isEmpty ? "none since the daemon started" : lastCheck)",
+            ]
+        }
+        if !record.windows.isEmpty {
+            lines.append(
+                "it reboots only in these windows: \(record.windows.joined(separator: "; "))")
+        }
+        return lines + problems
+    }
+
+    fileprivate var explanation: String {
+        let log =
+            failureLog.isEmpty
+            ? [] : ["  the end of the failed boot's log:"] + failureLog.map { "    " + $0 }
+        let title = machine + (runningSlot.map { " runs version \($0.version)" } ?? "")
+        return Rendering.escapedLines([title] + reasons.map { "  " + $0 } + log)
+    }
+
+    fileprivate var explanationJSON: JSON {
+        Rendering.object([
+            ("machine", .string(machine)), ("reasons", .array(reasons.map(JSON.string))),
+            ("failure_log", .array(failureLog.map(JSON.string))),
+        ])
+    }
+}
