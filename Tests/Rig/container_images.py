@@ -1,15 +1,12 @@
 """A registry on the rig's bridge with test images, and a secure cluster that may pull from it."""
 
-import atexit
 import gzip
 import json
-import os
-import signal
 import subprocess
 import sys
 
 from image_nodes import node, rig, write
-from nodes import RIG, ROOT
+from nodes import ROOT, rig_folder, until
 from releases import FOLDER, cluster, martlet
 
 sys.path.insert(0, str(ROOT / "compose" / "parts" / "images"))
@@ -50,12 +47,15 @@ def push(name, version=""):
     return rig("outside", sys.executable, __file__, name, version).stdout.strip()
 
 
+def serve_registry():
+    """Starts a registry with `web:1` that runs until the rig goes down."""
+    rig("spawn", registry.__file__, "serve", REGISTRY, rig_folder() / "registry")
+    until("the registry has web:1", lambda: f"{REGISTRY}/web:1 " in (rig_folder() / "spawn.log").read_text())
+
+
 def start(count):
     cluster(count)
-    serve = [ROOT / "compose" / "parts" / "images" / "registry.py", "serve", REGISTRY, FOLDER / "registry"]
-    server = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
-    atexit.register(os.killpg, server.pid, signal.SIGTERM)
-    assert b"/web:1" in server.stdout.readline()
+    serve_registry()
     for tag in ("1", "latest"):
         push(f"cases/probe:{tag}")
     martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all")
