@@ -78,14 +78,22 @@ def await_event(name, text):
     return until(f"{name}'s history has '{text}'", lambda: next((line for line in history(name) if text in line), None))
 
 
-def cluster(members, workers=0):
-    """Boots n1, n2, …, and waits until all have reported their version."""
+def cluster(members, workers=0, settings=()):
+    """Boots n1, n2, …, and waits until all have reported their version.
+
+    `settings` are further lines for the key `martlet` of their cloud-configs.
+    """
+
+    def config(role):
+        added = "".join(f"  {line}\n" for line in settings)
+        return (FOLDER / "cluster" / f"{role}.yaml").read_text().replace("\nmartlet:\n", f"\nmartlet:\n{added}")
+
     listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
     init = [MARTLET, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]
     subprocess.run(init, check=True, capture_output=True)
-    up(members, (FOLDER / "cluster" / "member.yaml").read_text())
+    up(members, config("member"))
     for number in range(members + 1, members + workers + 1):
-        add(f"n{number}", (FOLDER / "cluster" / "worker.yaml").read_text())
+        add(f"n{number}", config("worker"))
 
     def is_ready():
         status = query("status") or {}

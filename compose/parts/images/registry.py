@@ -29,6 +29,7 @@ import tarfile
 import time
 import urllib.parse
 from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 REPOSITORY, TAG = "web", "1"
 BUSYBOX = pathlib.Path("/bin/busybox")
@@ -42,6 +43,12 @@ ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 class RegistryError(Exception):
     """The registry cannot be started or filled."""
+
+
+class Layer(NamedTuple):
+    compressed: bytes
+    # The digest of the uncompressed archive.
+    diff_id: str
 
 
 def digest(data: bytes) -> str:
@@ -68,15 +75,15 @@ def root_file_system(applets: Sequence[str] = APPLETS, files: Mapping[str, bytes
     return archive.getvalue()
 
 
-def image(files: bytes, settings: Mapping[str, object]) -> tuple[bytes, list[bytes]]:
-    """The OCI manifest of an image, and the blobs that it names."""
-    layer = gzip.compress(files, mtime=0)
+def image(files: bytes, settings: Mapping[str, object], below: Sequence[Layer] = ()) -> tuple[bytes, list[bytes]]:
+    """The OCI manifest of an image whose top layer is `files`, and the blobs that it names."""
+    layers = [*below, Layer(gzip.compress(files, mtime=0), digest(files))]
     config = json.dumps(
         {
             "architecture": ARCHITECTURES.get(platform.machine(), platform.machine()),
             "os": "linux",
             "config": settings,
-            "rootfs": {"type": "layers", "diff_ids": [digest(files)]},
+            "rootfs": {"type": "layers", "diff_ids": [layer.diff_id for layer in layers]},
         }
     ).encode()
 
@@ -87,9 +94,9 @@ def image(files: bytes, settings: Mapping[str, object]) -> tuple[bytes, list[byt
         "schemaVersion": 2,
         "mediaType": f"{MEDIA_TYPE}.manifest.v1+json",
         "config": descriptor("config.v1+json", config),
-        "layers": [descriptor("layer.v1.tar+gzip", layer)],
+        "layers": [descriptor("layer.v1.tar+gzip", layer.compressed) for layer in layers],
     }
-    return json.dumps(manifest).encode(), [config, layer]
+    return json.dumps(manifest).encode(), [config, *(layer.compressed for layer in layers)]
 
 
 def request(

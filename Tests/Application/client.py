@@ -1,0 +1,66 @@
+"""The sample application's client. It adds rows until SIGTERM, and writes each outcome to a ledger.
+
+usage: client.py LEDGER ADDRESS …
+
+The requests go to the addresses in turn. As a browser does with a name that has several addresses, the client tries
+the next if it cannot connect. A request that has been sent is never repeated.
+"""
+
+import contextlib
+import http.client
+import json
+import signal
+import sys
+import threading
+import time
+import uuid
+
+from ledger import Entry, Ledger
+
+# Each thread sends a request this often, in seconds, unless it still waits for an answer.
+INTERVAL = 0.4
+THREADS = 4
+CONNECT_TIMEOUT, ANSWER_TIMEOUT = 0.5, 3
+
+
+def connect(addresses):
+    for address in addresses:
+        connection = http.client.HTTPConnection(address, timeout=CONNECT_TIMEOUT)
+        with contextlib.suppress(OSError):
+            connection.connect()
+            connection.sock.settimeout(ANSWER_TIMEOUT)
+            return connection
+    raise ConnectionError("no machine accepts a connection")
+
+
+def add_row(addresses):
+    row = uuid.uuid4().hex
+    try:
+        with contextlib.closing(connect(addresses)) as connection:
+            connection.request("POST", f"/rows/{row}")
+            answer = connection.getresponse()
+            body = answer.read()
+    except (OSError, http.client.HTTPException) as error:
+        return Entry(time.monotonic(), row, error=repr(error))
+    if answer.status != 201:
+        return Entry(time.monotonic(), row, connection.host, error=f"status {answer.status}")
+    return Entry(time.monotonic(), row, connection.host, used_cache=json.loads(body)["visits"] is not None)
+
+
+def send(ledger, addresses, thread, ended):
+    turn, due = thread, time.monotonic() + INTERVAL * thread / THREADS
+    while not ended.wait(due - time.monotonic()):
+        turn, due = (turn + 1) % len(addresses), time.monotonic() + INTERVAL
+        ledger.append(add_row(addresses[turn:] + addresses[:turn]))
+
+
+def main(ledger, addresses):
+    ended = threading.Event()
+    signal.signal(signal.SIGTERM, lambda *_: ended.set())
+    for thread in range(THREADS):
+        threading.Thread(target=send, args=(ledger, addresses, thread, ended)).start()
+    ended.wait()
+
+
+if __name__ == "__main__":
+    main(Ledger(sys.argv[1]), sys.argv[2:])
