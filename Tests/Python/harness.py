@@ -24,6 +24,11 @@ Test = Callable[..., object]
 Errors = tuple[type[Exception], ...]
 
 
+def built_programs() -> pathlib.Path:
+    """The folder that MARTLET_BINARIES names, or else that of the newest build."""
+    return pathlib.Path(subprocess.check_output([ROOT / "compose/parts/shell/find-binaries"], text=True).rstrip("\n"))
+
+
 class Timeout(AssertionError):
     """A condition did not come true in time."""
 

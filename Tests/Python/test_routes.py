@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """martlet-discovery as programs meet it that look for a service, on this machine and in a container.
 
-usage: test_routes.py FOLDER   FOLDER holds the release build's programs
+usage: test_routes.py FOLDER   FOLDER holds the programs
 """
 
 import json
@@ -20,7 +20,7 @@ import martlet_client
 from harness import Skip, run_tests, until
 from loopback_ports import free_port
 
-binaries = sys.argv[1] if len(sys.argv) > 1 else ".build/release"
+binaries = sys.argv[1] if len(sys.argv) > 1 else ".build/debug"
 LIMIT = 60
 UNREACHABLE = (OSError, martlet_client.CallError, martlet_client.Closed)
 

@@ -2,7 +2,7 @@
 """Routes that the kernel follows by itself (martlet-discovery --kernel-routes), in a network of our own with
 another machine beside it. Takes root; skips without.
 
-usage: test_shortcuts.py FOLDER   FOLDER holds the release build's programs
+usage: test_shortcuts.py FOLDER   FOLDER holds the programs
 """
 
 import atexit
@@ -180,7 +180,7 @@ if __name__ == "__main__":
         sys.exit()
     run("ip", "link", "set", "lo", "up")
     try:
-        main(sys.argv[1] if len(sys.argv) > 1 else ".build/release")
+        main(sys.argv[1] if len(sys.argv) > 1 else ".build/debug")
     except Exception as error:
         print(f"FAILED  the_kernel_sends_callers_on: {error!r}")
         sys.exit(1)

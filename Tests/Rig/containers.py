@@ -14,12 +14,12 @@ import tempfile
 import time
 
 from image_nodes import add, boot_id, main, node, rig, until, up, write
-from nodes import RIG, ROOT, is_unknown_name
+from nodes import RIG, ROOT, built_programs, is_unknown_name
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
 EXAMPLE = ROOT / "services" / "examples" / "web-container@.service"
-MARTLET = pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release") / "martlet"
+MARTLET = built_programs() / "martlet"
 ROUTE = "http://127.1.0.1/"
 NAME = "web.service.martlet"
 

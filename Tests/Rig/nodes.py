@@ -12,6 +12,7 @@ import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 from harness import IS_SOAK, PATIENCE, ROOT, collect, run_tests, select, slow, throughout, until  # noqa: E402, F401
+from harness import built_programs  # noqa: E402, F401
 from rig_commands import RIG, rig_command, rig_folder  # noqa: E402, F401
 
 NODES = ["n1", "n2", "n3"]

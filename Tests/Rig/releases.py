@@ -9,9 +9,9 @@ import subprocess
 import tempfile
 
 from image_nodes import add, image, node, rig, until, up, write
-from nodes import RIG, ROOT
+from nodes import RIG, ROOT, built_programs
 
-MARTLET = str(pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release") / "martlet")
+MARTLET = str(built_programs() / "martlet")
 STATE = pathlib.Path(os.environ.get("MARTLET_STATE") or ROOT / ".martlet")
 KEY = os.environ.get("MARTLET_RELEASE_KEY") or STATE / "keys" / "release.pem"
 TEMPORARY = tempfile.TemporaryDirectory(prefix="martlet-updates-")

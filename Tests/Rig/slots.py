@@ -4,16 +4,15 @@ The node is a cluster of one with certificates, and the operator works from outs
 """
 
 import json
-import os
 import pathlib
 import struct
 import subprocess
 import tempfile
 
 from image_nodes import image, main, node, rig, slot, until, up, write
-from nodes import ROOT
+from nodes import built_programs
 
-MARTLET = str(pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release") / "martlet")
+MARTLET = str(built_programs() / "martlet")
 TEMPORARY = tempfile.TemporaryDirectory(prefix="martlet-slots-")
 FOLDER = pathlib.Path(TEMPORARY.name)
 SLOTS = "/dev/disk/by-partlabel/martlet-root-"

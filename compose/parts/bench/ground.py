@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
-BINARIES = os.path.join(ROOT, ".build", "release")
+BINARIES = os.environ.get("MARTLET_BINARIES") or os.path.join(ROOT, ".build", "release")
 STATE = os.environ.get("MARTLET_STATE", os.path.join(ROOT, ".martlet"))
 sys.path[:0] = [os.path.join(ROOT, "Tests", "Python"), os.path.join(ROOT, "compose", "parts", "bench")]
 
@@ -24,8 +24,10 @@ def from_parts(words):
 
 
 def prepare(*programs):
-    """Ends the script when one of our programs was not built. Installs what is missing, once: whom it is
-    compared with is left out when that cannot be had."""
+    """Builds for release. Installs what is missing, once: whom it is compared with is left out when that
+    cannot be had."""
+    if programs:
+        from_parts("build_release; echo done")
     for program in programs:
         if not os.access(os.path.join(BINARIES, program), os.X_OK):
             sys.exit(f"{os.path.basename(sys.argv[0])}: {program} is missing. Run 'swift build -c release'.")

@@ -49,11 +49,17 @@ start_discovery() {
         --socket "$1/discovery/discovery.sock" --attach-socket "$1/discovery/attach.sock"
 }
 
+# Installs podman if this user may become root.
+install_podman() {
+    if ((EUID == 0)) || { have sudo && sudo -v; }; then install_packages podman; fi
+}
+
 # Root's units run on a node of the rig. Those of other users run in their own systemd, if they have one;
 # so do root's with MARTLET_UP=host, or if they already did.
 start_scheduler() {
-    local store=(--store "$(client_addresses "$2")") why
+    local store=(--store "$(client_addresses "$2")") why code=0
     if [[ $3 == unit ]] && ! has_node "$1" && [[ $EUID != 0 || ${MARTLET_UP:-} == host || -d $1/scheduler/units ]]; then
+        have podman || [[ ${MARTLET_UP:-} == host ]] || install_podman
         start_daemon "$1" scheduler "$3" "${store[@]}" --user --data "$1/scheduler/units"
         have podman || say "units run in your systemd user manager; containers need podman, which is not installed"
         return
@@ -62,13 +68,17 @@ start_scheduler() {
         why="MARTLET_UP=process is set"
     elif ((EUID != 0)); then
         why="you have no systemd user manager, and starting a node needs root. Run 'sudo ./compose/up'."
-    elif ! (start_node "$1"); then
-        why="its node did not start"
-        stop_node "$1"
     else
-        start_daemon "$1" scheduler process "${store[@]}" --machine n1
-        say "units run on the node n1; to list them, run '$(rig_of "$1") exec n1 systemctl'"
-        return
+        (start_node "$1") || code=$?
+        if ((code == 0)); then
+            start_daemon "$1" scheduler process "${store[@]}" --machine n1
+            say "units run on the node n1; to list them, run '$(rig_of "$1") exec n1 systemctl'"
+            return
+        fi
+        stop_node "$1"
+        ((code == skipped)) || fail "units and containers are not available. The store keeps running." \
+            "Run './compose/up' again, or 'MARTLET_UP=process ./compose/up' to do without them."
+        why="this host cannot run a node"
     fi
     say "martlet-scheduler runs no units and no containers here: $why"
     start_daemon "$1" scheduler "$3" "${store[@]}" --no-units

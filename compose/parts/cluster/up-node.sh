@@ -16,20 +16,30 @@ has_image_node() { [[ $(cat "$1/rig/mode" 2>/dev/null) == image ]]; }
 # Its units end with it.
 stop_node() { ! has_node "$1" || node_rig "$1" down; }
 
+# Whether this host's kernel and processor allow a node with containers. Says why not.
+can_boot_image() {
+    [[ $(uname -m) == x86_64 ]] || { say "the image is for x86-64 only." && return 1; }
+    "$root/compose/rig" ready --image
+}
+
 # Starts the node, or gives a running one the present programs. Without the image, the node runs on an
-# overlay of this host's root, and has no podman.
+# overlay of this host's root, and has no podman. Returns $skipped if this host can run no node.
 start_node() {
-    local folder=$1
+    local folder=$1 why
     if node_rig "$folder" list >/dev/null 2>&1; then
         node_rig "$folder" exec n1 true 2>/dev/null || node_rig "$folder" start n1 || return
         replace_programs "$folder" || say "the node may still run the old binaries; './compose/down' removes it"
         return 0
     fi
+    install_packages rig
     if [[ ${MARTLET_UP:-} != host ]]; then
-        say "starting a node for units; the first time, downloading Debian for it takes a few minutes"
-        start_image_node "$folder" 2>"$folder/node.log" && return
-        say "containers are not available: $(tail -n 1 "$folder/node.log") (see '$folder/node.log')"
-        node_rig "$folder" down
+        if why=$(can_boot_image 2>&1); then
+            say "building the image, and starting a node for units and containers"
+            start_image_node "$folder" 2>"$folder/node.log" ||
+                fail "cannot start the node: $(tail -n 1 "$folder/node.log") (see '$folder/node.log')"
+            return 0
+        fi
+        say "containers are not available on this host: ${why#rig: skipped: }"
     fi
     node_rig "$folder" up 1 "$binaries/martlet-scheduler"
 }
@@ -50,15 +60,16 @@ make_node_overlay() {
 
 start_image_node() {
     local folder=$1
-    node_rig "$folder" ready && make_node_overlay "$folder" &&
-        MARTLET_BINARIES=$binaries "$root/compose/image" --fast --version 0.up --overlay "$folder/overlay" >&2 &&
+    make_node_overlay "$folder" &&
+        "$root/compose/image" --fast --version 0.up --overlay "$folder/overlay" >&2 &&
         node_rig "$folder" up 1 --image "$state/image/martlet-0.up.raw" &&
         import_busybox "$folder"
 }
 
 # A container image that needs no registry: Debian's busybox-static as localhost/busybox.
 import_busybox() (
-    cd "$1/overlay" && apt-get -qq download busybox-static >&2 &&
+    download_busybox() { apt-get -qq download busybox-static >&2; }
+    cd "$1/overlay" && { download_busybox || { update_package_lists && download_busybox; }; } &&
         dpkg-deb --fsys-tarfile busybox-static_*.deb |
         node_rig "$1" exec n1 podman import --quiet --change 'ENV PATH=/bin:/usr/bin' - localhost/busybox >&2
 )
@@ -71,7 +82,7 @@ replace_programs() {
         return
     fi
     # The root is read-only, so the new binary is mounted over the old one.
-    package=$(MARTLET_BINARIES=$binaries "$root/compose/package") &&
+    package=$("$root/compose/package") &&
         dpkg-deb --fsys-tarfile "$package" | tar -xO ./usr/bin/martlet |
         node_rig "$folder" exec n1 sh -ec '
             ! mountpoint -q /usr/bin/martlet || umount --lazy /usr/bin/martlet

@@ -83,7 +83,7 @@ up_vms() {
     if vms_are_up; then
         has_own_vms || fail "compose/vm already runs other machines. Run 'compose/vm down' first."
     else
-        MARTLET_BINARIES=$binaries "$root/compose/image" --fast --version 0.vm >/dev/null
+        "$root/compose/image" --fast --version 0.vm >/dev/null
         init_vm_cluster
         "$root/compose/vm" up "$vm_count" --image "$state/image/martlet-0.vm.raw" --config "$vm_folder/member.yaml"
     fi

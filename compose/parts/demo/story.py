@@ -36,7 +36,7 @@ class Story:
         self.is_cluster = members > 1
         self.cleanup = cleanup
         self.images: dict[str, pathlib.Path] = {}
-        # The broken image differs by backend, and compose/check runs both backends at once.
+        # The broken image differs by backend, and one run of compose/soak builds both.
         self.broken = "3" if machines.is_virtual else "3.1"
 
     def steps(self) -> list[tuple[str, Callable[[], str]]]:
@@ -52,6 +52,22 @@ class Story:
             ("the keys are still there", self.read_keys),
         ]
 
+    def boot_steps(self) -> list[tuple[str, Callable[[], str]]]:
+        """The steps that need no update."""
+        return [
+            ("version 1 is built", lambda: self.build_image("1")),
+            ("blank disks become a cluster", self.boot),
+            ("keys are written", self.write_keys),
+            ("the keys are read", self.read_keys),
+        ]
+
+    def build_image(self, version: str, *options: str) -> str:
+        command = [str(ROOT / "compose" / "parts" / "images" / "test-image"), version, *options]
+        built = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+        expect(built.returncode == 0, f"cannot build version {version}")
+        self.images[version] = pathlib.Path(built.stdout.strip())
+        return self.images[version].name
+
     def build(self) -> str:
         overlay = self.folder / "broken"
         # The deadline only shortens the wait; `fall_back` checks that the store is the reason.
@@ -65,10 +81,7 @@ class Story:
             (overlay / path).parent.mkdir(parents=True, exist_ok=True)
             (overlay / path).write_text(text)
         for version, options in {"1": [], "2": [], self.broken: ["--overlay", str(overlay)]}.items():
-            command = [str(ROOT / "compose" / "parts" / "images" / "test-image"), version, *options]
-            built = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
-            expect(built.returncode == 0, f"cannot build version {version}")
-            self.images[version] = pathlib.Path(built.stdout.strip())
+            self.build_image(version, *options)
         return "the store of version 3 cannot start"
 
     def boot(self) -> str:
@@ -221,9 +234,9 @@ class Story:
         return ", ".join(KEYS)
 
 
-def tell(story: Story) -> bool:
+def tell(story: Story, boot_only: bool) -> bool:
     """Runs the steps until one fails. compose/check counts the lines that begin with ok or FAILED."""
-    steps = story.steps()
+    steps = story.boot_steps() if boot_only else story.steps()
     for number, (title, step) in enumerate(steps, 1):
         print(f"[{number}/{len(steps)}] {title}", flush=True)
         start = time.monotonic()
@@ -240,6 +253,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="compose/vm demo", description=__doc__)
     parser.add_argument("--backend", choices=["vm", "rig"], default="vm", help="QEMU or namespaces")
     parser.add_argument("--single", action="store_true", help="one machine: boot, update, fall back")
+    parser.add_argument("--boot-only", action="store_true", help="one machine: boot, write and read keys")
     parser.add_argument("--keep", action="store_true", help="leave the machines running")
     flags = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -255,7 +269,8 @@ def main() -> int:
             cleanup.callback(lambda: print("The machines are left running:", *machines.tool[1:], "list"))
         else:
             cleanup.callback(run, *machines.tool, "down", check=False)
-        return 0 if tell(Story(machines, 1 if flags.single else 3, cleanup)) else 1
+        story = Story(machines, 1 if flags.single or flags.boot_only else 3, cleanup)
+        return 0 if tell(story, flags.boot_only) else 1
     return 130
 
 

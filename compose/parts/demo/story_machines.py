@@ -1,7 +1,6 @@
 """The machines of the end-to-end story, and the operator's CLI beside them."""
 
 import json
-import os
 import pathlib
 import re
 import shlex
@@ -12,7 +11,7 @@ from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / "Tests" / "Python"))
-from harness import Timeout, until  # noqa: E402
+from harness import Timeout, built_programs, until  # noqa: E402
 
 Result = TypeVar("Result")
 Word = str | pathlib.Path
@@ -48,9 +47,8 @@ class Machines:
             f"MARTLET_{backend.upper()}={folder / 'machines'}",
             ROOT / "compose" / backend,
         ]
-        binaries = pathlib.Path(os.environ.get("MARTLET_BINARIES") or ROOT / ".build" / "release")
         # A home folder of its own keeps the user's configuration out of it.
-        self.cli: list[Word] = ["env", "-i", f"HOME={folder}", binaries.resolve() / "martlet"]
+        self.cli: list[Word] = ["env", "-i", f"HOME={folder}", built_programs() / "martlet"]
         # Seconds to wait for a condition.
         self.timeout = 1200 if self.is_virtual else 90
 

@@ -14,7 +14,7 @@ make_payload() {
     install -m 644 "$root"/services/system-preset/*.preset "$systemd/system-preset/"
     install -m 644 "$root"/services/sysusers.d/*.conf "$payload/usr/lib/sysusers.d/"
     install -m 644 "$root"/services/tmpfiles.d/*.conf "$payload/usr/lib/tmpfiles.d/"
-    (($#)) || set -- "${MARTLET_BINARIES:-$root/.build/release}"/martlet{-store,-discovery,-scheduler,-update,-update-server,-provision,}
+    (($#)) || set -- "$("$root/compose/parts/shell/find-binaries")"/martlet{-store,-discovery,-scheduler,-update,-update-server,-provision,}
     for program in "$@"; do
         [[ ! -f $program ]] || install_program "$program" "$payload"
     done

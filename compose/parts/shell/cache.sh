@@ -19,6 +19,7 @@ cached() (
     flock 9
     if [[ ! -d $entry ]]; then
         say "building '$entry' (once)"
+        require_package_lists
         as_root rm -rf --one-file-system "$entry.new"
         mkdir "$entry.new"
         as_root "$@" "$entry.new" >"$entry.log" 2>&1 9>&- ||

@@ -1,5 +1,8 @@
 # shellcheck shell=bash
-# Installs missing packages, finds the Swift toolchain, and builds the programs.
+# Installs missing packages and finds the Swift toolchain. Sources build.sh, which needs both.
+
+# shellcheck source-path=SCRIPTDIR source=build.sh
+source "$root/compose/parts/shell/build.sh"
 
 # The names in the sections of compose/packages that are given.
 package_names() {
@@ -25,7 +28,7 @@ missing_packages() {
         for name in ${line//|/ }; do ! is_installed "$name" || continue 2; done
         for name in ${line//|/ }; do ! apt-cache show "$name" >/dev/null 2>&1 || break; done
         printf '%s\n' "$name"
-    done
+    done | sort -u
 }
 
 # Runs a command as root: directly, or through sudo.
@@ -36,6 +39,17 @@ as_root() {
         sudo "$@"
     fi
 }
+
+# Runs apt-get as root, without questions.
+apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300 "$@"; }
+
+update_package_lists() {
+    local log=$state/apt.log
+    apt_get update >"$log" 2>&1 || fail "cannot fetch the package lists: $(tail -n 1 "$log"). Full log: '$log'."
+}
+
+# Container images come without package lists, also when they have every package.
+require_package_lists() { [[ -n $(apt-get indextargets) ]] || update_package_lists; }
 
 # Installs the packages of the given sections that are missing.
 install_packages() {
@@ -49,18 +63,16 @@ install_packages() {
     say "installing ${missing[*]}"
     # Package.swift looks at what is installed, and swift remembers what it said.
     [[ " $* " != *" build "* ]] || rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}/org.swift.swiftpm/manifests"
-    local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300)
     local log=$state/apt.log
     # The package would start a registry on all of this host's addresses; the tests start their own.
     if [[ " ${missing[*]} " == *" docker-registry "* && -d /run/systemd/system ]]; then
         as_root systemctl --quiet mask docker-registry.service
     fi
-    as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >"$log" 2>&1 && return
+    apt_get install --no-install-recommends "${missing[@]}" >"$log" 2>&1 && return
     say "the package lists may be out of date: running 'apt-get update'"
-    as_root "${apt[@]}" update >"$log" 2>&1 ||
-        fail "cannot fetch the package lists: $(tail -n 1 "$log"). Full log: '$log'."
+    update_package_lists
     mapfile -t missing < <(missing_packages "$@")
-    as_root "${apt[@]}" install --no-install-recommends "${missing[@]}" >>"$log" 2>&1 ||
+    apt_get install --no-install-recommends "${missing[@]}" >>"$log" 2>&1 ||
         fail "cannot install ${missing[*]}: $(tail -n 1 "$log"). Full log: '$log'."
 }
 
@@ -82,40 +94,6 @@ find_swift() {
     ((${major:-0} > 6 || (${major:-0} == 6 && ${minor:-0} >= 2))) ||
         fail "'$(command -v swift)' is version '${version:-unknown}'; 6.2 or newer is required." \
             "Run 'swiftly install latest' (https://www.swift.org/install/linux/)."
-}
-
-# Builds the programs for release and finds them. MARTLET_BINARIES names a build to use instead.
-build_release() {
-    if [[ -n ${MARTLET_BINARIES:-} ]]; then
-        find_binaries
-        return
-    fi
-    local log=$state/build.log start
-    start=$(uptime_now)
-    say "building (release)"
-    if ! (cd "$root" && swift build -c release >"$log" 2>&1); then
-        grep -E 'error:' "$log" >&2 || tail -n 20 "$log" >&2
-        fail "the build failed. Full log: '$log'."
-    fi
-    find_binaries
-    say "built in $(seconds_since "$start")"
-}
-
-# Sets $binaries to where the release build puts its programs.
-find_binaries() {
-    binaries=${MARTLET_BINARIES:-$(cd "$root" && swift build -c release --show-bin-path)}
-    local program
-    for program in martlet-store martlet-discovery martlet-scheduler martlet; do
-        [[ -x $binaries/$program ]] || fail "'$binaries/$program' is missing. Run 'swift build -c release'."
-    done
-}
-
-# Builds the programs and the Swift tests for debugging; once during a run of compose/check.
-build_debug() {
-    local marker=${MARTLET_RUN:+$MARTLET_RUN/debug-build}
-    [[ ! -e $marker ]] || return 0
-    (cd "$root" && swift build --build-tests) || fail "the debug build failed."
-    [[ -z $marker ]] || touch "$marker"
 }
 
 # install_python_packages VENV PACKAGE …: makes the virtual environment $state/VENV if it is missing, and

@@ -15,22 +15,47 @@ stage_names() {
     for file in "$stages"/*; do stage_name "$file"; done
 }
 
-# Sets $selected to the files of the named stages, in the order of the folder; without names, to all.
+# Prints the file of the stage $1. The caller may define `former_stage NAME` for names that have moved.
+stage_file() {
+    local file
+    for file in "$stages"/*; do
+        [[ $(stage_name "$file") != "$1" ]] || { echo "$file" && return; }
+    done
+    have former_stage && former_stage "$1"
+}
+
+# Sets $selected to the files of the named stages, in the order of their numbers; without names, to all.
 select_stages() {
     local name file
-    for name in "$@"; do
-        stage_names | grep -xF -- "$name" >/dev/null ||
-            misuse "unknown stage '$name'. Run 'compose/${0##*/} --help'."
-    done
     selected=()
-    for file in "$stages"/*; do
-        [[ $# != 0 && " $* " != *" $(stage_name "$file") "* ]] || selected+=("$file")
+    (($#)) || selected=("$stages"/*)
+    for name in "$@"; do
+        file=$(stage_file "$name") || misuse "unknown stage '$name'. Run 'compose/${0##*/} --help'."
+        selected+=("$file")
     done
+    mapfile -t selected < <(for file in "${selected[@]}"; do echo "${file##*/} $file"; done | sort -u | cut -d ' ' -f 2-)
+}
+
+# The seconds for which this machine's processors have been busy since it started.
+machine_cpu() {
+    awk -v hertz="$(getconf CLK_TCK)" '$1 == "cpu" { printf "%d\n", ($2 + $3 + $4 + $7 + $8) / hertz }' /proc/stat
+}
+
+# children_cpu PID: the seconds of processor time of the children that the process has waited for.
+children_cpu() {
+    sed 's/.*) //' "/proc/$1/stat" | awk -v hertz="$(getconf CLK_TCK)" '{ printf "%d\n", ($14 + $15) / hertz }'
+}
+
+# cpu_used PID: a clock for the processor time of the stages that the process runs. Rig nodes and virtual
+# machines are not children of their stage, so a stage that runs alone is charged with the whole machine.
+# One that runs beside others, for which the caller sets $shares_machine, is charged with its own processes.
+cpu_used() {
+    if [[ -n ${shares_machine:-} ]]; then children_cpu "$1"; else machine_cpu; fi
 }
 
 # MARTLET_RUN is a folder that the stages of this run share.
 begin_run() {
-    begun=$(uptime_now)
+    begun=$(uptime_now) begun_cpu=$(machine_cpu)
     make_state
     export MARTLET_RUN=$results/run
     rm -rf "$MARTLET_RUN"
@@ -39,7 +64,7 @@ begin_run() {
 
 # run_stage FILE [WRAPPER …]: runs a stage, prints its line, and leaves its counts in $MARTLET_RUN.
 run_stage() {
-    local file=$1 name start code=0 verdict
+    local file=$1 name start cpu code=0 verdict shell=$BASHPID
     shift
     name=$(stage_name "$file")
     local -x MARTLET_TALLY=$results/$name.tally MARTLET_STAGE=$results/$name.files
@@ -47,10 +72,11 @@ run_stage() {
     rm -rf "$MARTLET_STAGE"
     mkdir -p "$MARTLET_STAGE"
     : >"$MARTLET_TALLY"
-    start=$(uptime_now)
+    start=$(uptime_now) cpu=$(cpu_used "$shell")
     "$@" "$file" </dev/null >"$log" 2>&1 || code=$?
-    count_stage "$code" "$log" >"$counts"
-    verdict=$(printf '%-14s %-44s %s' "$name" "$(sum "$counts")" "$(seconds_since "$start")")
+    cpu=$(($(cpu_used "$shell") - cpu + $(awk '$1 == "cpu" { n += $2 } END { print n + 0 }' "$MARTLET_TALLY")))
+    count_stage "$code" "$log" | forbid_skips >"$counts"
+    verdict=$(printf '%-14s %-34s %9s, %5d s of CPU' "$name" "$(sum "$counts")" "$(seconds_since "$start")" "$cpu")
     stage_passed "$file" || verdict+=$'\n'$(failure_lines "$log" | sed 's/^/    /')
     printf '%s\n' "$verdict"
 }
@@ -68,9 +94,14 @@ count_stage() {
     cat "$MARTLET_TALLY"
     if ((code != 0 && code != skipped)); then
         grep -qE '^failed [1-9]' "$MARTLET_TALLY" || echo "failed 1 exited with code $code; see '$log'"
-    elif ! grep -qE '^[a-z]+ [1-9]' "$MARTLET_TALLY"; then
+    elif ! grep -qE '^(passed|failed|skipped) [1-9]' "$MARTLET_TALLY"; then
         ((code == 0)) && echo "passed 1" || echo "skipped 1 $(tail -n 1 "$log" | sed 's/^[^ ]* skipped: //')"
     fi
+}
+
+# With CI=true, turns the skipped tests of a tally into failed ones.
+forbid_skips() {
+    if [[ ${CI:-} == true ]]; then sed -E 's/^skipped ([1-9][0-9]*)/failed \1 skipped, which CI=true forbids:/'; else cat; fi
 }
 
 sum() {
@@ -88,7 +119,7 @@ end_run() {
         sed -nE "s/^(failed|skipped) [0-9]+ ?/\1: $name: /p" "$counts"
         stage_passed "$file" || code=$failed
     done
-    echo "took $(seconds_since "$begun")"
+    echo "took $(seconds_since "$begun"), and $(($(machine_cpu) - begun_cpu)) s of CPU on the whole machine"
     sum "$MARTLET_RUN"/*.counts
     return "$code"
 }

@@ -1,24 +1,9 @@
 # shellcheck shell=bash
-# Runs of martlet-simulate, for the stages of compose/check and compose/soak. Needs stage.sh and install.sh.
+# Runs of martlet-simulate, for the stages of compose/check and compose/soak. Needs stage.sh,
+# and $simulate, the path of the program.
 
 # Seconds of processor time after which a run gives up.
 patience=900
-
-# Sets $simulate and $simulate_debug.
-find_simulators() {
-    find_swift
-    build_release
-    build_debug
-    simulate=$binaries/martlet-simulate simulate_debug=$root/.build/debug/martlet-simulate
-}
-
-# agree SEED: the release and debug builds give the same traces.
-agree() {
-    local release debug
-    release=$("$simulate" --seed "$1" --seeds 4 --ticks 1500 --hash) &&
-        debug=$("$simulate_debug" --seed "$1" --seeds 4 --ticks 1500 --hash) &&
-        diff <(echo "$release") <(echo "$debug")
-}
 
 # repeatable LOG PACE: every hundredth seed of the log gives the same trace in another process.
 repeatable() {

@@ -7,7 +7,7 @@ tally_file=${MARTLET_TALLY:-/dev/null}
 # A folder of its own that the next run of the stage empties.
 work=${MARTLET_STAGE:-$(mktemp -d)}
 
-# tally passed|failed|skipped COUNT [REASON]
+# tally passed|failed|skipped COUNT [REASON], or tally cpu SECONDS for a process that is no child of the stage.
 tally() { printf '%s\n' "$*" >>"$tally_file"; }
 
 # Runs one named test: a command whose exit code tells.

@@ -4,16 +4,19 @@
 # The test targets that use no real timer or socket, so that load cannot change their results.
 readonly core_tests='^(ClusterSimulation|House|MVCC|Placement|Raft|Simulation|Store|Templates|UpdateSimulation|WAL)Tests\.'
 
+# These two tests only run as the child process of another test, which starts them itself.
+readonly child_tests='^DiskTests\.(KillTests|PowerCutTests)/child\('
+
 # run_swift_tests [OPTION …]: the options go to `swift test`.
 run_swift_tests() {
     # One test regenerates the protobuf code and compares it, which needs Python's protobuf.
     find_python
     PATH=$(dirname "$python"):$PATH
-    build_debug
+    build_tests
     local code=0
-    timeout 2400 swift test --skip-build --xunit-output "$work/results.xml" "$@" 2>&1 |
-        tee "$work/output" || code=$?
-    # Swift Testing writes its results to a second file next to this one.
+    timeout 2400 swift test --skip-build "${debug_flags[@]}" --skip "$child_tests" \
+        --xunit-output "$work/results.xml" "$@" 2>&1 | tee "$work/output" || code=$?
+    # Swift Testing may add a suffix to the file's name.
     python3 "$root/compose/parts/stages/xunit.py" "$work"/results*.xml >>"$tally_file"
     if ((code != 0)); then
         say "failed tests:"

@@ -1,12 +1,10 @@
 # shellcheck shell=bash
-# compose/torture as a stage. Needs stage.sh and install.sh.
+# compose/torture as a stage. Needs stage.sh, install.sh and $binaries.
 
 # torture OPTION …: counts each run as a test, and keeps the files of a failure.
 torture() {
     local code=0 name words
-    find_swift
     find_python
-    build_release
     "$python" "$root/compose/torture" "$@" --binaries "$binaries" --keep "$work/torture" |
         tee "$work/output" || code=$?
     tally passed "$(grep -c ' kept$' "$work/output" || true)"
