@@ -144,6 +144,7 @@ let package = Package(
         library("host/Roff", ["Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
+        library("host/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
@@ -195,7 +196,8 @@ let package = Package(
             ]),
         // scheduler
         library("scheduler/Placement", ["UnitFiles", "Base"]),
-        library("scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Volumes", "Wire", "Base"]),
         library(
             "scheduler/Scheduling",
             ["Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
@@ -205,7 +207,7 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
-                "Scheduling", "Containers", "Timeline",
+                "Scheduling", "Containers", "Timeline", "Volumes",
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
                 "Roff", "Base", "DaemonMain", argumentParser,
@@ -216,12 +218,15 @@ let package = Package(
         library("update/Omaha", ["CExpat", "Base"]),
         library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
-        library("update/Dashboard", ["Timeline", "OmahaServer", "UpdateEngine", "Wire", "Base"]),
+        library(
+            "update/Dashboard",
+            ["Timeline", "OmahaServer", "UpdateEngine", "Volumes", "UnitFiles", "Wire", "Base"]),
         program(
             "update/martlet-update",
             [
                 "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain", "Daemon",
                 "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux", "Wire",
+                "UnitFiles",
                 "Roff", "Base", argumentParser,
             ]),
         program(
@@ -262,7 +267,7 @@ let package = Package(
             "cli/ClusterQueries",
             [
                 "CommandBase", "Fleet", "Join", "Placement", "Records", "Timeline", "UnitFiles",
-                "UpdateEngine", "Client", "EventLoop", "Wire", "Base",
+                "UpdateEngine", "Volumes", "Client", "EventLoop", "Wire", "Base",
             ]),
         library(
             "cli/StoreCommands",
@@ -281,7 +286,7 @@ let package = Package(
             [
                 "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
                 "Placement", "Records", "Templates", "Tickets", "UnitFiles", "UpdateEngine",
-                "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "Volumes", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ServiceCommands",
@@ -327,7 +332,10 @@ let package = Package(
         library("testing/Simulation", ["Store", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         library(
             "testing/ClusterSimulation",
-            ["Simulation", "Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+            [
+                "Simulation", "Scheduling", "Placement", "Records", "UnitFiles", "Volumes", "Wire",
+                "Base",
+            ]),
         library(
             "testing/UpdateSimulation", ["UpdateEngine", "BootSlots", "Placement", "Wire", "Base"]),
         program(
@@ -366,6 +374,7 @@ let package = Package(
         tests("TemplatesTests", ["Templates", "Catalog", "Wire", "Base"]),
         tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
+        tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests("RecordsTests", ["Records", "Placement", "UnitFiles", "Wire", "Base"]),
         tests(

@@ -15,6 +15,7 @@ enum Layers {
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
+        "Volumes",
     ]
 
     /// The system modules that all other targets may import.

@@ -19,6 +19,8 @@ struct ControllerHarness {
     var rollouts: [String: RolloutStatus] = [:]
     var runs: [String: Run] = [:]
     var reboots: [String: RebootLocks.Request] = [:]
+    var bindings: [VolumeBinding] = []
+    var reasons: [String: String] = [:]
     /// A unit whose file contains this string never starts.
     var bad = "bad"
     /// Each assignment that started or restarted a unit, in order: "w@1 v2".
@@ -74,6 +76,7 @@ struct ControllerHarness {
             report(one.key, one.edition, conditions[one.key])
         }
         for (name, note) in rollouts { controller.remember(rollout: note, of: name) }
+        for binding in bindings { controller.set(binding, isStored: true) }
         for (name, run) in runs { controller.remember(run, of: name) }
         for (machine, note) in reboots { controller.set(reboot: note, of: machine, at: now) }
         for (name, wish) in wishes {
@@ -143,7 +146,9 @@ struct ControllerHarness {
             conditions[key] = nil
             controller.heard(try UnitName(unit), on: machine, nil, version: 0)
             controller.set(try UnitName(unit), on: machine, nil, nil)
-        case .explain: break
+        case .explain(let unit, let reason): reasons[unit] = reason
+        case .bind(let binding): store(binding, isStored: true)
+        case .unbind(let binding): store(binding, isStored: false)
         case .noteRollout(let unit, let note): rollouts[unit] = note
         case .noteRun(let unit, let run): runs[unit] = run
         case .noteReboot(let machine, let note): reboots[machine] = note
@@ -154,6 +159,15 @@ struct ControllerHarness {
             rollouts[unit] = note
             try set(unit, wish)
         }
+    }
+
+    /// Changes a binding in the store, which the leader then sees.
+    mutating func store(_ binding: VolumeBinding, isStored: Bool) {
+        bindings.removeAll {
+            ($0.unit, $0.volume, $0.machine) == (binding.unit, binding.volume, binding.machine)
+        }
+        if isStored { bindings.append(binding) }
+        controller.set(binding, isStored: isStored)
     }
 
     mutating func report(_ unit: String, _ condition: Placement.Condition) throws {

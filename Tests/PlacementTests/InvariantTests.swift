@@ -149,6 +149,7 @@ private struct RandomCluster {
             case .assign(let unit, let machine): check(unit, Int(machine.dropFirst())!)
             case .release(let unit, let machine): check(unit, leaves: Int(machine.dropFirst())!)
             case .explain(let unit, let reason): reasons[unit] = reason
+            case .bind, .unbind: break
             }
         }
         return decisions.count

@@ -109,6 +109,7 @@ struct PlacementHarness {
             placement.heard(try UnitName(unit), on: machine, nil)
             placement.set(try UnitName(unit), on: machine, nil)
         case .explain(let unit, let reason): reasons[unit] = reason
+        case .bind, .unbind: break
         }
     }
 

@@ -84,7 +84,7 @@ import UnitFiles
 
     @Test func aStickyUnitDoesNotWaitForARemovedMachine() throws {
         var harness = harness()
-        try harness.want("a", "Sticky=yes")
+        try harness.want("a", "Sticky=1h")
         try harness.settle()
         let first = harness["a"][0]
         harness.lose(first)

@@ -412,9 +412,41 @@ private struct ReconcilerHarness {
         #expect(bench.reports["a.service"]?.isHopeless == false)
         bench.reconciler.looked("a.service", .unwell("it is silent"), at: bench.now)
         bench.settle()
-        #expect(bench.reconciler.due == .never)
         #expect(bench.take() == [])
         #expect(bench.reports["a.service"]?.isHopeless == true)
+        bench.now = bench.reconciler.due
+        bench.settle()
+        #expect(bench.take() == ["restart a.service"])
+    }
+
+    @Test(arguments: ["", "Retry=0", "Retry=attempts=1 pause=0s", "Global=yes"])
+    func aFailingUnitIsRetriedForEver(options: String) {
+        var bench = ReconcilerHarness()
+        bench.broken = ["a.service"]
+        bench.order("a.service", text: "[Service]\n[X-Martlet]\n" + options)
+        bench.settle()
+        for _ in 0..<100 {
+            _ = bench.take()
+            let pause = bench.reconciler.due.since(bench.now)
+            #expect(pause >= .seconds(1) && pause <= .seconds(30))
+            bench.now = bench.now + min(pause, .seconds(60))
+            bench.settle()
+            #expect(bench.take() == ["start a.service"])
+        }
+        #expect(bench.reports["a.service"]?.isHopeless == true)
+        bench.broken = []
+        bench.now = bench.now + .seconds(30)
+        bench.settle()
+        #expect(bench.reports["a.service"]?.state.isUp == true)
+        #expect(bench.reports["a.service"]?.isHopeless == false)
+    }
+
+    @Test func aJobIsGivenUp() {
+        var bench = ReconcilerHarness()
+        bench.broken = ["a.service"]
+        bench.order("a.service", text: "[Service]\n[X-Martlet]\nJob=yes\nRetry=0")
+        bench.settle()
+        #expect(bench.reports["a.service"]?.isHopeless == true && bench.reconciler.due == .never)
     }
 
     @Test func whoIsNeverFoundWellIsUnwell() {

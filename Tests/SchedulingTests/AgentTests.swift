@@ -86,6 +86,17 @@ private func running() -> AgentHarness {
     }
 }
 
+@Suite struct DataTests {
+    @Test(arguments: [("abc", ["start a.service"]), ("earlier", [])])
+    func onlyTheMachineWithTheDataStartsTheUnit(id: String, jobs: [String]) {
+        var harness = AgentHarness()
+        let assignment = Assignment(text: "[Service]", target: .running, machineID: id)
+        let event = Event(type: .put, kv: AgentHarness.pair(unit, assignment))
+        harness.send(.store(.update(prefix: AgentHarness.prefix, .changes([event]))))
+        #expect(harness.takeJobs() == jobs)
+    }
+}
+
 @Suite struct JobResultTests {
     @Test func aFailedDependencyIsAFailure() throws {
         let text = "[Service]\n[X-Martlet]\nJob=yes\nRetry=1"

@@ -138,7 +138,7 @@ private func unitSpec(
 
     @Test(arguments: [
         "Global", "CPU", "Memory", "Pack", "Priority", "Update", "Retry", "Exclusive", "Sticky",
-        "Drain", "Job",
+        "Ephemeral", "Drain", "Job",
     ])
     func documentedDefaultsAreTheDefaults(name: String) throws {
         let option = try #require(SchedulingOption.all.first { $0.name == name })

@@ -32,6 +32,21 @@ import Wire
         #expect((survey.obstacle(for: "m0") == nil) == mayReboot)
     }
 
+    @Test(arguments: [("+", true), ("++", true), ("+-", false)])
+    func aUnitWithDataWaitsOnlyForInstancesThatExist(instances: String, mayReboot: Bool) {
+        var survey = RebootSurvey()
+        survey.lock = RebootRecord()
+        survey.instances = instances.enumerated().map {
+            var instance = Instance(
+                service: "db", machine: "m\($0)", condition: $1 == "+" ? .healthy : .failing,
+                minimum: 2)
+            instance.unit = "db@\($0)"
+            return instance
+        }
+        survey.unitsWithData = ["db@0"]
+        #expect((survey.obstacle(for: "m0") == nil) == mayReboot)
+    }
+
     @Test func onlyWhatPeersReachedBeforeMustComeBack() {
         var survey = RebootSurvey()
         survey.assignments = ["moved": .running, "global": .running]

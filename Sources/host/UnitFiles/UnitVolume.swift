@@ -20,6 +20,11 @@ package struct UnitVolume: Hashable, Comparable, Sendable, CustomStringConvertib
     /// With `%i` and its like replaced.
     package func resolved(for unit: UnitName) -> UnitVolume { UnitVolume(kind, unit.expand(name)) }
 
+    /// The name by which users address it. That of a sticky unit has its namespace already.
+    package func fullName(in namespace: String) -> String {
+        namespace.isEmpty || kind == .sticky ? name : "\(namespace):\(name)"
+    }
+
     package var description: String {
         switch kind {
         case .podman: "volume '\(name)'"

@@ -19,6 +19,8 @@ package struct SchedulerState: Equatable {
     /// under `prefixes`.
     package var jobs: [String: JobRecord] = [:]
     package var rollouts: [String: RolloutRecord] = [:]
+    /// The volume records, for clients that have read them.
+    package var volumes: [VolumeRecord]?
 
     package init() {}
 

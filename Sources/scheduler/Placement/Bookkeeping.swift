@@ -145,6 +145,8 @@ extension Placement {
             shortlists.forget()
         }
         jobs[job].kind = kind
+        let keepsData = kind.map { kinds[$0].need.keepsData } ?? false
+        if keepsData || jobs[job].hasExtras { updateExtras(job) { $0.keepsData = keepsData } }
         guard let kind else { return }
         for other in kinds[kind].need.beside {
             updateExtras(place(of: other)) { $0.followers.append(job) }

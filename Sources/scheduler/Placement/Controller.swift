@@ -76,6 +76,8 @@ package struct Controller: Equatable, Sendable {
         /// same transaction.
         case revert(String, to: String, from: UInt64, RolloutStatus)
         case noteReboot(String, RebootLocks.Request)
+        case bind(VolumeBinding)
+        case unbind(VolumeBinding)
     }
 
     package internal(set) var placement: Placement
@@ -174,6 +176,11 @@ package struct Controller: Equatable, Sendable {
         // `plan` adds the last failure to placement's reason, so placement must not get it back.
         let end = verdict?.firstRange(of: Controller.failureSeparator)?.lowerBound
         placement.set(verdict: verdict.map { String($0[..<(end ?? $0.endIndex)]) }, of: unit)
+    }
+
+    /// A binding as the store has it, or its removal.
+    package mutating func set(_ binding: VolumeBinding, isStored: Bool) {
+        placement.set(binding, isStored: isStored)
     }
 
     /// What a leader before this one has noted.
@@ -296,6 +303,8 @@ package struct Controller: Equatable, Sendable {
                 let failure = reason?.contains("failed to run") == true ? lastFailures[unit] : nil
                 let suffix = failure.map { Controller.failureSeparator + $0 } ?? ""
                 decisions.append(.explain(unit, reason.map { $0 + suffix }))
+            case .bind(let binding): decisions.append(.bind(binding))
+            case .unbind(let binding): decisions.append(.unbind(binding))
             }
         }
         due = min(due, placement.due)
@@ -364,7 +373,10 @@ package struct Controller: Equatable, Sendable {
     private mutating func grant(at now: Instant, clock: UInt64, _ decisions: inout [Decision]) {
         for machine in reboots.grantLocks(at: now) { tell(of: machine, at: now) }
         for machine in reboots.draining {
-            let left = placement.units(toMoveFrom: machine)
+            // A unit with data stops with its machine, and starts there again.
+            let left = placement.units(toMoveFrom: machine).filter {
+                placement.anchor(of: $0, on: machine) == nil
+            }
             let deadline = reboots.drainDeadline(of: machine)
             let first = now < deadline ? left.first?.description : nil
             if first != nil { wake(at: deadline) }

@@ -8,11 +8,12 @@ extension Placement {
         planned = now
         vanished.removeAll { now.since($0) >= Limits.storm }
         learn()
+        var decisions: [Decision] = []
+        adoptUnits(&decisions)
         while let job = alarms.pop(until: now) { ring(job, at: now) }
         wake(at: now)
         calm(at: now)
         rebalance(at: now)
-        var decisions: [Decision] = []
         var batch = PriorityQueue()
         swap(&batch, &dirty)
         settleThoseThatTurned(at: now, &decisions)
@@ -126,13 +127,16 @@ extension Placement {
     private mutating func settleOnce(
         _ job: Int, _ target: Target, at now: Instant, _ decisions: inout [Decision]
     ) {
+        if !volumeTable.isEmpty, !jobs[job].assignments.isEmpty {
+            leaveWrongCopies(job, &decisions)
+        }
         var place = jobs[job].assignments.isEmpty ? nil : staying(job)
         if place == nil {
             if let reason = lostMachineDelay(job, at: now) {
                 return explain(job, reason, &decisions)
             }
             if !jobs[job].assignments.isEmpty, mustWait(job, at: now) { return }
-            place = claimed(job, at: now) ?? choose(job)
+            place = claimed(job, at: now) ?? choose(job) ?? chooseDespiteFailures(job)
             guard let place else { return remain(job, at: now, &decisions) }
             if let reason = part(job, before: place, at: now, &decisions) {
                 return explain(job, reason, &decisions)
@@ -150,6 +154,17 @@ extension Placement {
         }
         assign(job, place, &decisions)
         if jobs[job].assignments.count > 1 { leaveOthers(job, place, target, &decisions) }
+    }
+
+    /// A unit that is nowhere does not wait until its failures are forgiven.
+    private mutating func chooseDespiteFailures(_ job: Int) -> Int? {
+        guard jobs[job].hasExtras, extras[job]?.failures.isEmpty == false,
+            !jobs[job].assignments.contains(where: {
+                $0.usesCapacity && machines.hosts[Int($0.host)].machine != nil
+            })
+        else { return nil }
+        updateExtras(job) { $0.failures = [] }
+        return choose(job)
     }
 
     /// Where it is and may stay: best where it runs by what is wanted, then where it is about to do so, which
@@ -248,7 +263,9 @@ extension Placement {
         }
         wait(job, &decisions)
         guard let place, let target = jobs[job].target else { return }
-        guard !isCramped(job, place) else { return bear(job, place, target, &decisions) }
+        guard !isCramped(job, place), dataObstacle(job, place) == nil else {
+            return bear(job, place, target, &decisions)
+        }
         guard !mustKeepOldVersion(job, on: place) else {
             return alarms.add(job, at: now + Limits.again)
         }
@@ -256,7 +273,7 @@ extension Placement {
         leaveOthers(job, place, target, &decisions)
     }
 
-    /// It goes on by its text from before, until there is room for the new one. Who is not to run goes.
+    /// It goes on by its text from before, until there is a place for the new one. Who is not to run goes.
     private mutating func bear(
         _ job: Int, _ place: Int, _ target: Target, _ decisions: inout [Decision]
     ) {
@@ -304,7 +321,7 @@ extension Placement {
         let isDisplaced = jobs[job].assignments.contains {
             $0.isAssigned && machines.hosts[Int($0.host)].machine == nil
         }
-        guard isDisplaced, isStorm else { return false }
+        guard isDisplaced, isStorm, dataSites(of: job).isEmpty else { return false }
         guard now < mayMove else {
             mayMove = now + Limits.calm
             return false
@@ -341,7 +358,7 @@ extension Placement {
 
     private mutating func wait(_ job: Int, _ decisions: inout [Decision]) {
         let kind = jobs[job].kind!
-        explain(job, kinds[kind].verdict ?? pendingReason(exclusions(job)), &decisions)
+        explain(job, kinds[kind].verdict ?? pendingReason(of: job), &decisions)
         guard kinds[kind].verdict != nil else { return wait(alone: job) }
         guard !jobs[job].isWaiting else { return }
         jobs[job].isWaiting = true
@@ -361,6 +378,7 @@ extension Placement {
         let assigned = Assigned(target: jobs[job].target, revision: jobs[job].revision)
         var assignment = jobs[job].assignments[on: host] ?? HostAssignment(host: host)
         guard assignment.assigned != assigned else { return }
+        recordVolumes(of: job, on: host, &decisions)
         let isNew = !assignment.isAssigned
         if isSettled(assignment) { restartDeadline(of: job) }
         assignment.assigned = assigned

@@ -1,11 +1,13 @@
 package import Base
-internal import UnitFiles
+package import UnitFiles
 
 /// What would happen, tried on a copy in which every decision is carried out at once.
 extension Placement {
     package enum Move: Equatable, Sendable {
         case moves(String, to: String)
         case stays(String, because: String)
+        /// It keeps running, and is down while the machine reboots.
+        case staysWithData(String, UnitVolume)
     }
 
     /// What becomes of a machine's units when it is emptied, by name.
@@ -30,6 +32,9 @@ extension Placement {
             if let place = places.first(where: { $0.machine != machine.name }) {
                 return .moves(name, to: place.machine)
             }
+            if let volume = copy.anchor(of: unit, on: machine.name) {
+                return .staysWithData(name, volume)
+            }
             return .stays(name, because: reasons[name] ?? "the unit keeps running there")
         }
     }
@@ -44,6 +49,7 @@ extension Placement {
             heard(name, on: machine, nil)
             set(name, on: machine, nil)
         case .explain(let unit, let reason): reasons[unit] = reason
+        case .bind, .unbind: break
         }
     }
 }

@@ -1,5 +1,5 @@
 internal import Base
-internal import UnitFiles
+package import UnitFiles
 
 /// A machine, as it says of itself, and as people say of it.
 package struct Machine: Equatable, Sendable {
@@ -28,6 +28,18 @@ package struct Machine: Equatable, Sendable {
         package init() {}
     }
 
+    /// A volume that it has found on its disk.
+    package struct Volume: Equatable, Sendable {
+        package var volume: UnitVolume
+        /// When it last changed, in seconds since 1970.
+        package var modified: UInt64
+
+        package init(_ volume: UnitVolume, modified: UInt64) {
+            self.volume = volume
+            self.modified = modified
+        }
+    }
+
     package var name: String
     package var id: String
     package var labels: [Label]
@@ -38,6 +50,9 @@ package struct Machine: Equatable, Sendable {
     package var isDraining = false
     /// Nil: it does not say.
     package var load: Load?
+    package var volumes: [Volume] = []
+    /// A volume that is not in `volumes` does not exist there.
+    package var listsAllVolumes = false
 
     package init(name: String, id: String = "", labels: [Label] = [], cpu: Int, memory: Int) {
         self.name = name

@@ -133,6 +133,8 @@ struct UnitExtras: Equatable, Sendable {
     var isMovedForBalance = false
     /// The units that name it in `MachineOf=`.
     var followers: [Int] = []
+    /// See `UnitSpec.keepsData`.
+    var keepsData = false
 
     var isEmpty: Bool { self == UnitExtras() }
 }

@@ -18,7 +18,12 @@ struct Need: Hashable, Sendable {
     var avoid: [Requirement]
     var priority: Int
     var isExclusive: Bool
+    /// How long a unit without data waits for a lost machine.
     var sticky: Instant.Span?
+    var volumes: [UnitVolume]
+    var keepsData: Bool
+    /// All that it has ever kept holds it on its machine, not only `volumes`.
+    var isSticky: Bool
     var drain: Int
     var marks: [Int32]
 
@@ -38,7 +43,10 @@ struct Need: Hashable, Sendable {
         avoid = unitSpec.avoid
         priority = unitSpec.priority
         isExclusive = unitSpec.isExclusive
-        sticky = unitSpec.sticky
+        sticky = unitSpec.keepsData ? nil : unitSpec.sticky
+        volumes = unitSpec.volumes
+        keepsData = unitSpec.keepsData
+        isSticky = unitSpec.sticky == .forever
         drain = unitSpec.drain
         self.marks = marks
     }

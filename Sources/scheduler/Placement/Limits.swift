@@ -35,6 +35,8 @@ package enum Limits {
     static let familiar = 0.1
     static let strain = 0.5
     static let failure = 0.1
+    /// Outweighs all of those: a new unit shares a volume by accident only if nothing else suits.
+    static let sharedVolume = 1_000_000.0
     /// What a measured load counts of a requested one.
     static let measured = 0.7
     /// What a unit is taken to need that asks for nothing: thousandths of a core, and bytes.
@@ -45,6 +47,10 @@ package enum Limits {
     static let memoryStall = 50
     /// After this time a unit is tried again on a machine where it failed.
     static let forgiven = Instant.Span.seconds(600)
+    /// The longest pause before a failed unit is started again, unless `Retry=` begins with a longer
+    /// one; and the shortest once its attempts are used up.
+    static let longestPause = Instant.Span.seconds(30)
+    static let shortestPause = Instant.Span.seconds(1)
     /// When those that wait for each other are looked at again, though nothing was heard.
     static let again = Instant.Span.seconds(1)
     /// How long one that was taken down is waited for where its template does not say.

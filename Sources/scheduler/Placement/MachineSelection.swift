@@ -93,8 +93,13 @@ extension Placement {
     // MARK: One by itself
 
     private mutating func pick(_ job: Int, _ kind: Int32) -> Int? {
-        let hosts = candidates(kind)
         var choice = Choice()
+        if let site = dataSites(of: job).first {
+            guard let host = machines.known(site.machine), suits(kind, host) else { return nil }
+            consider(job, kind, host, &choice)
+            return choice.host
+        }
+        let hosts = candidates(kind)
         if let last = jobs[job].last.map({ Int($0) }), suits(kind, last) {
             consider(job, kind, last, &choice)
             if choice.host != nil, kinds[kind].need.sticky != nil { return last }
@@ -124,7 +129,12 @@ extension Placement {
 
     /// Whatever else is there.
     private mutating func suits(_ kind: Int32, _ host: Int) -> Bool {
-        machines.open.contains(host) && machines.meets(kinds[kind].filter, host)
+        machines.open.contains(host) && isSelected(host, by: kind)
+    }
+
+    /// Whether the machine has the name and the labels that are asked for.
+    mutating func isSelected(_ host: Int, by kind: Int32) -> Bool {
+        machines.meets(kinds[kind].filter, host)
             && (kinds[kind].need.machine.map { machines.called($0).contains(Int32(host)) } ?? true)
     }
 
@@ -142,6 +152,7 @@ extension Placement {
         else { return }
         choice.count += 1
         var score = score(kind, jobs[job].family, host) + crowd(job, host)
+        if jobs[job].hasExtras { score += sharingPenalty(job, host) }
         if jobs[job].last == Int32(host) { score -= Limits.familiar }
         guard choice.host == nil || (score, host) < (choice.score, choice.host!) else { return }
         choice.host = host
@@ -185,7 +196,8 @@ extension Placement {
         let assignment = jobs[job].assignments[on: host]
         if !machines.open.contains(host), let closed = machines.hosts[host].machine?.closed {
             let isDraining = machines.hosts[host].machine!.isDraining
-            if isDraining || assignment?.isAssigned != true { return closed }
+            guard assignment?.isAssigned == true, !isDraining || anchor(of: job, on: host) != nil
+            else { return closed }
         }
         if let word = kinds[kind].need.machine, !machines.called(word).contains(Int32(host)) {
             return .another
@@ -324,18 +336,23 @@ extension Placement {
 
     /// What speaks against a machine for this unit alone.
     mutating func bar(_ job: Int, _ host: Int) -> Obstacle? {
+        if let obstacle = dataObstacle(job, host) { return obstacle }
         let revision = jobs[job].revision
         let hasFailed = extras[job]?.failures.contains {
             $0.host == host && $0.revision == revision
         }
-        // Where it is up after all, it stays.
-        if hasFailed == true, jobs[job].assignments[on: host]?.condition != .up { return .failed }
+        // It stays where it is up after all, and where it has nowhere else to go.
+        if hasFailed == true, jobs[job].assignments[on: host]?.condition != .up,
+            !kinds[jobs[job].kind!].need.isGlobal, anchor(of: job, on: host) == nil
+        {
+            return .failed
+        }
         return yields(job, host) ? .yielded : nil
     }
 
     mutating func isBarred(_ job: Int) -> Bool {
         guard jobs[job].hasExtras, let note = extras[job] else { return false }
-        return !note.failures.isEmpty || note.mustLeave != nil
+        return !note.failures.isEmpty || note.mustLeave != nil || !dataKeepers(of: job).isEmpty
     }
 
     mutating func exclusions(_ job: Int) -> ExclusionCounts {
@@ -345,6 +362,11 @@ extension Placement {
             exclusions.add(obstacle, host, machines.capacities[host])
         }
         return exclusions
+    }
+
+    /// For a unit that others of its kind need not resemble.
+    mutating func pendingReason(of job: Int) -> String {
+        pendingReason(exclusions(job)) + (dataReason(job).map { "; " + $0 } ?? "")
     }
 
     mutating func pendingReason(_ exclusions: ExclusionCounts) -> String {

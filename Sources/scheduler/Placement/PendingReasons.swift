@@ -17,6 +17,12 @@ enum Obstacle: Int, CaseIterable {
     case failed
     /// Others need the room more.
     case yielded
+    /// Its data is on another machine.
+    case withoutData
+    /// It is to start empty, and would find an old copy of its volume.
+    case oldCopy
+    /// A unit of another namespace keeps a volume of the same name there.
+    case foreignVolume
 
     /// The phrase for `count` machines in the reason why a unit is pending: "2 cordoned".
     func phrase(_ count: Int) -> String {
@@ -33,6 +39,9 @@ enum Obstacle: Int, CaseIterable {
         case .conflict: "\(count) running a conflicting unit"
         case .failed: "\(count) failed to run the unit repeatedly"
         case .yielded: "\(count) vacated for preemption or rebalancing"
+        case .withoutData: "\(count) without its data"
+        case .oldCopy: "\(count) with an old copy of its data"
+        case .foreignVolume: "\(count) with another namespace's volume of the same name"
         }
     }
 }

@@ -5,6 +5,7 @@
 ///   reports in any order, and `plan` returns the changes. `Machines` holds a `Host` and a `Capacity`
 ///   for each machine. A `Job` is one unit, units with equal constraints share a `Kind`, and an
 ///   `Obstacle` is the reason why a machine is not eligible.
+/// - `VolumeTable` holds a `VolumeBinding` for each volume of a unit, which ties the unit to a machine.
 /// - `Controller` wraps `Placement` for the leader, and adds rolling updates, jobs and reboot
 ///   locks.
 /// - `Reconciler` is the agent's side: it turns assignments and systemd's state into actions.
@@ -14,8 +15,11 @@
 /// rebalancing enabled.
 ///
 /// Invariants:
+/// - A unit that keeps data is assigned only to the machine that has it, until an operator abandons
+///   that copy.
 /// - A running unit is removed from a machine only if it is no longer desired there, already runs
-///   elsewhere, is `Exclusive=`, is preempted (`Priority=`), or a drain's deadline has passed.
+///   elsewhere, is `Exclusive=`, is preempted (`Priority=`), runs without its data, or a drain's
+///   deadline has passed.
 /// - The number of a template's instances that the scheduler takes down at once is limited
 ///   (`Update=`, `Drain=`).
 /// - Decisions depend on the inputs and the seed, not on the order of the inputs between two plans.
@@ -86,6 +90,9 @@ package struct Placement: Equatable, Sendable {
         case release(String, from: String)
         /// Why it waits; nil when it waits no more.
         case explain(String, String?)
+        /// Stores or deletes the binding.
+        case bind(VolumeBinding)
+        case unbind(VolumeBinding)
     }
 
     /// See `Limits.fence`.
@@ -112,6 +119,9 @@ package struct Placement: Equatable, Sendable {
     var familyPlaces: [String: Int32] = [:]
     var kinds = Kinds()
     var rules = Rules()
+    var volumeTable = VolumeTable()
+    /// Units with data that may have an assignment and no binding.
+    var adoptions: [Int] = []
     var ports: [UInt16: HostCounts] = [:]
     /// Somebody wants them, and nobody here can read how.
     private var unclear: Set<String> = []
@@ -156,6 +166,9 @@ package struct Placement: Equatable, Sendable {
         let old = machines.hosts[host].machine
         guard old != machine else { return }
         let wasOpen = machines.open.contains(host)
+        if old?.volumes != machine?.volumes {
+            volumeTable.replace(old?.volumes ?? [], by: machine?.volumes ?? [], on: name)
+        }
         shortlists.forget()
         if machine == nil { vanished.append(now) }
         let isOnlyBusier = machine != nil && old?.isSame(butForLoad: machine!) == true
@@ -273,6 +286,9 @@ package struct Placement: Equatable, Sendable {
         if isOther, !jobs[job].assignments.isEmpty { recordDisruption(of: job) }
         if jobs[job].kind != kind { turn(job, into: kind) }
         touch(job)
+        guard spec.keepsData else { return }
+        adoptions.append(job)
+        touchLeaders(of: job)
     }
 
     /// An assignment as the store has it; nil when there is none.
@@ -323,6 +339,7 @@ package struct Placement: Equatable, Sendable {
         body(&assignment)
         guard assignment != old else { return }
         put(assignment, of: job)
+        if jobs[job].hasExtras, assignment.isAssigned, !old.isAssigned { adoptions.append(job) }
         // Only `machine remove` deletes the assignments of an offline machine. It will not return.
         if old.assigned?.target != nil, assignment.assigned == nil,
             machines.hosts[host].machine == nil, jobs[job].last == Int32(host)
@@ -348,7 +365,7 @@ package struct Placement: Equatable, Sendable {
         }
     }
 
-    /// What a machine has that goes elsewhere when it is emptied, by name.
+    /// What a drain takes off the machine, by name. Units with data leave only at its deadline.
     package func units(toMoveFrom machine: String) -> [UnitName] {
         guard let host = machines.known(machine) else { return [] }
         return machines.hosts[host].jobs.map { jobs[Int($0)] }.filter { job in

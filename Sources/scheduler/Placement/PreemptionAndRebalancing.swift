@@ -105,6 +105,7 @@ extension Placement {
             guard let kind = jobs[other].kind, jobs[other].isWanted else { return false }
             return kinds[kind].need.priority < priority && !kinds[kind].need.isGlobal
                 && kinds[kind].need.sticky == nil && jobs[other].assignments[on: host]!.isAssigned
+                && anchor(of: other, on: host) == nil
         }.sorted { rank($0) < rank($1) }
         var capacity = machines.capacities[host]
         var victims: [Int] = []
@@ -185,7 +186,7 @@ extension Placement {
         for job in machines.hosts[host].jobs.map({ Int($0) }) {
             guard budget > 0, capacity.share > mean + Limits.imbalance else { return }
             guard let kind = jobs[job].kind, jobs[job].isWanted, isMovable(kind),
-                isUp(jobs[job].assignments[on: host]!)
+                isUp(jobs[job].assignments[on: host]!), dataKeepers(of: job).isEmpty
             else { continue }
             updateExtras(job) {
                 $0.mustLeave = host

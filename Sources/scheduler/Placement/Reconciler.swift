@@ -13,6 +13,7 @@ internal import UnitFiles
 ///   left running.
 /// - An assignment that is missing from the store stops nothing: the unit keeps running and is
 ///   reported.
+/// - A failed unit is started again for as long as it is assigned here, unless it is a job.
 /// - No unit is started before systemd has listed its units.
 /// - A unit with `Exclusive=` starts only while this machine holds its claim.
 /// - A unit counts as started, and can have ended, only after systemd has run its start job.
@@ -218,8 +219,7 @@ package struct Reconciler: Equatable, Sendable {
             if steady != .never, now.since(steady) >= Limits.steady { (attempts, cause) = (0, "") }
             steady = .never
             attempts += 1
-            let pause = runtimeOptions.retry.pause.nanoseconds << UInt64(min(attempts - 1, 10))
-            due = now + Instant.Span(nanoseconds: pause)
+            due = now + runtimeOptions.pause(after: attempts)
         }
 
         mutating func found(_ found: Health, at now: Instant) {
@@ -256,7 +256,7 @@ package struct Reconciler: Equatable, Sendable {
 
         var isToBeStarted: Bool {
             desired?.target == .running && !isBusy && !isTurning
-                && attempts <= runtimeOptions.retry.attempts
+                && (attempts <= runtimeOptions.retry.attempts || !runtimeOptions.isJob)
                 && (desired?.isStarted == false || state.active == "failed" || health.isUnwell)
         }
     }

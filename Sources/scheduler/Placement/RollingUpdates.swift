@@ -109,7 +109,9 @@ extension Controller {
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
-        let surplus = name.isTemplate && !left.isEmpty && !isWayBack ? policy.surge : 0
+        // Additional instances would serve from empty volumes.
+        let maySurge = name.isTemplate && !unitSpec.keepsData
+        let surplus = maySurge && !left.isEmpty && !isWayBack ? policy.surge : 0
         if surplus == 0 { policy.surge = 0 }
         var rollout = Rollout(
             policy, left: left,

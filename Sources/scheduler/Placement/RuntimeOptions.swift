@@ -6,6 +6,7 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var retry = RetryPolicy()
     package var health: HealthPolicy?
     package var isExclusive = false
+    var isJob = false
     package var secrets: [String] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.
@@ -14,6 +15,18 @@ package struct RuntimeOptions: Equatable, Sendable {
     /// How long the unit may run without passing a check before it is restarted. The checks of
     /// `[X-Service]` never restart it.
     var startTimeout: Instant.Span { health?.serviceSections == nil ? Limits.proof : .forever }
+
+    /// The pause after this many failures in a row.
+    func pause(after failures: Int) -> Instant.Span {
+        let doubled = { (pause: Instant.Span, times: Int) in
+            Instant.Span(nanoseconds: pause.nanoseconds << UInt64(min(times, 10)))
+        }
+        var pause = doubled(retry.pause, failures - 1)
+        if failures > retry.attempts {
+            pause = max(pause, doubled(Limits.shortestPause, failures - retry.attempts - 1))
+        }
+        return min(pause, max(retry.pause, Limits.longestPause))
+    }
 
     init() {}
 
@@ -25,6 +38,7 @@ package struct RuntimeOptions: Equatable, Sendable {
         retry = unitSpec.retry
         health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
         isExclusive = unitSpec.isExclusive
+        isJob = unitSpec.isJob
         secrets = unitSpec.secrets
         image = UnitImage(unitSpec, text: text, of: name)
         runsContainers = file.settings.contains { setting in

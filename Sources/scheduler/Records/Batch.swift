@@ -14,13 +14,19 @@ package struct Batch: Equatable, Sendable {
     private var reboots: [[UInt8]] = []
     private var bytes = 0
 
+    /// `requiredID` returns the machine ID for the assignment of a unit to a machine.
     package static func batches(
-        _ decisions: [Controller.Decision], at time: UInt64
+        _ decisions: [Controller.Decision], at time: UInt64,
+        requiredID: (_ machine: String, _ unit: String) -> String = { _, _ in "" }
     ) -> [Batch] {
         var batches = [Batch()]
         var last: Set<String> = []
         for decision in decisions {
-            guard let operation = decision.operation(at: time) else { continue }
+            var id = ""
+            if case .assign(let unit, let machine, _, _) = decision {
+                id = requiredID(machine, unit)
+            }
+            guard let operation = decision.operation(at: time, machineID: id) else { continue }
             if !batches[batches.count - 1].hasRoom(for: operation) {
                 batches.append(Batch())
                 last = []

@@ -1,5 +1,6 @@
 internal import Base
 package import Placement
+internal import Volumes
 package import Wire
 
 extension SystemKeys {
@@ -117,11 +118,13 @@ extension Operation {
 
 extension Controller.Decision {
     /// What it is to the store; nil where that takes more than one word. `time` is in nanoseconds since 1970.
-    package func operation(at time: UInt64) -> Operation? {
+    /// `machineID` is that of an assignment.
+    package func operation(at time: UInt64, machineID: String = "") -> Operation? {
         switch self {
         case .assign(let unit, let machine, let edition, let target):
             let assignment = Assignment(
-                text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts)
+                text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts,
+                machineID: machineID)
             return .put(
                 SystemKeys.assignments + Array("\(machine)/\(unit)".utf8), assignment.encoded)
         case .release(let unit, let machine):
@@ -142,6 +145,8 @@ extension Controller.Decision {
         case .revert: return nil
         case .noteReboot(let machine, let note):
             return .put(SystemKeys.reboots + Array(machine.utf8), RebootRecord(note).encoded)
+        case .bind(let binding): return .put(binding.record.key, binding.record.encoded)
+        case .unbind(let binding): return .delete(binding.record.key)
         }
     }
 }

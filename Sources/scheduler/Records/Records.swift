@@ -6,11 +6,12 @@
 /// - Two assignments have the same revision only if their contents are equal.
 /// - An enum value that this version does not know never stops a unit.
 ///
-/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Wire`, `Base`. Never: store connections, systemd.
+/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Volumes`, `Wire`, `Base`. Never: store connections, systemd.
 internal import Base
 internal import Fleet
 package import Placement
 package import UnitFiles
+internal import Volumes
 package import Wire
 
 extension Assignment {
@@ -160,6 +161,10 @@ extension Machine {
         isCordoned = mark?.cordoned ?? false
         isDraining = mark?.draining ?? false
         load = record.load.map { Load($0) }
+        volumes = (record.inventory?.volumes ?? []).compactMap { usage in
+            usage.volume.map { Volume($0, modified: usage.modified) }
+        }
+        listsAllVolumes = record.inventory?.truncated == false
     }
 }
 

@@ -20,6 +20,8 @@ package struct RebootSurvey: Equatable, Sendable {
     package var instances: [Instance] = []
     /// The machine's assignments, by unit.
     package var assignments: [String: AssignmentTarget] = [:]
+    /// Those of its units that stay with their data.
+    package var unitsWithData: Set<String> = []
     package var lock: RebootRecord?
     /// What a peer sees of the machine.
     package var probe: [ProbedService] = []
@@ -77,7 +79,9 @@ package struct RebootSurvey: Equatable, Sendable {
             guard !moving.contains(own.unit) else { continue }
             let others = instances.filter { $0.service == own.service && $0.machine != machine }
             let healthy = others.count { $0.condition == .healthy }
-            let minimum = max(Int(own.minimum), min(1, others.count))
+            var minimum = max(Int(own.minimum), min(1, others.count))
+            // No successor will start elsewhere, so waiting for one would never end.
+            if unitsWithData.contains(own.unit) { minimum = min(minimum, others.count) }
             guard healthy < minimum else { continue }
             return
                 "service '\(own.service)' would have \(counted(healthy, "healthy instance")), and needs \(minimum)"

@@ -31,7 +31,7 @@ package struct Agent: Core {
     var hasAssignments = false
     var nextPlan = Instant.never
     var effects: [Effect] = []
-    private var record: MachineRecord
+    private(set) var record: MachineRecord
     private var registration: Registration
     private var storeDeadline = Instant.never
 
@@ -77,6 +77,9 @@ package struct Agent: Core {
             planSoon()
         case .load(let load):
             record.load = MachineLoad(load)
+            effects.append(.publish(registration.key, record.encoded))
+        case .volumes(let inventory):
+            record.inventory = inventory
             effects.append(.publish(registration.key, record.encoded))
         }
         for (unit, isHeld) in fence.takeChanges() {

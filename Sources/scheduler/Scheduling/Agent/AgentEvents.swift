@@ -1,5 +1,6 @@
 package import Placement
 package import UnitFiles
+package import Wire
 
 extension Agent {
     package enum Event: Equatable, Sendable {
@@ -10,6 +11,7 @@ extension Agent {
         case image(ImageEvent)
         case health(String, Reconciler.Health)
         case load(Machine.Load)
+        case volumes(VolumeInventory)
     }
 
     package enum Effect: Equatable, Sendable {

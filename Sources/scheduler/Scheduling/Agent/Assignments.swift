@@ -73,6 +73,13 @@ extension Agent {
             return effects.log(
                 .warning, "ignoring the assignment of '\(name)': the unit file is too large")
         }
+        // The machine may have been installed again while the assignment waited for it.
+        guard assignment.machineID.isEmpty || assignment.machineID == record.id else {
+            return effects.log(
+                .warning,
+                "ignoring the assignment of '\(name)': its data is on an earlier machine of this name"
+            )
+        }
         guard reconciler.runtimeOptions(of: name) == nil else {
             return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
         }

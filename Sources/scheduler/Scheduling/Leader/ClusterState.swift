@@ -63,6 +63,9 @@ struct ClusterState {
             controller.set(reboot: RebootRecord(stored: value)?.note, of: name, at: now)
         case SystemKeys.assignments: setAssignment(pair.key, Assignment(stored: value))
         case SystemKeys.reports: setReport(pair.key, UnitReport(stored: value))
+        case SystemKeys.volumes:
+            guard let binding = VolumeBinding(key: pair.key, value: value) else { return }
+            controller.set(binding, isStored: value != nil)
         default: break
         }
     }

@@ -1,6 +1,7 @@
 internal import Base
 internal import Placement
 internal import Records
+internal import UnitFiles
 internal import Wire
 
 /// The writes that a leader has decided and the store has not confirmed.
@@ -38,8 +39,10 @@ extension Dispatcher {
         log(decisions)
         for decision in decisions { prepare(decision) }
         let marks = state.markRevisions
-        commits.queue = ArraySlice(
-            Batch.batches(decisions, at: time.wall).map { $0.request([leadership], marks: marks) })
+        let batches = Batch.batches(decisions, at: time.wall) { machine, unit in
+            state.controller.placement.requiredID(of: machine, for: unit)
+        }
+        commits.queue = ArraySlice(batches.map { $0.request([leadership], marks: marks) })
         commitNext()
         state.auditor.start(at: time.now)
     }
@@ -54,7 +57,7 @@ extension Dispatcher {
             effects += [
                 .store(.cancel(.rollBack(unit))), .store(.call(.readForRollback(unit), .get(key))),
             ]
-        case .explain, .noteRollout, .noteRun, .noteReboot: break
+        case .explain, .noteRollout, .noteRun, .noteReboot, .bind, .unbind: break
         }
     }
 
@@ -132,7 +135,7 @@ extension Controller.Decision {
     /// A plan may have thousands of these.
     fileprivate var isRoutine: Bool {
         switch self {
-        case .assign, .release, .explain: true
+        case .assign, .release, .explain, .bind, .unbind: true
         case .noteRollout, .noteRun, .revert, .noteReboot: false
         }
     }
@@ -149,7 +152,9 @@ extension Controller.Decision {
             LogLine(.warning, "rolling back '\(unit)' to its previous unit file: \(status.reason)")
         case .noteReboot(let machine, let request) where request.granted != 0:
             LogLine(.info, "machine '\(machine)' is drained and may reboot")
-        case .explain, .noteRollout, .noteRun, .noteReboot: nil
+        case .bind(let binding):
+            LogLine(.info, "'\(binding.unit)' keeps the \(binding.volume) on '\(binding.machine)'")
+        case .explain, .noteRollout, .noteRun, .noteReboot, .unbind: nil
         }
     }
 }

@@ -61,7 +61,7 @@ package struct Dispatcher: Core {
     package static let prefixes = [
         SystemKeys.machines, SystemKeys.machineMarks, SystemKeys.assignments, SystemKeys.reports,
         SystemKeys.pendingReasons, SystemKeys.rollouts, SystemKeys.jobs, SystemKeys.reboots,
-        SystemKeys.units,
+        SystemKeys.volumes, SystemKeys.units,
     ]
 
     private let machine: String

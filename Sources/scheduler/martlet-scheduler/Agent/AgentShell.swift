@@ -2,6 +2,7 @@ import Client
 import Daemon
 import DaemonMain
 import EventLoop
+import Placement
 import Scheduling
 import UnitFiles
 import Wire
@@ -19,6 +20,7 @@ final class AgentShell {
     private let records: LeasedRecords
     private let healthChecker: HealthChecker
     private let loadSampler: LoadSampler
+    private let volumeSampler: VolumeSampler
     private let memoryTrimmer: MemoryTrimmer
     private var admission = Admission.admitted
     private var wasRegistered = false
@@ -43,8 +45,10 @@ final class AgentShell {
         ) {
             runner.send(.load($0))
         }
+        volumeSampler = VolumeSampler(on: loop, options) { runner.send(.volumes($0)) }
         memoryTrimmer = MemoryTrimmer(on: loop)
         runner.perform = { [weak self] in self?.perform($0) }
+        for unit in saved { volumeSampler.track(unit.name, text: unit.desired.text) }
         runner.send(.start(saved: saved))
     }
 
@@ -92,6 +96,8 @@ final class AgentShell {
 
     private func perform(_ operation: FileOperation) -> FileResult {
         memoryTrimmer.postpone()
+        if case .install(let unit, let text) = operation { volumeSampler.track(unit, text: text) }
+        if case .remove(let unit) = operation { volumeSampler.track(unit, text: nil) }
         do {
             return .done(try installer.perform(operation, options))
         } catch {
@@ -101,6 +107,7 @@ final class AgentShell {
 
     private func monitor(_ unit: String, isUp: Bool, _ policy: HealthPolicy?) {
         healthChecker.update(unit, isUp: isUp, policy)
+        volumeSampler.stateChanged(of: unit)
         guard isUp, unit.hasSuffix(".service") else { return loadSampler.track(unit, group: nil) }
         bus.controlGroup(of: unit) { [loadSampler] in loadSampler.track(unit, group: $0) }
     }
@@ -114,5 +121,6 @@ final class AgentShell {
         records.close()
         healthChecker.close()
         loadSampler.close()
+        volumeSampler.close()
     }
 }

@@ -1,6 +1,7 @@
 import Base
 import Client
 import EventLoop
+import UnitFiles
 import UpdateEngine
 import Wire
 
@@ -26,7 +27,11 @@ extension ClusterLink {
         let work = SystemKeys.assignments + Array("\(machine)/".utf8)
         read(work) {
             let unit = String(decoding: $0.key.dropFirst(work.count), as: UTF8.self)
-            survey.assignments[unit] = (try? Assignment(decoding: $0.value.span))?.target
+            guard let assignment = try? Assignment(decoding: $0.value.span) else { return }
+            survey.assignments[unit] = assignment.target
+            if let name = try? UnitName(unit), UnitSpec(assignment.text, of: name).keepsData {
+                survey.unitsWithData.insert(unit)
+            }
         }
         if forReboot {
             read(lockKey, isPrefix: false) {

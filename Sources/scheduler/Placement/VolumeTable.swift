@@ -1,0 +1,106 @@
+package import UnitFiles
+
+/// The record that a unit keeps a volume on a machine.
+package struct VolumeBinding: Equatable, Sendable {
+    package var unit: UnitName
+    package var volume: UnitVolume
+    package var machine: String
+    /// Empty if it was not known.
+    package var machineID: String
+    /// An operator has given up this copy.
+    package var isAbandoned: Bool
+
+    package init(
+        _ unit: UnitName, _ volume: UnitVolume, on machine: String, machineID: String = "",
+        isAbandoned: Bool = false
+    ) {
+        self.unit = unit
+        self.volume = volume
+        self.machine = machine
+        self.machineID = machineID
+        self.isAbandoned = isAbandoned
+    }
+
+    /// False for a machine that was installed again under the same name.
+    func isOn(_ machine: Machine) -> Bool {
+        self.machine == machine.name
+            && (machineID.isEmpty || machine.id.isEmpty || machineID == machine.id)
+    }
+}
+
+/// All bindings, by unit and by volume, and the volumes that machines have found on their disks.
+struct VolumeTable: Equatable, Sendable {
+    /// One volume on one machine.
+    struct Copy: Equatable, Sendable {
+        let machine: String
+        var current: [VolumeBinding] = []
+        var abandoned: [VolumeBinding] = []
+        /// When it last changed, in seconds since 1970; nil unless the machine lists it.
+        var modified: UInt64?
+
+        var isRecorded: Bool { !current.isEmpty || !abandoned.isEmpty }
+
+        /// The instances of a template each keep their own copy, and other units share theirs.
+        func isShared(with unit: UnitName) -> Bool {
+            let template = unit.template
+            return abandoned.isEmpty && current.first?.unit.namespace == unit.namespace
+                && !current.isEmpty
+                && (template == nil || !current.contains { $0.unit.template == template })
+        }
+    }
+
+    private var byUnit: [UnitName: [VolumeBinding]] = [:]
+    /// Each list is sorted by machine.
+    private var byVolume: [UnitVolume: [Copy]] = [:]
+
+    var isEmpty: Bool { byVolume.isEmpty }
+
+    func bindings(of unit: UnitName) -> [VolumeBinding] { byUnit[unit] ?? [] }
+
+    func copies(of volume: UnitVolume) -> [Copy] { byVolume[volume] ?? [] }
+
+    func copy(of volume: UnitVolume, on machine: String) -> Copy? {
+        byVolume[volume]?.first { $0.machine == machine }
+    }
+
+    /// The binding of another unit whose copy this one would share. The same instance comes first.
+    func shared(_ volume: UnitVolume, with unit: UnitName) -> VolumeBinding? {
+        let bindings = copies(of: volume).filter { $0.isShared(with: unit) }.flatMap(\.current)
+        return bindings.first { $0.unit.instance == unit.instance } ?? bindings.first
+    }
+
+    /// Stores or removes the binding with this unit, volume and machine.
+    mutating func set(_ binding: VolumeBinding, isStored: Bool) {
+        var own = bindings(of: binding.unit)
+        own.removeAll { $0.volume == binding.volume && $0.machine == binding.machine }
+        if isStored { own.append(binding) }
+        own.sort { ($0.volume, $0.machine) < ($1.volume, $1.machine) }
+        byUnit[binding.unit] = own.isEmpty ? nil : own
+        update(binding.volume, on: binding.machine) { copy in
+            copy.current.removeAll { $0.unit == binding.unit }
+            copy.abandoned.removeAll { $0.unit == binding.unit }
+            guard isStored else { return }
+            binding.isAbandoned ? copy.abandoned.append(binding) : copy.current.append(binding)
+        }
+    }
+
+    mutating func replace(
+        _ old: [Machine.Volume], by new: [Machine.Volume], on machine: String
+    ) {
+        for found in old { update(found.volume, on: machine) { $0.modified = nil } }
+        for found in new { update(found.volume, on: machine) { $0.modified = found.modified } }
+    }
+
+    private mutating func update(
+        _ volume: UnitVolume, on machine: String, _ body: (inout Copy) -> Void
+    ) {
+        var copies = byVolume.removeValue(forKey: volume) ?? []
+        let index = copies.firstIndex { $0.machine >= machine } ?? copies.count
+        if index == copies.count || copies[index].machine != machine {
+            copies.insert(Copy(machine: machine), at: index)
+        }
+        body(&copies[index])
+        if !copies[index].isRecorded, copies[index].modified == nil { copies.remove(at: index) }
+        byVolume[volume] = copies.isEmpty ? nil : copies
+    }
+}

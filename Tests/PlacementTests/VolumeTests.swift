@@ -1,0 +1,279 @@
+import Base
+import Placement
+import Testing
+import UnitFiles
+
+private let data = UnitVolume(.stateDirectory, "data")
+private let withData = "[Service]\nStateDirectory=data\n[X-Martlet]\n"
+
+extension ControllerHarness {
+    fileprivate static func three() -> ControllerHarness {
+        var cluster = ControllerHarness()
+        cluster.add("m1", "m2", "m3")
+        return cluster
+    }
+
+    fileprivate func places(_ unit: String) -> [String] {
+        work.filter { $0.key.hasSuffix("/\(unit).service") }.map { String($0.key.prefix(2)) }
+            .sorted()
+    }
+
+    /// Starts the unit, and returns its machine.
+    @discardableResult
+    fileprivate mutating func start(_ unit: String, _ options: String = withData) throws -> String {
+        try want(unit + ".service", "v1", options)
+        try settle()
+        return places(unit).first ?? ""
+    }
+
+    fileprivate mutating func change(_ name: String, _ body: (inout Machine) -> Void) throws {
+        var machine = ControllerHarness.machine(name)
+        body(&machine)
+        controller.set(machine: name, machine, at: now)
+        try settle()
+    }
+
+    fileprivate mutating func drain(_ name: String) throws {
+        try change(name) { ($0.isCordoned, $0.isDraining) = (true, true) }
+    }
+
+    fileprivate mutating func lose(_ name: String) throws {
+        controller.set(machine: name, nil, at: now)
+        try wait(3_600)
+    }
+
+    fileprivate mutating func abandon(on machine: String) throws {
+        for var binding in bindings where binding.machine == machine {
+            binding.isAbandoned = true
+            store(binding, isStored: true)
+        }
+        try settle()
+    }
+
+    /// What an earlier release has left: a running unit without a binding.
+    fileprivate mutating func inherit(_ unit: String, on machine: String) throws {
+        let edition = Edition(ControllerHarness.text("v1", withData), restarts: 0)
+        work.append(("\(machine)/\(unit).service", edition, .running))
+        conditions["\(machine)/\(unit).service"] = .up
+        wishes.append((unit + ".service", .init(edition, target: .running)))
+    }
+}
+
+@Suite struct VolumeTests {
+    enum Event: CaseIterable {
+        case crash, drain, failure, preemption, newFile, destroyAndStart, newLeader, removal
+    }
+
+    @Test(
+        arguments: Event.allCases,
+        [withData, "Sticky=yes\n", withData + "Sticky=1m\nExclusive=yes\n"])
+    func aUnitWithDataNeverStartsElsewhere(event: Event, options: String) throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db", options + "Memory=5G")
+        let other = home == "m1" ? "m2" : "m1"
+        switch event {
+        case .crash: try cluster.lose(home)
+        case .drain: try cluster.drain(home)
+        case .failure: try cluster.report("db", .hopeless)
+        case .preemption: try cluster.start("big", "Memory=5G\nPriority=9\nMachineID=\(home)")
+        case .newFile: try cluster.want("db.service", "v2", options + "MachineID=\(other)")
+        case .destroyAndStart, .newLeader:
+            try cluster.set("db.service", nil)
+            try cluster.settle()
+            if event == .newLeader { try cluster.changeLeader() }
+            try cluster.start("filler", "Memory=2G\nMachineID=\(home)")
+            try cluster.start("db", options)
+        case .removal:
+            try cluster.lose(home)
+            cluster.work = []
+            cluster.controller.set(try UnitName("db"), on: home, nil, nil)
+            cluster.controller.heard(try UnitName("db"), on: home, nil, version: 0)
+        }
+        try cluster.wait(3_600)
+        #expect(cluster.places("db") == (event == .removal ? [] : [home]))
+        #expect(cluster.bindings.map(\.machine) == [home])
+    }
+
+    @Test func theReasonNamesTheVolumeAndTheWayOut() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db")
+        try cluster.lose(home)
+        let reason = try #require(cluster.reasons["db.service"])
+        #expect(reason.contains("the state directory 'data' is on '\(home)', which is offline"))
+        #expect(reason.contains("martlet volume abandon data"))
+        try cluster.change(home) { _ in }
+        #expect(cluster.reasons.isEmpty && cluster.starts == ["db v1"])
+    }
+
+    @Test func theBindingIsDecidedBeforeTheAssignment() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.want("db.service", "v1", withData)
+        let decisions = cluster.controller.plan(at: cluster.now, clock: cluster.clock)
+        guard case .bind(let binding) = decisions.first,
+            case .assign(_, let to, _, _) = decisions.last
+        else { throw UnitFault("unexpected decisions: \(decisions)") }
+        #expect(binding == VolumeBinding(try UnitName("db"), data, on: to))
+    }
+
+    @Test func aCacheMovesAndKeepsNoRecord() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("cache")
+        try cluster.want("cache.service", "v2", withData + "Ephemeral=yes")
+        try cluster.drain(home)
+        #expect(cluster.places("cache").count == 1 && cluster.places("cache") != [home])
+        #expect(cluster.bindings.isEmpty)
+    }
+
+    @Test func aFileWithoutTheVolumeMovesAndTheNextOneReturns() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db")
+        try cluster.want("db.service", "v2")
+        try cluster.drain(home)
+        try cluster.want("db.service", "v3", withData)
+        try cluster.settle()
+        #expect(cluster.versions == "v2" && cluster.places("db") != [home])
+        try cluster.change(home) { _ in }
+        #expect(cluster.versions == "v3" && cluster.places("db") == [home])
+    }
+
+    @Test func runningUnitsAreAdoptedWhereTheyAre() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.inherit("a", on: "m2")
+        try cluster.inherit("b", on: "m3")
+        try cluster.changeLeader()
+        try cluster.drain("m2")
+        #expect(cluster.bindings.map { "\($0.unit.stem) \($0.machine)" } == ["a m2", "b m3"])
+        #expect(cluster.starts.isEmpty)
+    }
+
+    @Test func aUnitWithoutARecordGoesToTheNewestCopy() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.change("m2") { $0.volumes = [.init(data, modified: 10)] }
+        try cluster.change("m3") { $0.volumes = [.init(data, modified: 20)] }
+        #expect(try cluster.start("db") == "m3")
+    }
+
+    @Test func unitsThatShareAVolumeRunTogether() throws {
+        var cluster = ControllerHarness.three()
+        for unit in ["db", "reader"] { try cluster.want(unit + ".service", "v1", withData) }
+        try cluster.want("tool@.service", "v1", withData + "Count=1")
+        try cluster.settle()
+        #expect(cluster.work.count == 3 && Set(cluster.bindings.map(\.machine)).count == 1)
+    }
+
+    @Test func instancesEachKeepTheirOwn() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.start("filler", "Memory=7G")
+        try cluster.want("db@.service", "v1", withData + "Count=3\nUpdate=surge=1")
+        try cluster.settle()
+        let homes = (1...3).map { cluster.places("db@\($0)") }
+        #expect(Set(homes).count == 3)
+        try cluster.want("db@.service", "v1", withData + "Count=0")
+        try cluster.settle()
+        for version in ["v1", "v2"] {
+            try cluster.want("db@.service", version, withData + "Count=3\nUpdate=surge=1")
+            try cluster.settle()
+        }
+        #expect((1...3).map { cluster.places("db@\($0)") } == homes && cluster.bindings.count == 3)
+    }
+
+    @Test func twoNamespacesNeverShareAVolume() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("prod:db")
+        #expect(try cluster.start("test:db", withData + "MachineID=\(home)") == "")
+        #expect(cluster.reasons["test:db.service"]?.contains("another namespace's volume") == true)
+        #expect(![home, ""].contains(try cluster.start("test:db")))
+    }
+
+    @Test(arguments: [(withData, ""), ("", withData)])
+    func aRebootStopsUnitsWithDataInPlace(first: String, second: String) throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("a", first)
+        try cluster.start("b", second + "MachineOf=a.service")
+        try cluster.want("web@.service", "v1", "Count=3")
+        try cluster.settle()
+        cluster.controller.set(reboot: .init(asked: 1), of: home, at: cluster.now)
+        try cluster.settle()
+        #expect(cluster.reboots[home]?.granted ?? 0 > 0 && cluster.reasons.isEmpty)
+        let left = cluster.work.map(\.key).filter { $0.hasPrefix(home) }
+        #expect(left == ["\(home)/a.service", "\(home)/b.service"])
+    }
+
+    @Test func aDryRunNamesTheVolume() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db")
+        let moves = cluster.controller.placement.rehearse(
+            emptying: ControllerHarness.machine(home), at: cluster.now)
+        #expect(moves == [.staysWithData("db.service", data)])
+    }
+
+    @Test(arguments: [withData, "Sticky=yes"], [true, false])
+    func anAbandonedVolumeLetsItsUnitStartElsewhere(options: String, isLost: Bool) throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db", options)
+        if isLost { try cluster.lose(home) }
+        try cluster.abandon(on: home)
+        let places = cluster.places("db")
+        #expect(places.count == 1 && places != [home])
+        #expect(cluster.bindings.filter { !$0.isAbandoned }.map(\.machine) == places)
+    }
+
+    @Test func anAbandonedUnitDoesNotStartFromAnOldCopy() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.inherit("db", on: "m1")
+        try cluster.changeLeader()
+        for name in ["m2", "m3"] {
+            try cluster.change(name) { $0.volumes = [.init(data, modified: 1)] }
+        }
+        try cluster.abandon(on: "m1")
+        #expect(cluster.places("db") == ["m1"])
+        #expect(cluster.reasons["db.service"]?.contains("3 with an old copy of its data") == true)
+        try cluster.change("m3") { $0.listsAllVolumes = true }
+        #expect(cluster.places("db") == ["m3"])
+    }
+
+    @Test func aMachineThatWasInstalledAgainDoesNotHaveTheData() throws {
+        var cluster = ControllerHarness()
+        try cluster.change("m1") { $0.id = "first" }
+        try cluster.start("db")
+        #expect(cluster.controller.placement.requiredID(of: "m1", for: "db.service") == "first")
+        try cluster.lose("m1")
+        try cluster.change("m1") { $0.id = "second" }
+        #expect(cluster.places("db") == [])
+        #expect(cluster.reasons["db.service"]?.contains("another machine ID") == true)
+        try cluster.abandon(on: "m1")
+        #expect(cluster.places("db") == ["m1"] && cluster.bindings.map(\.machineID) == ["second"])
+    }
+
+    @Test func aUnitThatAnEarlierReleaseMovedReturnsToItsData() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.inherit("db", on: "m2")
+        cluster.bindings = [VolumeBinding(try UnitName("db"), data, on: "m3")]
+        try cluster.changeLeader()
+        try cluster.turn()
+        #expect(cluster.places("db") == ["m3"])
+    }
+}
+
+@Suite struct EndlessRetryTests {
+    @Test func aFailingGlobalUnitStaysAssigned() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.start("agent", "Global=yes")
+        try cluster.report("agent", .hopeless)
+        try cluster.settle()
+        #expect(cluster.places("agent") == ["m1", "m2", "m3"])
+    }
+
+    @Test func aUnitThatIsNowhereReturnsToWhereItFailed() throws {
+        var cluster = ControllerHarness()
+        cluster.add("m1", "m2")
+        let first = try cluster.start("a", "")
+        try cluster.report("a", .hopeless)
+        try cluster.settle()
+        let second = try #require(cluster.places("a").first)
+        #expect(second != first)
+        cluster.controller.set(machine: second, nil, at: cluster.now)
+        try cluster.turn()
+        #expect(cluster.places("a").contains(first))
+    }
+}
