@@ -42,6 +42,16 @@ import Testing
         #expect(seed != nil)
     }
 
+    @Test func unitsStayWithTheirData() {
+        var counters = ClusterSimulation.Counters()
+        for seed in UInt64(5)...16 {
+            let report = ClusterSimulation.run(options(seed))
+            #expect(report.violation == nil, "replay: \(options(seed).line)")
+            counters += report.counters
+        }
+        #expect(counters.startsWithData > 0 && counters.abandonments > 0)
+    }
+
     /// Whoever judges must see what is wrong. Some mistakes need a long time to show.
     @Test(arguments: InjectedBug.allCases) func mistakesAreFound(_ planted: InjectedBug) {
         let seed = (1...60 as ClosedRange<UInt64>).first { seed in

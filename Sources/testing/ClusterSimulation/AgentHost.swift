@@ -24,6 +24,11 @@ final class AgentHost {
             perform($0)
         }
         driver.send(.start(saved: node.notes.keys.sorted().map(saved)))
+        if !node.inventory.volumes.isEmpty { measureVolumes() }
+    }
+
+    func measureVolumes() {
+        process.after(.seconds(2)) { [unowned self] in driver.send(.volumes(node.inventory)) }
     }
 
     private func saved(_ name: String) -> SavedUnit {

@@ -178,6 +178,7 @@ final class ClusterFaultInjector {
             guard !world.isHealed else { return }
             world.note("store restored to revision \(backup.revision)")
             world.count(\.restores)
+            world.volumes.willRestore(backup)
             world.store.restore(backup)
             openStore()
         }

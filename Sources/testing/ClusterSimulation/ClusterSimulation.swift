@@ -11,20 +11,22 @@
 /// - `ClusterSimulation.run` is the entry point. `World` holds the clock and the event queue;
 ///   `Scenario` is the configuration drawn from the seed.
 /// - `SimulatedUsers` changes the desired state, and `ClusterFaultInjector` injects faults.
+/// - `SimulatedVolumes` gives units data in every second run, abandons volumes and replaces disks.
 /// - `LeaderView` checks each decision against what the leader knew, with `DisruptionChecker` for the
 ///   disruption budget. `InvariantChecker` checks the actual state of all machines.
 /// - `LargeCluster` is a benchmark of `Placement` alone, for 10,000 machines.
 ///
 /// Invariants:
 /// - The same seed and options produce the same run.
+/// - No unit starts away from its data, unless that was abandoned or a restore has lost its record.
 /// - Checked in every run: no assignment violates a constraint that its leader could know; no
 ///   `Exclusive=` unit runs twice; a running unit is stopped only for a recorded cause, and within
 ///   its template's budget; every pending unit has a reason; one machine in a zone reboots at a
 ///   time; a unit that never ran is not reported as ended; the cluster converges once the faults
 ///   end, and leaves no unit files behind.
 ///
-/// Imports: `Scheduling`, `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`, and the clock and
-/// event queue of `Simulation`. Never: sockets, files, real clocks, threads.
+/// Imports: `Scheduling`, `Placement`, `Records`, `UnitFiles`, `Volumes`, `Wire`, `Base`, and the
+/// clock and event queue of `Simulation`. Never: sockets, files, real clocks, threads.
 package import Base
 package import Simulation
 

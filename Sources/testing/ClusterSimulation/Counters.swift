@@ -14,6 +14,8 @@ extension ClusterSimulation {
         package var faults = 0
         package var restores = 0
         package var busErrors = 0
+        package var startsWithData = 0
+        package var abandonments = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -25,7 +27,7 @@ extension ClusterSimulation {
             for part in [
                 \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
                 \.userActions,
-                \.faults, \.restores, \.busErrors,
+                \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

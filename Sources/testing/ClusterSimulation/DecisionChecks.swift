@@ -26,7 +26,7 @@ extension LeaderView {
                 check(unit, from: machine, before, world, at: time)
             case .noteReboot(let machine, let note):
                 if note.granted != 0 { checkReboot(of: machine, world) }
-            case .explain, .noteRollout, .noteRun, .revert: break
+            case .explain, .noteRollout, .noteRun, .revert, .bind, .unbind: break
             }
         }
         var disruptions = self.disruptions ?? DisruptionChecker(before, world, at: time.now)
@@ -79,6 +79,9 @@ extension LeaderView {
             return
         }
         if unitSpec.isExclusive, before.places(unit).count > 1 { return }
+        if hasDataElsewhere(name, than: machine) { return }
+        // Its own data, or that of a unit beside it, may call it to another machine.
+        if unitSpec.isExclusive, mayBeHeldByData(name, world) { return }
         // A unit that must restart anyway may do so on another machine.
         if before.assignment(unit, on: machine)?.edition != desired.controllerState.edition {
             return
@@ -131,7 +134,7 @@ extension LeaderView {
         }
         for (name, desired) in wanted where places(name.description).contains(machine) {
             guard let unitSpec = world.unitSpec(desired.text, of: name), !unitSpec.isGlobal,
-                !isStillGlobal(name, world)
+                !isStillGlobal(name, world), !mayBeHeldByData(name, world)
             else { continue }
             return world.fail("\(machine) may reboot but still has '\(name)'")
         }

@@ -48,7 +48,8 @@ struct DisruptionChecker {
                 else { continue }
                 record(unit, isUpdate: true, after, world, at: time)
             case .release(let unit, let machine):
-                guard before.isSteady(unit, on: machine), !after.mustLeave(machine, at: time)
+                guard before.isSteady(unit, on: machine), !after.mustLeave(machine, at: time),
+                    !after.hasDataElsewhere(try! UnitName(unit), than: machine)
                 else { continue }
                 record(unit, isUpdate: false, after, world, at: time)
             default: break

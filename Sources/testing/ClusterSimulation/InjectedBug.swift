@@ -24,6 +24,8 @@ package enum InjectedBug: String, CaseIterable, Sendable {
     case trust
     /// The leader forgets which jobs have finished.
     case forgetfulness
+    /// The leader does not read where the volumes are.
+    case lostVolumes
 }
 
 extension InjectedBug {
@@ -48,7 +50,7 @@ extension InjectedBug {
     func corrupt(_ update: WatchUpdate, under prefix: [UInt8]) -> [([UInt8], WatchUpdate)] {
         switch (self, prefix) {
         case (.deafness, SystemKeys.reports), (.trust, SystemKeys.reports),
-            (.forgetfulness, SystemKeys.jobs):
+            (.forgetfulness, SystemKeys.jobs), (.lostVolumes, SystemKeys.volumes):
             if case .snapshot = update { [(prefix, .snapshot([]))] } else { [] }
         case (.trust, SystemKeys.assignments):
             [

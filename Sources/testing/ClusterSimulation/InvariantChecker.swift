@@ -47,6 +47,18 @@ struct InvariantChecker {
         world.fail("'\(unit)' is reported as ended on \(node.name), where it never ran")
     }
 
+    /// Whether nothing was written after the first `count` changes, except the reports of units that
+    /// cannot work on their machine and are retried there for ever.
+    func isQuiet(_ world: World, since count: Int) -> Bool {
+        world.store.changes.dropFirst(count).allSatisfy { change in
+            guard change.key.starts(with: SystemKeys.reports),
+                let (machine, unit) = SystemKeys.pair(change.key, under: SystemKeys.reports),
+                let text = world.node(machine).notes[unit.description]?.text
+            else { return false }
+            return UnitBehavior(text).isBroken || UnitBehavior(text).alwaysFails(machine)
+        }
+    }
+
     /// A difference between the actual and the desired state, or nil. Used after the faults have
     /// ended.
     func divergence(_ world: World) -> String? {
@@ -111,6 +123,10 @@ struct InvariantChecker {
         if unitSpec.isJob, view.isDone(name) {
             return running.isEmpty ? nil : "'\(unit)' runs after it finished"
         }
+        let waitsForData =
+            view.pendingReason(unit) != nil && view.mayBeHeldByData(name, world)
+            && !view.mayStartOnItsData(name, unitSpec, world)
+        if waitsForData, running.count <= 1 { return nil }
         if running.count == 1, running[0].systemd.units[unit]!.running != desired.text,
             isCramped(name, unitSpec, on: running[0].name, view, world)
         {
@@ -135,6 +151,11 @@ struct InvariantChecker {
         // A stopped update leaves it with its previous unit file, which may fit on no machine.
         if isHeldBack(name, view), isKnownToFail { return nil }
         if UnitBehavior(desired.text).isBroken, isKnownToFail { return nil }
+        if view.mayBeHeldByData(name, world),
+            places.contains(where: UnitBehavior(desired.text).alwaysFails)
+        {
+            return nil
+        }
         let free = world.nodes.first {
             !UnitBehavior(desired.text).alwaysFails($0.name)
                 && view.condition(unit, on: $0.name) != .hopeless

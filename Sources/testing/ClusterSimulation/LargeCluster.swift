@@ -112,6 +112,7 @@ package final class LargeCluster {
                     assign(unit, machine)
                 case .release(let unit, let machine): release(unit, machine)
                 case .explain(_, let reason): waiting += reason == nil ? -1 : 1
+                case .bind, .unbind: break
                 }
             }
             guard placement.due != .never || !decisions.isEmpty else { break }

@@ -2,6 +2,7 @@ import Base
 import Placement
 import Records
 import UnitFiles
+import Volumes
 import Wire
 
 /// A simple, independent copy of what a leader has received. Its decisions are checked against this
@@ -17,6 +18,7 @@ struct LeaderView {
     private var assignments: [String: [String: Assignment]] = [:]
     private var reports: [String: [String: UnitReport]] = [:]
     private var pendingReasons: [String: Verdict] = [:]
+    private(set) var volumes: [[UInt8]: VolumeRecord] = [:]
     var disruptions: DisruptionChecker?
 
     mutating func apply(_ key: [UInt8], _ value: [UInt8]?, _ prefix: [UInt8]) {
@@ -27,6 +29,7 @@ struct LeaderView {
         case SystemKeys.machineMarks: marks[name] = LeaderView.read(value)
         case SystemKeys.reboots: reboots[name] = LeaderView.read(value)
         case SystemKeys.pendingReasons: pendingReasons[name] = LeaderView.read(value)
+        case SystemKeys.volumes: volumes[key] = value.flatMap { VolumeRecord(key: key, value: $0) }
         case SystemKeys.rollouts: rollouts[name] = LeaderView.read(value)
         case SystemKeys.jobs:
             let record: JobRecord? = LeaderView.read(value)
@@ -66,6 +69,8 @@ struct LeaderView {
         case .noteRun(let unit, let run): runs[unit] = run
         case .noteReboot(let machine, let note): reboots[machine] = RebootRecord(note)
         case .revert(let unit, let text, _, _): desiredStates[unit]?.text = text
+        case .bind(let binding): volumes[binding.record.key] = binding.record
+        case .unbind(let binding): volumes[binding.record.key] = nil
         case .noteRollout: break
         }
     }

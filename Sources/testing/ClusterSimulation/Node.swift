@@ -1,6 +1,8 @@
 import Base
 import Placement
 import Simulation
+import UnitFiles
+import Volumes
 import Wire
 
 /// A machine: power, a disk, a systemd, and one daemon that may be there or not.
@@ -13,6 +15,7 @@ final class Node {
     private(set) var daemon: SimulatedDaemon?
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
+    private(set) var inventory = VolumeInventory()
     private(set) var hasPower = false
     /// How long it was on when the world began; clocks of two machines have nothing in common.
     let age: Instant.Span
@@ -70,6 +73,25 @@ final class Node {
         hasPower = false
         killDaemon()
         systemd.powerOff()
+    }
+
+    /// Replaces its disk. It returns with its old name and a new machine ID.
+    func reinstall(after span: Instant.Span) {
+        powerOff()
+        world.note("\(name): installed again")
+        (notes, inventory) = ([:], VolumeInventory())
+        record.id += "+"
+        world.after(span) { [self] in powerOn() }
+    }
+
+    /// Makes those of the volumes that its disk does not have.
+    func create(_ volumes: [UnitVolume]) {
+        for volume in volumes where !inventory.volumes.contains(where: { $0.volume == volume }) {
+            inventory.volumes.append(
+                VolumeUsage(name: volume.name, kind: VolumeKind(volume.kind), modified: world.clock)
+            )
+            daemon?.agent.measureVolumes()
+        }
     }
 
     func startDaemon() {

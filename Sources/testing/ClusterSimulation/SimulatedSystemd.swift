@@ -127,6 +127,7 @@ final class SimulatedSystemd {
             return finishJob(name, "a dependency failed")
         }
         let behavior = UnitBehavior(text)
+        world.volumes.willRun(name, text, on: node)
         units[name]!.running = text
         executed[name, default: []].insert(Hash64.of(Array(text.utf8)))
         set(name, "activating", "start")

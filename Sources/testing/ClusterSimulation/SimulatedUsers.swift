@@ -162,6 +162,8 @@ final class SimulatedUsers {
     private func submit(_ name: String, _ desired: UnitWish) {
         guard let unitSpec = world.unitSpec(desired.text, of: try! UnitName(name)) else { return }
         var desired = desired
+        desired.text = world.volumes.decorate(desired.text, of: name)
+        world.volumes.willSubmit(desired.text, of: name)
         // A global unit has no instance count.
         if unitSpec.isGlobal { desired.count = 0 }
         if unitSpec.schedule != nil { onceScheduled.insert(name) }

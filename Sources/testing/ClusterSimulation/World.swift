@@ -18,6 +18,7 @@ final class World {
     var systemd: SeededGenerator
     private(set) var users: SimulatedUsers!
     private(set) var faultInjector: ClusterFaultInjector!
+    private(set) var volumes: SimulatedVolumes!
     let checker = InvariantChecker()
     /// Faults have ended, and what was broken is mended.
     private(set) var isHealed = false
@@ -34,6 +35,7 @@ final class World {
         users = SimulatedUsers(self, SeededGenerator(seed: seed, name: "cluster.people"))
         faultInjector = ClusterFaultInjector(
             self, SeededGenerator(seed: seed, name: "cluster.accidents"))
+        volumes = SimulatedVolumes(self, SeededGenerator(seed: seed, name: "cluster.volumes"))
         var generator = SeededGenerator(seed: seed, name: "cluster.machines")
         for number in 1...scenario.machines {
             nodes.append(Node(self, number, &generator))
@@ -44,6 +46,7 @@ final class World {
         for node in nodes { node.powerOn() }
         users.begin()
         faultInjector.start()
+        volumes.begin()
         at(Moment.zero + scenario.duration) { [unowned self] in heal() }
         while violation == nil, !isOver, let (time, event) = schedule.next() {
             now = time
@@ -101,14 +104,14 @@ final class World {
         isHealed = true
         faultInjector.heal()
         users.heal()
-        watch(since: now, calm: now, store.revision)
+        watch(since: now, calm: now, seen: store.changes.count)
     }
 
     /// Looks each second whether all is as it should be, and stays so.
-    private func watch(since start: Moment, calm: Moment, _ revision: Int64) {
+    private func watch(since start: Moment, calm: Moment, seen: Int) {
         after(.seconds(1)) { [unowned self] in
             let trouble = checker.divergence(self)
-            let isCalm = trouble == nil && store.revision == revision
+            let isCalm = trouble == nil && checker.isQuiet(self, since: seen)
             let calm = isCalm ? calm : now
             if now.since(calm) >= Limits.rest {
                 counters.convergenceTime = calm.since(start)
@@ -116,7 +119,7 @@ final class World {
             } else if now.since(start) > Limits.convergence {
                 fail("the cluster does not converge: \(trouble ?? "records keep changing")")
             } else {
-                watch(since: start, calm: calm, store.revision)
+                watch(since: start, calm: calm, seen: store.changes.count)
             }
         }
     }

@@ -95,6 +95,7 @@ extension ClusterSimulation.Counters {
     fileprivate var words: String {
         "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
             + "\(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "
-            + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops"
+            + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops, "
+            + "\(startsWithData) starts with data, \(abandonments) volumes abandoned"
     }
 }
