@@ -3,6 +3,7 @@ package import CommandBase
 package import Fleet
 internal import Join
 internal import Records
+internal import Volumes
 internal import Wire
 
 extension CommandContext {
@@ -23,7 +24,9 @@ extension CommandContext {
         if identity != nil, !keepsIdentity { folders.append(SystemKeys.identities) }
         let guards =
             onlyIfOffline ? [GuardedWrite(key: SystemKeys.machines + name, revision: 0)] : []
-        let deletions = (assignments + folders.map { $0 + name }).map {
+        // The records of data in use stay, so that its units do not start empty elsewhere.
+        let abandoned = (book.volumes ?? []).filter { $0.machine == machine && $0.abandoned }
+        let deletions = (assignments + abandoned.map(\.key) + folders.map { $0 + name }).map {
             GuardedWrite(key: $0, operation: .delete($0))
         }
         guard try commit("remove '\(machine)'", guards + deletions) else { return false }

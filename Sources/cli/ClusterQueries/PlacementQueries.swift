@@ -29,12 +29,28 @@ extension SchedulerState {
             })
     }
 
+    /// Whether the unit has no volume record. For one that keeps data and is assigned, this means that
+    /// the leading scheduler is of a release that does not know volumes.
+    package func lacksVolumeRecord(_ unit: String) -> Bool {
+        var specs = SpecCache(self)
+        return specs[unit]?.spec.keepsData == true && volumes?.contains { $0.unit == unit } == false
+    }
+
+    /// Whether such a scheduler would move the unit away from its data if the machine were drained.
+    package func wouldLoseData(_ unit: String, on machine: String) -> Bool {
+        lacksVolumeRecord(unit) && !pinnedUnits(on: machine).contains(unit)
+            && machines.keys.contains { $0 != machine && marks[$0]?.cordoned != true }
+    }
+
     /// The scheduler's placement state, rebuilt from the store's current data.
     package func placement() -> Placement {
         var placement = Placement(seed: 0)
         for name in machines.keys.sorted() {
             let machine = Machine(machines[name]!, marks[name], name: name)
             placement.set(machine: name, machine, at: .zero)
+        }
+        for binding in (volumes ?? []).compactMap(VolumeBinding.init) {
+            placement.set(binding, isStored: true)
         }
         for text in locations.keys.sorted() {
             guard let unit = try? UnitName(text) else { continue }

@@ -40,7 +40,10 @@ package struct Martlet: ParsableCommand {
                 ]),
             CommandGroup(
                 name: "Workload",
-                subcommands: [RunVerb.self, UnitNoun.self, SecretNoun.self, TemplateNoun.self]),
+                subcommands: [
+                    RunVerb.self, UnitNoun.self, VolumeNoun.self, SecretNoun.self,
+                    TemplateNoun.self,
+                ]),
             CommandGroup(
                 name: "Service discovery",
                 subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self]),

@@ -2,6 +2,9 @@ internal import Base
 
 /// The size limits, intervals and default timeouts of these commands.
 enum Limits {
+    /// How long `volume abandon` waits for the units to be assigned. An exclusive one waits 30 s for a
+    /// lost machine.
+    static let abandonment = Instant.Span.seconds(45)
     /// How long `unit start` waits without progress, unless told otherwise.
     static let units = Instant.Span.seconds(30)
     /// Bytes of a secret.

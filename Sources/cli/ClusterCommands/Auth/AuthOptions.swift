@@ -103,7 +103,7 @@ package struct PermissionOptions: ParsableArguments {
             machineAccess == nil
         else { throw .usage("--cluster-state takes only 'read' or 'readwrite'") }
         let shared =
-            Timeline.clusterState + [SystemKeys.reboots]
+            Timeline.clusterState + [SystemKeys.reboots, SystemKeys.volumes]
             + (mode == .read ? [] : [SystemKeys.tickets])
         let schedulers =
             [SystemKeys.assignments, SystemKeys.nodes] + SchedulerState.progressPrefixes(of: nil)

@@ -82,7 +82,10 @@ package struct RoleAddVerb: Verb {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
-        let progress = SchedulerState.progressPrefixes(of: namespace)
+        let progress =
+            SchedulerState.progressPrefixes(of: namespace) + [
+                SchedulerState.volumePrefix(of: namespace)
+            ]
         return (SchedulerState.prefixes(of: namespace) + progress).map {
             Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
         } + tickets

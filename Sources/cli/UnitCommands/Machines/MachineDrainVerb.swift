@@ -6,6 +6,7 @@ internal import EventLoop
 internal import Fleet
 internal import Placement
 internal import Records
+internal import UnitFiles
 internal import Wire
 
 package struct MachineDrainVerb: Verb {
@@ -22,9 +23,10 @@ package struct MachineDrainVerb: Verb {
             more: """
                 Each unit is started on another machine before it is stopped on this one, unless \
                 it sets Exclusive=. A unit that fits on no other machine stays, unless --deadline \
-                is given. Global units also stay. The command waits until no units are left to \
-                move, for at most --timeout (default: 10m), and names each unit that cannot \
-                move. It fails at once if only units pinned with MachineID= are left.
+                is given, and so does one with a volume or Sticky=yes. Global units also stay. The \
+                command waits until no units are left to move, for at most --timeout (default: \
+                10m), and names each unit that cannot move. It fails at once if only units with \
+                data or with MachineID= are left.
                 """)
     }
     @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
@@ -47,19 +49,41 @@ package struct MachineDrainVerb: Verb {
             }
             return Loop.wallClock + span
         }
-        let book = try session.clusterSnapshot(allNamespaces: true)
+        let book = try session.addingVolumes(
+            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
         let machine = try session.resolveMachine(machine, book)
-        if dryRun { return try printDryRun(machine, book, session) }
+        if let unit = book.toMove(from: machine).first(where: {
+            book.wouldLoseData($0, on: machine)
+        }) {
+            throw .failed(
+                "cannot drain '\(machine)': the leading scheduler is of an earlier release, and "
+                    + "would move '\(unit)' away from its data. Upgrade the cluster first")
+        }
+        let moves = book.machines[machine].map {
+            book.placement().rehearse(
+                emptying: Machine($0, book.marks[machine], name: machine), at: .zero)
+        }
+        if dryRun { return try printDryRun(machine, moves, session) }
         try session.updateMachines([machine], "is draining") {
             $0.cordoned = true
             $0.draining = true
             $0.deadline = end?.nanoseconds ?? 0
         }
-        let pinned = book.pinnedUnits(on: machine)
+        var pinned = book.pinnedUnits(on: machine)
         for unit in pinned.sorted() {
             session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
         }
+        for case .staysWithData(let unit, let volume) in moves ?? [] {
+            pinned.insert(unit)
+            session.note("'\(unit)' cannot move: \(reason(volume, on: machine))".printable)
+        }
         if !noBlock { try wait(for: machine, pinned, session) }
+    }
+
+    private func reason(_ volume: UnitVolume, on machine: String) -> String {
+        "it stays with the \(volume) on '\(machine)', and "
+            + (deadline == nil
+                ? "is down while that machine is" : "is stopped at the deadline until an uncordon")
     }
 
     private func wait(
@@ -90,20 +114,20 @@ package struct MachineDrainVerb: Verb {
         }
         guard left.isEmpty else {
             throw .failed(
-                "'\(machine)' still runs \(Formatting.names(left)), pinned there with MachineID=. "
+                "'\(machine)' still runs \(Formatting.names(left)), pinned there "
+                    + (after.pinnedUnits(on: machine) == Set(left)
+                        ? "with MachineID=. " : "by data. ")
                     + "Use 'martlet unit unload', or drain with --deadline to stop such units")
         }
         session.note("'\(machine)' drained")
     }
 
     private func printDryRun(
-        _ machine: String, _ book: SchedulerState, _ session: CommandContext
+        _ machine: String, _ moves: [Placement.Move]?, _ session: CommandContext
     ) throws(CommandError) {
-        guard let record = book.machines[machine] else {
+        guard let moves else {
             throw .failed("machine '\(machine)' is offline: its units are rescheduled or pending")
         }
-        let moves = book.placement().rehearse(
-            emptying: Machine(record, book.marks[machine], name: machine), at: .zero)
         var table = Table(["UNIT", "DESTINATION", "BLOCKED-BY"])
         var rows: [JSON] = []
         for move in moves {
@@ -115,6 +139,13 @@ package struct MachineDrainVerb: Verb {
                 table.add([unit, "-", reason])
                 rows.append(
                     Rendering.object([("unit", .string(unit)), ("because", .string(reason))]))
+            case .staysWithData(let unit, let volume):
+                table.add([unit, "-", reason(volume, on: machine)])
+                rows.append(
+                    Rendering.object([
+                        ("unit", .string(unit)), ("because", .string(reason(volume, on: machine))),
+                        ("volume", .string(volume.name)),
+                    ]))
             }
         }
         session.print(

@@ -6,6 +6,7 @@ package import CommandBase
 internal import EventLoop
 internal import Fleet
 internal import Join
+internal import Volumes
 internal import Wire
 
 package struct MachineRemoveVerb: Verb {
@@ -28,7 +29,8 @@ package struct MachineRemoveVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
+        let book = try session.addingVolumes(
+            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
         let identity = try? session.readKey(Identity.key(of: machine), "look up '\(machine)'")
         let machine = identity == nil ? try session.resolveMachineOrRecord(machine, book) : machine
         let online = CommandError.failed(
@@ -38,6 +40,11 @@ package struct MachineRemoveVerb: Verb {
         let member = (try? session.members())?.members.first { $0.name == machine }
         let isServing = member.map(session.answers) ?? false
         let more = member == nil || isServing ? "" : " and its store member"
+        for record in book.volumes ?? [] where record.machine == machine && !record.abandoned {
+            session.note(
+                ("warning: '\(record.unit)' has its data on '\(machine)', and cannot start until you "
+                    + "run 'martlet volume abandon \(record.fullName)'").printable)
+        }
         try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'\(more)")
         if let member, !isServing { try session.remove(member) }
         guard

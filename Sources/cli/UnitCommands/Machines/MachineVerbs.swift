@@ -91,7 +91,8 @@ package struct MachineWhyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let book = try session.clusterSnapshot(allNamespaces: true)
         let machine = try session.resolveMachine(machine, book)
-        let words = PlacementExplainer(book).lines(machine: machine)
+        let words = PlacementExplainer(try session.addingVolumes(to: book, of: nil)).lines(
+            machine: machine)
         session.print(
             Rendering.object([
                 ("machine", .string(machine)), ("reasons", .array(words.map { .string($0) })),

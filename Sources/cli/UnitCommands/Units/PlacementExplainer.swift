@@ -15,10 +15,12 @@ struct PlacementExplainer {
     /// Each unit's desired state as if it had been started, if its file is valid.
     private var specs: [String: Placement.DesiredState] = [:]
     private let placement: Placement
+    private let bindings: [VolumeBinding]
 
     init(_ book: SchedulerState) {
         self.snapshot = book
         placement = book.placement()
+        bindings = (book.volumes ?? []).compactMap(VolumeBinding.init)
         var (cache, inherited) = (SpecCache(book), [String: Placement.DesiredState]())
         for unit in Set(book.units).union(book.desiredStates.keys) {
             guard var entry = cache[unit], entry.isValid else { continue }
@@ -44,6 +46,10 @@ struct PlacementExplainer {
         var placement = Placement(seed: 0)
         placement.set(
             machine: machine, Machine(record, snapshot.marks[machine], name: machine), at: .zero)
+        let volumes = wish.unitSpec.volumes.map { $0.resolved(for: name) }
+        for binding in bindings where binding.unit == name || volumes.contains(binding.volume) {
+            placement.set(binding, isStored: true)
+        }
         for other in unitsByMachine[machine] ?? [] {
             guard let name = try? UnitName(other), let wish = specs[other] else {
                 continue

@@ -38,8 +38,13 @@ package struct RunVerb: Verb {
     package var env: [String] = []
     @Option(
         help: ArgumentHelp(
-            "Mount a host path or a volume. May be repeated.", valueName: "source:path"))
+            "Mount a volume or a host path. With a volume, each instance stays on its machine. "
+                + "May be repeated.", valueName: "source:path"))
     package var volume: [String] = []
+    @Flag(help: "Let instances move and leave their volumes behind, as for a cache.")
+    package var ephemeral = false
+    @Flag(help: "Keep each instance on its machine, as for data in a host path.")
+    package var sticky = false
     @Option(
         help: ArgumentHelp(
             "Provide a secret as /run/secrets/NAME. May be repeated.", valueName: "name"))
@@ -115,6 +120,8 @@ package struct RunVerb: Verb {
         }
         lines += ["", "[X-Martlet]", "Count=\(count)"] + secret.map { "Secret=\($0)" }
         if let memory { lines.append("Memory=\(memory)") }
+        if ephemeral { lines.append("Ephemeral=yes") }
+        if sticky { lines.append("Sticky=yes") }
         return lines.map { $0 + "\n" }.joined()
     }
 

@@ -649,7 +649,8 @@ package struct UnitWhyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.snapshotWithJobs(andRollouts: true)
+        let book = try session.addingVolumes(
+            to: try session.snapshotWithJobs(andRollouts: true), of: session.namespace)
         let name = try session.resolveUnit(unit, book).description
         var reasons = [Rendering.reason(name, book)] + book.jobDetails(of: name)
         reasons += book.rolloutDetails(of: name) + PlacementExplainer(book).lines(unit: name)

@@ -36,7 +36,7 @@ struct RolloutPlan {
     private(set) var warnings: [String] = []
     private let cluster: UpdateCluster
     private let book: SchedulerState
-    private let survey: RebootSurvey
+    private var survey: RebootSurvey
 
     init(
         _ request: Request, _ cluster: UpdateCluster, _ book: SchedulerState, _ survey: RebootSurvey
@@ -153,6 +153,7 @@ struct RolloutPlan {
             case .moves(let unit, let target):
                 moving.insert(unit)
                 step.moves.append("\(unit) to \(target)")
+            case .staysWithData(let unit, let volume): keep(unit, with: volume, on: machine.name)
             case .stays(let unit, _) where specs[unit]?.spec.isJob == true:
                 warnings.append(
                     "'\(machine.name)' runs the job '\(unit)', which its drain must move or wait for"
@@ -167,6 +168,17 @@ struct RolloutPlan {
             }
         }
         return moving
+    }
+
+    private mutating func keep(_ unit: String, with volume: UnitVolume, on machine: String) {
+        survey.unitsWithData.insert(unit)
+        warnings.append(
+            "'\(unit)' is down while '\(machine)' reboots: it stays with the \(volume)")
+        let stalls = book.lacksVolumeRecord(unit) && !request.hasDrainTimeout && machines.count > 1
+        guard stalls || book.wouldLoseData(unit, on: machine) else { return }
+        blockers.append(
+            "the leading scheduler is of an earlier release, and does not keep '\(unit)' with its data on '\(machine)'. Cordon all machines for this rollout, and add --drain-timeout 1s"
+        )
     }
 
     var json: JSON {

@@ -72,7 +72,8 @@ package struct RolloutFlags: ParsableArguments {
         _ version: String, _ bundle: BundleFile?, _ cluster: UpdateCluster,
         _ session: CommandContext
     ) throws(CommandError) -> RolloutPlan {
-        let book = try session.clusterSnapshot(allNamespaces: true)
+        let book = try session.addingVolumes(
+            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
         let skipped = try skip.map { name throws(CommandError) in
             try session.resolveMachineOrRecord(name, book)
         }

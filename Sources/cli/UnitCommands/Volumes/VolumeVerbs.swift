@@ -1,0 +1,211 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Fleet
+internal import Records
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+package struct VolumeNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "volume", "Show where units keep their data, or give that data up.",
+            [VolumeListVerb.self, VolumeAbandonVerb.self])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct VolumeListVerb: Verb {
+    package static let examples = [
+        Example("List the volumes and their machines", "martlet volume list")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "list", "List the volumes with their machines, sizes and units.",
+            more: """
+                A unit with a named volume, a StateDirectory= or Sticky=yes starts only on the \
+                machine that has its data. Each copy has a row: 'current' is the one in use, \
+                'diverged' has the same name and other data, and 'abandoned' was given up and is \
+                still on its machine.
+                """, aliases: ["ls"])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let state = try session.addingVolumes(
+            to: try session.clusterSnapshot(), of: session.namespace, required: true)
+        let copies = VolumeList(state.volumes ?? [], machines: state.machines).copies
+        var table = Table(["NAME", "MACHINE", "SIZE", "STATE", "UNITS"])
+        for copy in copies {
+            table.add([
+                copy.volume.fullName(in: copy.namespace),
+                copy.machine + (copy.isOnline ? "" : " (offline)"), copy.size ?? "-",
+                copy.state.rawValue, copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
+            ])
+        }
+        session.print(
+            .array(copies.map(\.json)), or: copies.isEmpty ? "no volumes found" : table.text)
+        for copy in copies where copy.isSharedByInstances {
+            session.note(
+                "warning: \(Formatting.names(copy.units)) share the \(copy.volume) on '\(copy.machine)'"
+                    .printable)
+        }
+    }
+}
+
+extension VolumeList.Copy {
+    fileprivate var size: String? { usage.map { Formatting.size(Int64(clamping: $0.size)) } }
+}
+
+package struct VolumeAbandonVerb: Verb {
+    package static let examples = [
+        Example("Start a database empty after its disk was lost", "martlet volume abandon pgdata"),
+        Example("Start it from the copy on m3 instead", "martlet volume abandon pgdata --use m3"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "abandon", "Give up a volume's data, so that its units can start elsewhere.",
+            more: """
+                The units start with an empty volume on a machine that has no copy, or from the \
+                copy that --use names. Their other data on the old machine is given up too. Nothing \
+                is deleted, and --use with the old machine takes the decision back. The command \
+                exits with 1 if a unit then has no place.
+                """)
+    }
+    @Argument(help: "The name of the volume, as 'martlet volume list' shows it.")
+    package var name: String
+    @Option(help: "The machine of the copy to give up, if several are in use.")
+    package var machine: String?
+    @Option(
+        help: ArgumentHelp(
+            "Start from the copy on this machine instead of an empty volume.", valueName: "machine")
+    )
+    package var use: String?
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @Flag(help: "Do not wait until the units are assigned.") package var noBlock = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let halves = name.split(separator: ":", maxSplits: 1).map(String.init)
+        let namespace = halves.count == 2 ? halves[0] : session.namespace
+        let request = Abandonment.Request(
+            halves.last ?? "", namespace: namespace ?? "", machine: machine, replacement: use)
+        let (change, state) = try plan(request, session)
+        guard !change.puts.isEmpty else {
+            return session.print(.array([]), or: "nothing to change for '\(name.printable)'")
+        }
+        let (loss, outcome) = describe(change, state)
+        try session.confirm(yes, "\(loss); \(outcome)".printable)
+        // The answer may have taken long, and it covers only what was shown.
+        let writes =
+            change.puts.map { GuardedWrite(key: $0.key, operation: .put($0.key, $0.encoded)) }
+            + change.deletions.map { GuardedWrite(key: $0.key, operation: .delete($0.key)) }
+        let time = Loop.wallClock
+        guard try plan(request, session).0 == change,
+            try session.commit("abandon '\(name.printable)'", writes)
+        else {
+            throw .failed("the volume's records have just changed, and nothing was done. Try again")
+        }
+        session.recordRequest(loss.printable, machine: "", units: change.units, at: time)
+        let rows = change.puts.map {
+            Rendering.object([
+                ("name", .string($0.name)), ("unit", .string($0.unit)),
+                ("machine", .string($0.machine)), ("abandoned", .bool($0.abandoned)),
+            ])
+        }
+        session.print(.array(rows), or: "done: \(loss)".printable)
+        if !noBlock { try wait(for: change, state, in: namespace, session) }
+    }
+
+    private func plan(
+        _ request: Abandonment.Request, _ session: CommandContext
+    ) throws(CommandError) -> (Abandonment, SchedulerState) {
+        let scope = request.namespace.isEmpty ? nil : request.namespace
+        let isLimited = try !session.mayRead(SystemKeys.volumes, "read the volumes")
+        let state = try session.addingVolumes(
+            to: try session.clusterSnapshot(of: scope), of: isLimited ? scope : nil, required: true)
+        do throws(Abandonment.Refusal) {
+            let change = try Abandonment(
+                request, records: state.volumes ?? [], machines: state.machines,
+                files: state.desiredStates.mapValues(\.text))
+            return (change, state)
+        } catch {
+            throw .failed("cannot abandon '\(name)': \(explain(error))".printable)
+        }
+    }
+
+    private func explain(_ refusal: Abandonment.Refusal) -> String {
+        switch refusal {
+        case .notFound: "no volume has this name. Try 'martlet volume list'"
+        case .whichCopy(let machines):
+            "it is in use on \(Formatting.names(machines)). Choose one of them with --machine"
+        case .replacementIsOffline: "machine '\(use ?? "")' is offline or unknown"
+        case .replacementHasNoCopy:
+            "'\(use ?? "")' has not reported a copy of it. A new one is listed within 30 s; to "
+                + "start empty, leave out --use"
+        case .replacementIsForeign(let namespace):
+            "the copy on '\(use ?? "")' belongs to "
+                + (namespace.isEmpty ? "the default namespace" : "the namespace '\(namespace)'")
+        }
+    }
+
+    /// What is given up, and what the units get instead.
+    private func describe(_ change: Abandonment, _ state: SchedulerState) -> (String, String) {
+        let units = Formatting.names(change.units)
+        guard let machine = change.lost.first?.machine else {
+            return ("use the copy of '\(name)' on '\(use ?? "")'", "\(units) will start from it")
+        }
+        let copies = VolumeList(change.lost, machines: state.machines).copies
+            .filter { !$0.units.isEmpty }
+            .map { "the \($0.volume)" + ($0.size.map { " (\($0))" } ?? "") }
+        let start = use.map { "from what is on '\($0)'" } ?? "EMPTY on another machine"
+        return (
+            "give up \(copies.joined(separator: " and ")) on '\(machine)'",
+            "\(units) will start \(start)"
+        )
+    }
+
+    private func wait(
+        for change: Abandonment, _ before: SchedulerState, in namespace: String?,
+        _ session: CommandContext
+    ) throws(CommandError) {
+        let wanted = Set(before.units)
+        let units = change.units.filter { wanted.contains($0) && before.isStartedService($0) }
+        let place = { (unit: String, state: SchedulerState) in
+            state.currentLocations(unit).map(\.machine).first { machine in
+                guard let id = state.machines[machine]?.id else { return false }
+                return !change.lost.contains { $0.machine == machine && $0.machineID == id }
+            }
+        }
+        let span = session.globalOptions.timeout?.span ?? Limits.abandonment
+        let scope = try session.mayRead(SystemKeys.assignments, "read the units") ? nil : namespace
+        let (after, _) = try session.watchUnits(for: span, in: scope) { state in
+            units.allSatisfy { unit in
+                let reason = state.pendingReasons[unit]
+                let isStuck =
+                    reason?.hasPrefix("0/") == true && reason != before.pendingReasons[unit]
+                return place(unit, state) != nil || isStuck
+            }
+        }
+        for unit in units {
+            guard let machine = place(unit, after) else {
+                let reason = after.pendingReasons[unit] ?? "the scheduler has not answered yet"
+                throw .failed("'\(unit)' has no other place so far: \(reason)".printable)
+            }
+            session.note("'\(unit)' is assigned to '\(machine)'".printable)
+        }
+    }
+}
+
+extension SchedulerState {
+    fileprivate func isStartedService(_ unit: String) -> Bool {
+        var specs = SpecCache(self)
+        return specs[unit].map { $0.wish.target == .launched && !$0.spec.isJob } ?? false
+    }
+}
