@@ -133,6 +133,19 @@ def test_a_read_only_user_sees_no_buttons_and_hostile_names_stay_text():
     page.sees("the server does not answer", "#stale")
 
 
+def test_the_units_page_lists_volumes():
+    text = "[Service]\nStateDirectory=ledger\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineID=n2\n"
+    (FOLDER / "ledger.service").write_text(text)
+    martlet("unit", "start", FOLDER / "ledger.service")
+    browser().open(f"{URL}#/units")
+    browser().sees("Volumes (1)")
+    browser().sees("KiB")
+    picture("units")
+    row = api(sign_in("viewer")[1]["token"], "volumes")[1]["rows"][0]
+    assert (row["name"], row["machine"], row["units"]) == ("ledger", "n2", ["ledger.service"])
+    martlet("unit", "destroy", "--yes", "ledger")
+
+
 def test_one_screen_tells_why_a_unit_restarted():
     page = browser()
     martlet("--user", "operator", "--password-file", FOLDER / "password", "unit", "restart", "web@.service")

@@ -1,6 +1,6 @@
 import { follow, get } from "./api.js";
 import { searchBox } from "./page.js";
-import { badge, card, code, empty, events, h, link, list, muted, number, table, time } from "./view.js";
+import { badge, bytes, card, code, empty, events, h, link, list, muted, number, table, time } from "./view.js";
 
 const logLines = 1000;
 
@@ -19,6 +19,14 @@ function serviceTable(rows) {
   }, rows);
 }
 
+const volumeTable = (rows) => table({
+  Volume: (row) => [row.namespace && row.kind !== "sticky" && muted(`${row.namespace}:`), row.name],
+  Machine: (row) => [link("machines", row.machine), !row.online && [" ", badge("offline")]],
+  Size: (row) => (row.size === null ? "–" : bytes(row.size)),
+  State: (row) => badge(row.state, row.state === "current" ? "good" : "warning"),
+  Units: (row) => list(row.units.map((name) => link("units", name))),
+}, rows);
+
 export function units(page) {
   const search = searchBox("Search by name, machine or state");
   const section = (path, title, render, ...advice) => page.list(search, (query) => get(path, query), (data) => card(
@@ -27,6 +35,7 @@ export function units(page) {
     h("div.row", {}, h("h1", {}, "Units and services"), search),
     section("units", "Units", unitTable, "Start one with ", code("martlet run IMAGE"), " or ", code("martlet unit start FILE"), "."),
     section("services", "Services", serviceTable, "A unit with an ", code("[X-Service]"), " section registers one."),
+    section("volumes", "Volumes", volumeTable, "A unit with a named volume or ", code("StateDirectory="), " has one."),
   ];
 }
 

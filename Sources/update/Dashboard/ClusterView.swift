@@ -1,6 +1,7 @@
 package import Base
 internal import Timeline
 internal import UpdateEngine
+internal import Volumes
 package import Wire
 
 /// The records of machines, units, services and updates, and the timeline.
@@ -32,9 +33,11 @@ package struct ClusterView: Sendable {
     private(set) var reports: [String: [String: UnitReport]] = [:]
     private(set) var pending: [String: String] = [:]
     private(set) var instances: [String: Instance] = [:]
+    private(set) var volumeRecords: [String: VolumeRecord] = [:]
     private var events: [String: TimelineEvent] = [:]
 
-    package static let prefixes = Timeline.clusterState.filter { $0 != SystemKeys.key("omaha/") }
+    package static let prefixes =
+        Timeline.clusterState.filter { $0 != SystemKeys.key("omaha/") } + [SystemKeys.volumes]
 
     package init() {}
 
@@ -48,6 +51,7 @@ package struct ClusterView: Sendable {
         case SystemKeys.reports: reports = [:]
         case SystemKeys.pendingReasons: pending = [:]
         case SystemKeys.services: instances = [:]
+        case SystemKeys.volumes: volumeRecords = [:]
         default: events = [:]
         }
     }
@@ -67,6 +71,8 @@ package struct ClusterView: Sendable {
             pending[name] = value.flatMap { try? Verdict(decoding: $0.span) }?.reason
         case SystemKeys.services:
             instances[name] = value.flatMap { try? Instance(decoding: $0.span) }
+        case SystemKeys.volumes:
+            volumeRecords[name] = value.flatMap { VolumeRecord(key: pair.key, value: $0) }
         case SystemKeys.reports:
             let halves = name.split(separator: "/", maxSplits: 1).map(String.init)
             guard halves.count == 2 else { return }

@@ -5,7 +5,8 @@
 /// - `SignInLimiter`, `SessionTable` and `RequestOrigin` decide which requests are refused.
 /// - `VersionHistory` is the number of machines for each version over time.
 ///
-/// Imports: `Timeline`, `OmahaServer`, `UpdateEngine`, `Wire`, `Base`. Never: sockets, clocks, the store.
+/// Imports: `Timeline`, `OmahaServer`, `UpdateEngine`, `Volumes`, `UnitFiles`, `Wire`, `Base`. Never:
+/// sockets, clocks, the store.
 package import Base
 
 /// A request that is refused, with its HTTP status.

@@ -51,6 +51,8 @@ final class ClusterMirror {
 
     private func handle(_ notice: Replica.Notice, _ prefix: [UInt8]) {
         if case .stale(let reason) = notice { stale[prefix] = reason } else { stale[prefix] = nil }
+        // A role that an earlier release granted may not read these, and the other pages still work.
+        if prefix == SystemKeys.volumes { stale[prefix] = nil }
         changes += 1
         guard prefix != DashboardKeys.versions else {
             return notice.replay(

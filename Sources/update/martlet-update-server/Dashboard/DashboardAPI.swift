@@ -109,6 +109,7 @@ final class DashboardAPI {
         case ("clients", 1, _): exchange.answer(mirror.database.clients(request.page))
         case ("units", 1, _): exchange.answer(view.units(request.page))
         case ("services", 1, _): exchange.answer(view.services(request.page))
+        case ("volumes", 1, _): exchange.answer(view.volumes(request.page))
         case ("machines", 2, _): exchange.answer(try found(view.machine(name), "machine", name))
         case ("units", 2, _): exchange.answer(try found(view.unit(fullName(name)), "unit", name))
         case ("machines", 3, "slots"), ("machines", 3, "why"):
