@@ -25,7 +25,7 @@ def assert_data_is_only_on(home):
     """podman creates the volume wherever the database is started, so this also finds a start that did not last."""
     holders = [name for name in machines() if VOLUME in sh(name, "podman volume ls --quiet").split()]
     assert holders == [home] and database_machine() == home, f"the data of '{home}' is on {holders}"
-    listed = [(row["machine"], row["units"]) for row in query("volume", "list")["volumes"] if row["name"] == VOLUME]
+    listed = [(row["machine"], row["units"]) for row in query("volume", "list") if row["name"] == VOLUME]
     assert listed == [(home, [DATABASE])], listed
 
 
