@@ -53,7 +53,10 @@ def slot(name):
 
 
 def reboot(name, *command):
-    """Runs a command that reboots the node, and waits until its systemd has started again."""
+    """Runs a command that reboots the node, and waits until its systemd has prepared the file systems again."""
     before = until(f"'{name}' is up", lambda: boot_id(name))
     node(name, *(command or ("systemctl", "reboot")), check=False)
     until(f"'{name}' has rebooted", lambda: boot_id(name) not in ("", before))
+    # Until then, systemd-tmpfiles may delete what a command puts in /tmp and /var/tmp.
+    is_initialised = ("systemctl", "is-active", "sysinit.target")
+    until(f"'{name}' is initialised", lambda: node(name, *is_initialised, check=False).returncode == 0)
