@@ -3,7 +3,9 @@
 
 # make_payload [PROGRAM …]
 make_payload() {
-    local payload=$rig/payload unit program
+    local payload unit program programs=()
+    # Through the holder, because only it sees the stage's tmpfs.
+    payload=/proc/$(live_pid "$rig/holder")/root$stage/payload
     local systemd=$payload/usr/lib/systemd
     mkdir -p "$payload"/usr/{bin,lib/sysusers.d,lib/tmpfiles.d} "$systemd"/system{,-generators,-preset}
     for unit in "$root"/services/*.{service,socket,target,timer,path,slice}; do
@@ -16,18 +18,17 @@ make_payload() {
     install -m 644 "$root"/services/tmpfiles.d/*.conf "$payload/usr/lib/tmpfiles.d/"
     (($#)) || set -- "$("$root/compose/parts/shell/find-binaries")"/martlet{-store,-discovery,-scheduler,-update,-update-server,-provision,}
     for program in "$@"; do
-        [[ ! -f $program ]] || install_program "$program" "$payload"
+        [[ ! -f $program ]] || programs+=("$program")
     done
-    on_bridge cp -a "$payload" "$stage/payload"
+    ((${#programs[@]} == 0)) || install_programs "$payload" "${programs[@]}"
 }
 
-# Installs a program, and the Swift libraries that it needs where the loader looks by default.
-install_program() {
-    local program=$1 payload=$2 folder library
-    install -m 755 "$program" "$payload/usr/bin/$(basename "$program")"
-    folder=$payload/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH 2>/dev/null || echo "$(uname -m)-linux-gnu")
+# install_programs PAYLOAD PROGRAM …: also puts their Swift libraries where the loader looks by default.
+install_programs() {
+    local payload=$1 folder
+    shift
+    install -m 755 -t "$payload/usr/bin" "$@"
+    folder=$payload/usr/lib/$(uname -m)-linux-gnu
     mkdir -p "$folder"
-    { ldd "$program" 2>/dev/null || true; } | awk '$3 ~ /swift/ { print $3 }' | while read -r library; do
-        cp -u --remove-destination -L "$library" "$folder/"
-    done
+    { ldd "$@" 2>/dev/null || true; } | awk '$3 ~ /swift/ { print $3 }' | sort -u | xargs -r cp -L -t "$folder"
 }
