@@ -15,7 +15,7 @@ import struct
 import subprocess
 
 import test_start
-from harness import Skip, until
+from harness import Skip, slow, until
 from test_scenarios import CLI, ballast, drain, run, says, single, succeeds
 from test_start import LIMIT, Member, Trio, mounted, refused
 
@@ -229,6 +229,7 @@ def volume(folder, name):
     return os.path.dirname(os.path.realpath(os.path.join(folder, name)))
 
 
+@slow
 def a_quorum_with_space_goes_on(folder):
     def test():
         trio = Trio(folder)
@@ -263,6 +264,7 @@ def a_quorum_with_space_goes_on(folder):
     with_volumes(folder, "abc", test)
 
 
+@slow
 def a_small_volume_takes_more_writes_than_it_holds(folder):
     def test():
         member, port = single(folder)

@@ -102,7 +102,7 @@ def a_dead_holder_loses_it(cluster, folder):
 
 
 def a_lost_lock_ends_the_command(cluster, folder):
-    run = cluster.start("store", "lock", "yard", "--", "sh", "-c", "echo $MARTLET_LOCK_KEY; sleep 60")
+    run = cluster.start("store", "lock", "yard", "--", "sh", "-c", "echo $MARTLET_LOCK_KEY; exec sleep 60")
     key = run.stdout.readline().strip()
     cluster.run("store", "delete", key)
     assert run.wait(LIMIT) == 1

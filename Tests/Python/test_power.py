@@ -14,7 +14,7 @@ sys.path[:0] = [HERE, os.path.join(HERE, "..", "Torture")]
 sys.dont_write_bytecode = True
 
 from cluster import Shim, build_libraries  # noqa: E402
-from harness import Skip  # noqa: E402
+from harness import Skip, slow  # noqa: E402
 from power import Recorder  # noqa: E402
 from test_start import Member, free_port, martlet, run_all  # noqa: E402
 
@@ -74,6 +74,7 @@ def a_founder_begins_anew(folder):
     begin(folder, start)
 
 
+@slow
 def a_member_that_joins_begins_anew(folder):
     def start(home, environment):
         first, second, peer = free_port(), free_port(), free_port()

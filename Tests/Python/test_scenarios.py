@@ -18,7 +18,7 @@ import threading
 import time
 
 import test_start
-from harness import Skip, until
+from harness import Skip, slow, until
 from test_start import LIMIT, Member, Trio, free_port, mounted, refused
 
 CLI = os.path.join(os.path.dirname(os.path.abspath(test_start.program)), "martlet")
@@ -257,6 +257,7 @@ def a_disk_fills_up_and_clears(folder):
     mounted(folder, "size=700m,mode=700", test)
 
 
+@slow
 def a_disk_fills_up_during_a_snapshot(folder):
     def test(place):
         trio = Trio(folder)
@@ -399,6 +400,7 @@ def interrupted_backups_leave_nothing(folder):
     member.stop()
 
 
+@slow
 def a_killed_restoration_is_noticed(folder):
     member, port = single(folder)
     import_values(port, 30, 1_000_000)

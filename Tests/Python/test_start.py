@@ -15,7 +15,7 @@ import sys
 import urllib.error
 import urllib.request
 
-from harness import Skip, run_tests, scratch_folder, select, until
+from harness import Skip, run_tests, scratch_folder, select, slow, until
 from loopback_ports import free_port
 
 program = sys.argv[1] if len(sys.argv) > 1 else "martlet-store"
@@ -291,6 +291,7 @@ def damage_of_a_log_heals(folder):
     trio.stop()
 
 
+@slow
 def damage_of_a_state_heals(folder):
     trio = Trio(folder)
     name = trio.follower()
