@@ -1,6 +1,5 @@
 """What the tests of the package and of the image share."""
 
-import os
 import pathlib
 import subprocess
 import sys
@@ -19,6 +18,6 @@ def run(*words, check=True, stdin=None):
 
 
 def run_tests(namespace, subject, *arguments):
-    """Runs a module's test_ functions in order, counts them for compose/check, and says if all passed."""
+    """Runs a module's test_ functions in order, and says if all passed."""
     print(f"== {subject}", flush=True)
-    return harness.run_tests(harness.collect(namespace), *arguments, tally=os.environ.get("MARTLET_TALLY")) == 0
+    return harness.run_tests(harness.collect(namespace), *arguments) == 0

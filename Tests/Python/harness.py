@@ -139,11 +139,10 @@ def run_tests(
     *arguments: object,
     fixture: Callable[[], contextlib.AbstractContextManager[object]] | None = None,
     on_failure: Callable[[], object] = lambda: None,
-    tally: str | None = None,
 ) -> int:
     """Runs the tests, prints a line for each, and returns the exit code.
 
-    A test gets `arguments`, and then the value of a new `fixture`. `tally` names a stage's file of counts.
+    A test gets `arguments`, and then the value of a new `fixture`.
     """
     code = 0
     for test in tests:
@@ -158,9 +157,6 @@ def run_tests(
             verdict, detail, code = "FAILED", f": {error!r}"[:300], 1
         title = f"{test.__name__.removeprefix('test_')} ({time.monotonic() - began:.1f} s){detail}"
         print(verdict, title, flush=True)
-        if tally:
-            with open(tally, "a") as file:
-                print("passed" if verdict == "ok" else verdict.lower(), 1, title, file=file)
         if verdict == "FAILED":
             on_failure()
     return code

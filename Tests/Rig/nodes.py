@@ -157,7 +157,6 @@ def show_journals():
 def run_file(about, tests, setup=None):
     """Runs those of a file's tests that the command line names, and takes the rig down."""
     parser = argparse.ArgumentParser(description=about)
-    parser.add_argument("--tally", help="the file in which a stage counts")
     parser.add_argument("--keep", action="store_true", help="leave the rig up")
     parser.add_argument("tests", nargs="*", help="parts of the names of the tests to run")
     flags = parser.parse_args()
@@ -169,7 +168,7 @@ def run_file(about, tests, setup=None):
             except Exception:
                 show_journals()
                 raise
-        sys.exit(run_tests(wanted, on_failure=show_journals, tally=flags.tally))
+        sys.exit(run_tests(wanted, on_failure=show_journals))
     finally:
         if not flags.keep:
             rig("down")
