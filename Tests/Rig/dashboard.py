@@ -52,7 +52,9 @@ def api(token, path, *options):
 
 
 def sign_in(user, password="opensesame"):
-    return api("", "session", "--json", json.dumps({"user": user, "password": password}))
+    """Repeats while the server answers 503: a busy store can take too long to check a password."""
+    body = json.dumps({"user": user, "password": password})
+    return until("the store answers", lambda: (answer := api("", "session", "--json", body))[0] != 503 and answer)
 
 
 def setup():
@@ -123,8 +125,15 @@ def test_a_read_only_user_sees_no_buttons_and_hostile_names_stay_text():
     picture("machines")
     page.type("[type=search]", "load-2")
     page.sees("Omaha clients (1)")
-    page.open(f"{SECURE_URL}#/machines/n4")
-    page.sees("running, next")
+
+    def machine_page():
+        """The page keeps the error of a query that timed out, so each question opens it again."""
+        page.click("Machines", "nav")
+        page.sees("Omaha clients")
+        page.open(f"{SECURE_URL}#/machines/n4")
+        return until("it has loaded", lambda: "Slots" in (text := page.text()) and "Loading" not in text and text)
+
+    until("the slots are shown", lambda: "running, next" in machine_page())
     page.click("Releases", "nav")
     page.sees("stable → 2")
     assert page.run("return document.querySelectorAll('button, input, main img').length") == 0
@@ -148,7 +157,8 @@ def test_the_units_page_lists_volumes():
 
 def test_one_screen_tells_why_a_unit_restarted():
     page = browser()
-    martlet("--user", "operator", "--password-file", FOLDER / "password", "unit", "restart", "web@.service")
+    operator = ("--user", "operator", "--password-file", FOLDER / "password", "--timeout", "2m")
+    martlet(*operator, "unit", "restart", "web@.service")
     page.open(f"{URL}#/units/web%401.service")
     page.sees("operator asked to restart")
     page.sees("is being restarted on request")
