@@ -70,9 +70,12 @@ def observe(question: Callable[[], Answer | None], retry_on: Errors) -> tuple[An
     Most questions answer only False. The values that they compared explain the failure.
     """
     seen: dict[str, str] = {}
+    # The question, what it calls, and what those call. Deeper functions only build and run commands.
+    deepest = len(traceback.extract_stack()) + 3
 
     def record(frame: FrameType, event: str, value: object) -> None:
-        if event == "return" and value is not None and frame.f_code.co_filename.startswith(str(ROOT)):
+        is_ours = event == "return" and frame.f_code.co_filename.startswith(str(ROOT))
+        if is_ours and value is not None and len(list(traceback.walk_stack(frame))) <= deepest:
             text = repr(value)
             seen.setdefault(text if len(text) < 1200 else f"{text[:400]} ... {text[-800:]}", frame.f_code.co_name)
 
