@@ -1,10 +1,12 @@
 """Helpers for tests of updates: bundles, and an operator outside a cluster of image nodes with TLS."""
 
+import fcntl
 import functools
 import json
 import os
 import pathlib
 import random
+import shutil
 import subprocess
 import tempfile
 
@@ -28,10 +30,13 @@ def bundle(version):
 
 @functools.cache
 def delta():
-    """From version 1 to version 2."""
-    path = FOLDER / "martlet-2.update.from-1"
-    release("delta", bundle("1"), bundle("2"), "--key", KEY, "--level", "1", "--output", path)
-    return path
+    """From version 1 to version 2. The files of one run of a stage share it."""
+    shared = pathlib.Path(os.environ.get("MARTLET_RUN") or FOLDER) / "delta"
+    with open(f"{shared}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not shared.exists():
+            release("delta", bundle("1"), bundle("2"), "--key", KEY, "--level", "1", "--output", shared)
+    return pathlib.Path(shutil.copy(shared, FOLDER / "martlet-2.update.from-1"))
 
 
 def small_bundle(version, *options, mebibytes=3, key=KEY):
