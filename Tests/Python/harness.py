@@ -116,7 +116,7 @@ def scratch_folder(processes: list[subprocess.Popen[Any]]) -> Iterator[str]:
 
 
 def slow(test: Test) -> Test:
-    """Marks a test that runs only in the soak, or when it is named. No other test may depend on it."""
+    """Marks a test that runs only in the soak, or when it is named. Only slow tests may depend on it."""
     vars(test)["is_slow"] = True
     return test
 

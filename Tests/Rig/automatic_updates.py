@@ -12,7 +12,7 @@ import subprocess
 import sys
 import time
 
-from image_nodes import main, node, slot, until, write
+from image_nodes import main, node, slot, slow, until, write
 from nodes import RIG, ROOT
 from releases import (
     FOLDER,
@@ -174,6 +174,7 @@ def follow_server(settings):
     until("the server answers", lambda: martlet("update", "check", *N1, code=None).returncode == 0)
 
 
+@slow
 def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_fails():
     sh("n1", "systemctl enable --now martlet-update-server")
     for path in (bundle("2"), delta()):
@@ -193,6 +194,7 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
     until("it keeps the lock", lambda: (query("status") or {}).get("reboot_locks") == ["n1"])
 
 
+@slow
 def test_the_server_halts_and_the_machine_does_not_retry():
     follow_server("")
     until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
@@ -204,6 +206,7 @@ def test_the_server_halts_and_the_machine_does_not_retry():
     assert slots()[1] == ("2", "bad")
 
 
+@slow
 def test_a_signed_release_rotates_the_key_and_updates_the_boot_loader():
     new_key, signed = FOLDER / "new.pem", FOLDER / "rotation.update"
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", new_key], check=True)

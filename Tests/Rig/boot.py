@@ -2,7 +2,7 @@
 
 import subprocess
 
-from image_nodes import add, main, node, reboot, rig, slot, until, up, write
+from image_nodes import add, main, node, reboot, rig, slot, slow, until, up, write
 
 ENTRIES = "/efi/loader/entries"
 SLOTS = "/dev/disk/by-partlabel/martlet-root-"
@@ -46,6 +46,7 @@ def test_an_entry_on_trial_boots_until_its_tries_are_used():
         assert (slot("n1"), entries()) == (booted, ["martlet-a.conf", f"martlet-b{entry}.conf"])
 
 
+@slow
 def test_a_rewritten_slot_is_read_again():
     install_slot_b("martlet-b.conf")
     reboot("n1")

@@ -9,7 +9,7 @@ import select
 import subprocess
 import time
 
-from nodes import NODES, PATIENCE, RIG, leader, main, node, online_machines, rig, settle, until, write
+from nodes import NODES, PATIENCE, RIG, leader, main, node, online_machines, rig, settle, slow, until, write
 
 # What a machine of a cluster without certificates says to the others.
 LISTEN = """\
@@ -193,6 +193,7 @@ def test_who_vanishes_leaves_nothing():
     until("nobody is left", lambda: calls("n2") == [])
 
 
+@slow
 def test_a_machine_that_is_away_says_so():
     begin()
     martlet("n1", "machine", "label", "n3", "colour=red")

@@ -1,7 +1,7 @@
 """A web tier and its database as Quadlet files, as fleet units and as Kubernetes manifests, on three members."""
 
 from container_images import PROBE, REGISTRY, fetch, push, save, start
-from image_nodes import main, node, rig, until
+from image_nodes import main, node, rig, slow, until
 from nodes import ROOT, service_conditions
 from releases import martlet, query, sh
 
@@ -82,6 +82,7 @@ def explains(name, text, cause):
     martlet("unit", "destroy", "--yes", name)
 
 
+@slow
 def test_failures_show_their_cause():
     def quadlet(image, more=""):
         return f"[Container]\nImage={image}\nExec=sleep 99\n{more}"
@@ -149,6 +150,7 @@ def test_probes_of_an_imported_pod():
     assert "liveness probe failed: timed out" in sh("n1", "journalctl -u checked_main")
 
 
+@slow
 def test_the_shop_runs_three_ways_and_survives_the_loss_of_a_machine():
     for name in ("n1", "n3"):
         martlet("machine", "cordon", name)

@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 import time
 
-from image_nodes import add, boot_id, main, node, rig, until, up, write
+from image_nodes import add, boot_id, main, node, rig, slow, until, up, write
 from nodes import RIG, ROOT, built_programs, is_unknown_name
 
 MEMBERS = ["n1", "n2", "n3"]
@@ -110,14 +110,14 @@ def reboot_under_load(victim):
     try:
         until("the client reaches both", lambda: set(answers()) >= hosts)
         command = [RIG, "exec", client, "timeout", "60", "bash", "-c", SLOW_CLIENT, "bash", address(victim)]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as slow:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as slow_client:
             until("it is connected", lambda: node(client, "test", "-p", "/run/go", check=False).returncode == 0)
             before = boot_id(victim)
             node(victim, "systemctl", "reboot", check=False)
             others = {address(host) for host in hosts - {victim}}
             until("only the other instance is in DNS", lambda: resolved(client) == others)
             node(client, "sh", "-c", "echo >/run/go")
-            assert slow.stdout.read() == f"{victim}\n", "an open connection is served to its end"
+            assert slow_client.stdout.read() == f"{victim}\n", "an open connection is served to its end"
         drained = time.monotonic()
         until(f"'{victim}' has rebooted", lambda: boot_id(victim) not in ("", before), patience=120)
         assert time.monotonic() - drained < 30, "the container ignores SIGTERM, and must not hold up the reboot"
@@ -147,6 +147,7 @@ def test_no_request_fails_while_a_member_reboots():
     reboot_under_load(roles["member"])
 
 
+@slow
 def test_no_request_fails_while_a_worker_reboots():
     reboot_under_load(WORKER)
 

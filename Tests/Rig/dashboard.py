@@ -13,7 +13,7 @@ import signal
 import subprocess
 
 from browser import Browser, curl
-from image_nodes import main, node, rig, until, write
+from image_nodes import main, node, rig, slow, until, write
 from nodes import RIG
 from releases import FOLDER, MARTLET, bundle, cluster, command, configure, delta, martlet, query
 
@@ -202,6 +202,7 @@ def roll_out():
     page.click("Update 4 machines", "dialog")
 
 
+@slow
 def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
     page = browser()
     configure("n4", "health-unit = absent.service\nboot-deadline = 1s\n")
@@ -222,6 +223,7 @@ def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
     picture("machine")
 
 
+@slow
 def test_a_rollout_is_followed_to_its_end():
     page = browser()
     page.open(f"{URL}#/releases")

@@ -2,7 +2,7 @@
 
 import json
 
-from image_nodes import add, main, node, reboot, until, up, write
+from image_nodes import add, main, node, reboot, slow, until, up, write
 from nodes import online_machines
 
 HISTORIC = """#cloud-config
@@ -63,6 +63,7 @@ def test_a_static_list_and_a_proxy():
     until("it returns", lambda: voters("n1") == ["n1", "n2", "n3"])
 
 
+@slow
 def test_a_discovery_token():
     up(1, "#cloud-config\nmartlet: {discovery: {registry: '10.99.0.1:4003'}}\n")
     request = ("curl", "-fsS", "http://10.99.0.1:4003/new?size=2")

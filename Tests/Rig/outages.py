@@ -9,7 +9,7 @@ import re
 
 import image_nodes
 import secure_cluster
-from nodes import is_unknown_name, node, rig, service_conditions, until, write
+from nodes import is_unknown_name, node, rig, service_conditions, slow, until, write
 from secure_cluster import MEMBERS, is_healthy, journal, martlet, show
 
 DAEMONS = {"discovery": 4404, "scheduler": 4405}
@@ -156,6 +156,7 @@ def test_without_tls_the_daemons_use_other_members_while_theirs_is_stopped():
     assert show("n1", store("n1"), "ActiveState") == "inactive"
 
 
+@slow
 def test_registrations_survive_a_reload():
     secure_cluster.up()
     declare("one")
@@ -165,6 +166,7 @@ def test_registrations_survive_a_reload():
     await_renamed("one", "two")
 
 
+@slow
 def test_errors_of_the_bus_keep_the_registrations_and_are_retried():
     for method, message, old, new in (
         ("DBus.Properties.Get", "cannot ask systemd for the files", "two", "three"),
@@ -178,6 +180,7 @@ def test_errors_of_the_bus_keep_the_registrations_and_are_retried():
         await_renamed(old, new)
 
 
+@slow
 def test_systemd_expands_nothing_in_a_remote_command():
     run_everywhere("web.service")
     words = ["${DIR}/cache", "$DIR", "$$", "%n", "%%", ";", "", "a b", "\\n"]
@@ -190,6 +193,7 @@ def test_systemd_expands_nothing_in_a_remote_command():
     assert (done.stdout, done.returncode) == ("/srv/app/cache\n", 3), done
 
 
+@slow
 def test_with_tls_the_daemons_use_other_members_while_theirs_is_stopped():
     systemctl("n1", "stop", store("n1"))
     systemctl("n1", "stop", "many@0")
@@ -199,6 +203,7 @@ def test_with_tls_the_daemons_use_other_members_while_theirs_is_stopped():
     assert show("n1", store("n1"), "ActiveState") == "inactive"
 
 
+@slow
 def test_discovery_resynchronises_after_a_restore():
     martlet("n2", "store", "backup", "/run/backup")
     backup = node("n2", "base64", "/run/backup").stdout

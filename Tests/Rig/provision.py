@@ -2,7 +2,7 @@
 
 import json
 
-from image_nodes import main, node, reboot, until, up, write
+from image_nodes import main, node, reboot, slow, until, up, write
 from nodes import rig_folder
 
 BOOT = "martlet-provision@boot.service"
@@ -158,6 +158,7 @@ def test_store_data_is_not_abandoned():
     assert output("hostname") == "birch" and output("martlet", "store", "get", "/client/birch") == "here"
 
 
+@slow
 def test_changed_source_applies_and_an_invalid_one_keeps_the_last():
     write("n1", USER_DATA, CONFIG.replace("content: one", "content: three"))
     restart()
@@ -180,6 +181,7 @@ def test_failed_jobs_are_failures_and_are_retried():
     assert status()["result"] == "applied"
 
 
+@slow
 def test_invalid_first_boot_founds_no_cluster():
     up(config="#cloud-config\nhostname: damson\nwrite_files: [{path: relative}]\n")
     await_boot("failed")

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from image_nodes import add, boot_id, main, node, rig, until, write
+from image_nodes import add, boot_id, main, node, rig, slow, until, write
 from nodes import rig_folder
 from releases import FOLDER, cluster, command, martlet, query, sh
 
@@ -94,8 +94,8 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
 
 def test_a_power_cut_during_a_trial_reverts():
     content = "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"
-    slow = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
-    with subprocess.Popen(command("provision", "apply", site("four", slow), "--machines", "n4")) as rollout:
+    endless = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
+    with subprocess.Popen(command("provision", "apply", site("four", endless), "--machines", "n4")) as rollout:
         until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
         assert "another command" in martlet("provision", "rollback", "--machines", "n1", code=1).stderr
         subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet --config [^ ]* provision apply {FOLDER}"], check=True)
@@ -113,6 +113,7 @@ def test_a_rollback_skips_reverted_generations():
     assert sites()[3] == "one"
 
 
+@slow
 def test_tokens_expire_and_can_be_revoked():
     made = query("cluster", "token", "create", "--ttl", "1s", "--worker-config", FOLDER / "late.yaml")
     martlet("cluster", "token", "create", "--worker-config", FOLDER / "late.yaml", code=1)
@@ -135,6 +136,7 @@ def test_tokens_expire_and_can_be_revoked():
     )
 
 
+@slow
 def test_a_removed_worker_loses_its_access():
     assert "it is online" in martlet("machine", "remove", "n5", "--yes", code=1).stderr
     node("n5", "systemctl", "stop", "martlet-scheduler")
@@ -149,6 +151,7 @@ def member_config():
     return old.replace(token, martlet("cluster", "token", "create").stdout.strip())
 
 
+@slow
 def test_a_blank_machine_replaces_a_dead_member():
     before, text = voters(), member_config()
     martlet("store", "put", "kept", "yes")
@@ -163,6 +166,7 @@ def test_a_blank_machine_replaces_a_dead_member():
     assert sh("n1", "martlet store get kept") == "yes"
 
 
+@slow
 def test_a_reset_member_leaves_and_joins_again():
     before, boot = voters(), boot_id("n3")
     write("n3", "/var/lib/martlet/provision/user-data", member_config())

@@ -5,7 +5,7 @@ import subprocess
 import sys
 import tempfile
 
-from image_nodes import main, node, until, up, write
+from image_nodes import main, node, slow, until, up, write
 from nodes import ROOT, rig_folder
 from provision import USER_DATA, apply, await_boot, errors, output, restart, show, status
 
@@ -110,6 +110,7 @@ def test_the_old_units_exist_and_the_docker_api_answers():
     node("n1", "systemd-run", "--wait", *[f"--property=Requires={unit}.service" for unit in units], "true")
 
 
+@slow
 def test_a_boot_from_a_metadata_service():
     up()
     await_boot()

@@ -5,7 +5,7 @@ The tests run in order.
 
 import subprocess
 
-from image_nodes import main, rig, until, write
+from image_nodes import main, rig, slow, until, write
 from releases import FOLDER, await_event, bundle, cluster, command, configure, delta, history, martlet, query, sh
 from web_traffic import conditions, requests_from, start_service
 
@@ -124,6 +124,7 @@ def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
     configure("n4", "")
 
 
+@slow
 def test_a_later_failure_rolls_the_canary_back():
     second = order()[1]
     configure(second, "health-unit = absent.service\nboot-deadline = 1s\n")
@@ -134,6 +135,7 @@ def test_a_later_failure_rolls_the_canary_back():
     assert set(versions().values()) == {"1"} and "rolled back from version 2" in history("n4")
 
 
+@slow
 def test_an_abort_withdraws_what_is_installed():
     configure("n4", "window = Mon 00:00 1m\n")
     rollout("2", "--no-block")
@@ -144,6 +146,7 @@ def test_an_abort_withdraws_what_is_installed():
     configure("n4", "")
 
 
+@slow
 def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
     # n4 does not come back from its reboot.
     write("n4", "/run/systemd/system/systemd-reboot.service.d/off.conf", "[Unit]\nSuccessAction=poweroff-force\n")

@@ -9,7 +9,7 @@ import struct
 import subprocess
 import tempfile
 
-from image_nodes import image, main, node, rig, slot, until, up, write
+from image_nodes import image, main, node, rig, slot, slow, until, up, write
 from nodes import built_programs
 
 MARTLET = str(built_programs() / "martlet")
@@ -154,6 +154,7 @@ def test_a_release_whose_store_cannot_start_falls_back():
     assert "failed its trial boot" in update("rollback", *BY_ADDRESS, code=1).stderr
 
 
+@slow
 def test_systemd_uses_up_the_tries_if_the_daemon_cannot_start():
     break_in_slot_b("martlet-update.service")
     install(bundle("2"))
@@ -161,6 +162,7 @@ def test_systemd_uses_up_the_tries_if_the_daemon_cannot_start():
     assert (slot("n1"), entries()) == ("a", ["martlet-a.conf", "martlet-b+0-3.conf"])
 
 
+@slow
 def test_systemd_reboots_if_the_daemon_hangs_or_is_never_started():
     timer = "/etc/systemd/system/martlet-update-fallback.timer.d/broken.conf"
     for drop_in in (HANGS_IN_SLOT_B, SKIPPED_IN_SLOT_B):

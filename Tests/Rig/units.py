@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/units.py [TEST …]`.
 
 import os
 
-from nodes import NODES, main, node, online_machines, others, rig, settle, throughout, unit, until, write
+from nodes import NODES, main, node, online_machines, others, rig, settle, slow, throughout, unit, until, write
 
 JOB = """\
 [Service]
@@ -306,6 +306,7 @@ def test_a_plan_outlives_whoever_made_it():
     destroy_crowd()
 
 
+@slow
 def test_a_thousand_units_do_not_need_the_store():
     begin()
     write("n1", "/srv/units/crowd@.service", JOB + "[X-Martlet]\nCount=1000\n")
