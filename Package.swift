@@ -142,6 +142,7 @@ let package = Package(
         library("host/Containers", ["Base"]),
         library("host/Timeline", ["Wire", "Base"]),
         library("host/Roff", ["Base"]),
+        library("host/BootSlots", ["Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
         library("host/Volumes", ["UnitFiles", "Wire", "Base"]),
@@ -214,7 +215,6 @@ let package = Package(
             ]),
         // update
         library("update/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
-        library("update/BootSlots", ["Base"]),
         library("update/Omaha", ["CExpat", "Base"]),
         library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
@@ -242,7 +242,8 @@ let package = Package(
             "provision/DataSources",
             ["CloudConfig", "Daemon", "Fetch", "EventLoop", "YAML", "Base"]),
         library(
-            "provision/Installer", ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Base"]),
+            "provision/Installer",
+            ["CloudConfig", "DataSources", "BootSlots", "Daemon", "EventLoop", "Base"]),
         library(
             "provision/Provisioner",
             ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS", "Base"]),

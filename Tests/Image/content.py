@@ -45,7 +45,9 @@ def test_has_two_slots_and_the_state_last(image):
 def test_boots_slot_a(image):
     assert os.listdir(image.esp / "loader/entries") == ["martlet-a.conf"]
     entry = (image.esp / "loader/entries/martlet-a.conf").read_text()
-    assert entry == f"title Martlet {image.version}\nsort-key martlet\nversion 1\nefi /EFI/martlet/a.efi\n"
+    kernel = "/EFI/martlet/a.efi"
+    keys = f"linux {kernel}\nefi\f {kernel}\n# For earlier releases:\fefi {kernel}\n"
+    assert entry == f"title Martlet {image.version}\nsort-key martlet\nversion 1\n{keys}"
     assert f"IMAGE_ID=martlet\nIMAGE_VERSION={image.version}\n" in image.text("usr/lib/os-release")
 
 

@@ -5,6 +5,7 @@ import subprocess
 from image_nodes import add, main, node, reboot, rig, slot, slow, until, up, write
 
 ENTRIES = "/efi/loader/entries"
+LOADER = "/efi/EFI/BOOT/BOOTX64.EFI"
 SLOTS = "/dev/disk/by-partlabel/martlet-root-"
 
 
@@ -44,6 +45,17 @@ def test_an_entry_on_trial_boots_until_its_tries_are_used():
     for booted, entry in (("b", "+1-1"), ("b", "+0-2"), ("a", "+0-2")):
         reboot("n1")
         assert (slot("n1"), entries()) == (booted, ["martlet-a.conf", f"martlet-b{entry}.conf"])
+
+
+@slow
+def test_a_newer_loader_counts_the_entries_of_this_release():
+    install_slot_b("martlet-b+2.conf")
+    sh(f"sed 's/a.efi/b.efi/; s/^version 1/version 2/' {ENTRIES}/martlet-a.conf >{ENTRIES}/martlet-b+2.conf")
+    sh(f"cp {LOADER} /var/tmp/loader; sed -i 's/LoaderInfo: systemd-boot 2/LoaderInfo: systemd-boot 9/' {LOADER}")
+    for booted, entry in (("b", "+1-1"), ("b", "+0-2"), ("a", "+0-2")):
+        reboot("n1")
+        assert (slot("n1"), entries()) == (booted, ["martlet-a.conf", f"martlet-b{entry}.conf"])
+    sh(f"cp /var/tmp/loader {LOADER}")
 
 
 @slow

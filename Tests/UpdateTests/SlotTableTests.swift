@@ -13,8 +13,29 @@ import Testing
         let machine = try installed()
         #expect(
             machine.durable.entries["martlet-b+3.conf"]
-                == "title Martlet 2\nsort-key martlet\nversion 2\nefi /EFI/martlet/b.efi\n")
+                == "title Martlet 2\nsort-key martlet\nversion 2\nlinux /EFI/martlet/b.efi\n"
+                + "efi\u{C} /EFI/martlet/b.efi\n# For earlier releases:\u{C}efi /EFI/martlet/b.efi\n"
+        )
         #expect(machine.table.next == .b && machine.table.state(of: .b) == .trial(triesLeft: 3))
+    }
+
+    @Test func anEntryHasOneKeyForSystemdBootAndTheOtherForTheReleasedUpdater() {
+        let text = BootEntry.first(release: "2").text
+        let keys = text.split(separator: "\n").map { $0.prefix { $0 != " " && $0 != "\t" } }
+        #expect(keys.contains("linux") && !keys.contains("efi"))
+        // This is how commit f33bf01b finds the kernel image.
+        let released = text.split(whereSeparator: \.isNewline)
+            .map { $0.split(whereSeparator: \.isWhitespace) }.last { $0.first == "efi" }
+        #expect(released == ["efi", "/EFI/martlet/a.efi"])
+        #expect(EntryFile(name: "martlet-a.conf", text: text).entry == .first(release: "2"))
+    }
+
+    @Test func aRollbackKeepsTheKeyOfAnEarlierReleasesEntry() throws {
+        var machine = MachineModel([("martlet-a.conf", "2", 2), ("martlet-b.conf", "1", 1)])
+        machine.perform(try machine.table.planRollback())
+        #expect(
+            machine.durable.entries["martlet-b.conf"]
+                == "title Martlet 1\nsort-key martlet\nversion 3\nefi /EFI/martlet/b.efi\n")
     }
 
     @Test func anUnconfirmedReleaseGetsThreeBoots() throws {

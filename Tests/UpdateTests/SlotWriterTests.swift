@@ -26,6 +26,22 @@ import UpdateEngine
         }
     }
 
+    @Test func aLoaderThatIgnoresTheEFIKeyWaitsUntilTheOtherSlotDoesNotNeedIt() throws {
+        func isReplaced(_ machine: MachineModel, _ installed: String, by shipped: String) -> Bool {
+            !LoaderUpdate.plan(machine.table, installed: installed, shipped: shipped).isEmpty
+        }
+        for other in ["martlet-b.conf", "martlet-b+3.conf"] {
+            var machine = MachineModel([("martlet-a.conf", "2", 2), (other, "1", 1)])
+            #expect(!isReplaced(machine, "257.8-1", by: "258~rc1-1"))
+            #expect(isReplaced(machine, "257.8-1", by: "257.10-1"))
+            #expect(isReplaced(machine, "258-1", by: "262-1"))
+            machine.perform(try machine.table.planInstall(of: "3"), release: "3")
+            #expect(isReplaced(machine, "257.8-1", by: "262-1"))
+        }
+        let failed = MachineModel([("martlet-a.conf", "2", 2), ("martlet-b+0-3.conf", "3", 3)])
+        #expect(isReplaced(failed, "257.8-1", by: "262-1"))
+    }
+
     @Test func theLoaderIsReplacedOnlyByANewerOneInAConfirmedBoot() {
         let trial = MachineModel([("martlet-a+2-1.conf", "2", 2)]).table
         #expect(

@@ -4,9 +4,10 @@
 /// - A disk that is in use is never written. One with data is written only if the caller says so.
 /// - The disk gets the layout of `compose/image`, with the release in slot a.
 ///
-/// Imports: `CloudConfig`, `DataSources`, `Daemon`, `EventLoop`, `Base`, the C library.
+/// Imports: `CloudConfig`, `DataSources`, `BootSlots`, `Daemon`, `EventLoop`, `Base`, the C library.
 /// Never: the store, the network.
 internal import Base
+internal import BootSlots
 package import CloudConfig
 internal import Daemon
 internal import DataSources
@@ -121,9 +122,8 @@ package struct Installer {
         let version =
             release.split(separator: "\n").first { $0.hasPrefix("VERSION_ID=") }?.dropFirst(11)
             ?? ""
-        let entry =
-            "title Martlet \(version.filter { $0 != "\"" })\nsort-key martlet\nversion 1\nefi /EFI/martlet/a.efi\n"
-        try write(Array(entry.utf8), to: esp + "/loader/entries/martlet-a.conf")
+        let entry = BootEntry.first(release: String(version.filter { $0 != "\"" }))
+        try write(Array(entry.text.utf8), to: "\(esp)/loader/entries/\(entry.fileName)")
         try write(
             Array("timeout 0\neditor no\nauto-entries no\nauto-firmware no\n".utf8),
             to: esp + "/loader/loader.conf")

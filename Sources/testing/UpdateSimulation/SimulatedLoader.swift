@@ -23,7 +23,7 @@ struct SimulatedLoader {
     init(_ files: [String: String]) {
         let parsed = files.compactMap { name, text -> Entry? in
             let lines = text.utf8.split(separator: 0x0A)
-            guard name.hasSuffix(".conf"), lines.count == 4 else { return nil }
+            guard name.hasSuffix(".conf"), lines.count >= 4 else { return nil }
             let counter = Self.numbers(in: name.utf8)
             return Entry(
                 name: name, slot: name.hasPrefix("martlet-a") ? .a : .b,

@@ -12,6 +12,14 @@ package struct BootEntry: Equatable, Sendable {
     package var sequence: Int
     /// Nil once a boot was confirmed.
     package var counter: Counter?
+    /// The entry names its kernel image with `efi` instead of `linux`, as commit f33bf01b writes it.
+    /// systemd-boot counts the tries of such an entry only up to version 257.
+    package var usesEFIKey = false
+
+    /// The entry of a newly installed disk.
+    package static func first(release: String) -> BootEntry {
+        BootEntry(slot: .a, release: release, sequence: 1, counter: nil)
+    }
 
     package var isConfirmed: Bool { counter == nil }
     package var isOutOfTries: Bool { counter?.left == 0 }
@@ -21,8 +29,15 @@ package struct BootEntry: Equatable, Sendable {
         return "martlet-\(slot.rawValue)\(suffix).conf"
     }
 
+    /// compose/os/make-disk writes the same.
     package var text: String {
-        "title Martlet \(release)\nsort-key martlet\nversion \(sequence)\nefi \(slot.kernelPath)\n"
+        let head = "title Martlet \(release)\nsort-key martlet\nversion \(sequence)\n"
+        let path = slot.kernelPath
+        guard !usesEFIKey else { return head + "efi \(path)\n" }
+        // Commit f33bf01b reads only `efi`, but a newer systemd-boot discards an entry with both
+        // keys. A form feed hides that key from systemd-boot, to which it is an ordinary character.
+        // The rig of that commit takes it for a blank, and its updater for the end of a line.
+        return head + "linux \(path)\nefi\u{C} \(path)\n# For earlier releases:\u{C}efi \(path)\n"
     }
 }
 
@@ -41,12 +56,13 @@ package struct EntryFile: Equatable, Sendable {
 
     /// Nil unless it is ours and starts its slot's kernel image.
     package var entry: BootEntry? {
-        guard let (slot, counter) = parsedName, value(of: "efi") == slot.kernelPath else {
-            return nil
-        }
+        let linux = value(of: "linux")
+        guard let (slot, counter) = parsedName, (linux ?? value(of: "efi")) == slot.kernelPath
+        else { return nil }
         return BootEntry(
             slot: slot, release: String((value(of: "title") ?? "").trimmingPrefix("Martlet ")),
-            sequence: value(of: "version").flatMap { Self.number($0[...]) } ?? 0, counter: counter)
+            sequence: value(of: "version").flatMap { Self.number($0[...]) } ?? 0, counter: counter,
+            usesEFIKey: linux == nil)
     }
 
     private var parsedName: (slot: BootSlot, counter: BootEntry.Counter?)? {
