@@ -102,10 +102,11 @@ package struct Quadlet {
         }
     }
 
-    /// What podman's generator would refuse on every machine.
+    /// What podman's generator would refuse or ignore on every machine.
     package var fault: UnitFault? {
         file.value("Container", "Image") == nil && file.value("Container", "Rootfs") == nil
-            ? UnitFault("[Container] has no Image=") : nil
+            ? UnitFault("[Container] has no Image=")
+            : file.settings.compactMap(QuadletWords.fault).first
     }
 
     /// The input of podman's generator. `hostPorts` has the allocated ports by section.
@@ -117,6 +118,7 @@ package struct Quadlet {
         var lines: [(section: String, line: String)] = file.settings
             .filter { $0.section != "Install" }
             .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
+            .compactMap(QuadletWords.protect)
             .map { ($0.section, "\($0.key)=\($0.value)") }
         func addDefault(_ section: String, _ key: String, _ value: String) {
             if file.value(section, key) == nil { lines.append((section, "\(key)=\(value)")) }

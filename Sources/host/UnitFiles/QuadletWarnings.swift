@@ -29,7 +29,7 @@ enum QuadletWarnings {
         case let key where !keys.contains(key):
             return "podman 5.4 refuses \(key)= in [Container]"
                 + Suggestion.question(key, among: keys)
-        default: return nil
+        default: return QuadletWords.warning(for: setting)
         }
     }
 

@@ -5,6 +5,7 @@
 ///
 /// - `UnitName` is a valid unit name; it distinguishes templates, instances and namespaces.
 /// - `UnitFile` is a file's settings with their line numbers, following systemd.syntax(7).
+///   `UnitWords` is the words of one setting.
 /// - `InstallLink` is a symbolic link that `[Install]` requests.
 /// - `UnitSpec` is the parsed `[X-Fleet]` and `[X-Martlet]`; `Requirement` is one condition on a
 ///   machine's labels.
@@ -12,7 +13,8 @@
 /// - `UnitWarnings` finds likely mistakes in a valid file, and `UnitCost` refuses a file that would
 ///   stall the scheduler. Both apply at submission, never to a stored unit.
 /// - `Quadlet` is a file with a `[Container]` section, `UnitImage` the image that the agent pulls for a
-///   unit, and `HostPorts` the ports that it allocates.
+///   unit, and `HostPorts` the ports that it allocates. `QuadletWords` keeps podman's generator from
+///   changing a container's command.
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `Calendar` computes when a scheduled job is due.
 ///

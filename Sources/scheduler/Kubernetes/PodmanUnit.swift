@@ -152,7 +152,7 @@ struct PodmanUnit {
     mutating func preserved(_ name: String, _ pairs: inout [Pair]) {
         many(
             "X-Kubernetes/\(name)", &pairs, write: { Quoting.quote($0.word) },
-            read: { Quoting.split($0).flatMap { $0.count == 1 ? Pair($0[0]) : nil } })
+            read: { UnitWords($0).texts.flatMap { $0.count == 1 ? Pair($0[0]) : nil } })
     }
 
     private static func yaml(_ text: String) -> YAML? {
@@ -185,7 +185,7 @@ extension PodmanUnit {
         let starts = file.settings.filter {
             $0.section == "Service" && $0.key == "ExecStart" && !$0.value.isEmpty
         }
-        guard starts.count == 1, let start = starts.first, let words = Quoting.split(start.value),
+        guard starts.count == 1, let start = starts.first, let words = UnitWords(start.value).texts,
             words.first?.split(separator: "/").last == "podman"
         else { return nil }
         for setting in file.settings where setting != start {

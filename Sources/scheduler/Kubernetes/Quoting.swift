@@ -37,14 +37,6 @@ enum Quoting {
         let digits = String(scalar.value, radix: 16)
         return String(repeating: "0", count: width - digits.utf8.count) + digits
     }
-
-    /// Nil when a quote does not end, or something is escaped that cannot be.
-    static func split(_ text: String) -> [String]? {
-        var reader = Splitter(rest: Array(text.utf8)[...])
-        var words: [String] = []
-        while let word = reader.next() { words.append(word) }
-        return reader.isBroken ? nil : words
-    }
 }
 
 extension String {
@@ -54,74 +46,6 @@ extension String {
         unicodeScalars.split(
             separator: separator, maxSplits: maxSplits, omittingEmptySubsequences: false
         ).map(String.init)
-    }
-}
-
-private struct Splitter {
-    var rest: ArraySlice<UInt8>
-    var isBroken = false
-
-    mutating func next() -> String? {
-        while let byte = rest.first, byte == 0x20 || byte == 0x09 { rest.removeFirst() }
-        guard !rest.isEmpty, !isBroken else { return nil }
-        var word: [UInt8] = []
-        var mark: UInt8?
-        while let byte = rest.popFirst() {
-            switch byte {
-            case UInt8(ascii: "\\"): escape(into: &word)
-            case UInt8(ascii: "\""), UInt8(ascii: "'"):
-                if mark == byte {
-                    mark = nil
-                } else if mark == nil {
-                    mark = byte
-                } else {
-                    word.append(byte)
-                }
-            case 0x20, 0x09:
-                if mark == nil { return finish(word, mark) }
-                word.append(byte)
-            default: word.append(byte)
-            }
-        }
-        return finish(word, mark)
-    }
-
-    private mutating func finish(_ word: [UInt8], _ mark: UInt8?) -> String? {
-        guard mark == nil, let text = String(validating: word, as: UTF8.self) else {
-            isBroken = true
-            return nil
-        }
-        return text
-    }
-
-    private mutating func escape(into word: inout [UInt8]) {
-        let simple: [UInt8: UInt8] = [
-            UInt8(ascii: "n"): 10, UInt8(ascii: "t"): 9, UInt8(ascii: "r"): 13,
-            UInt8(ascii: "s"): 32,
-            UInt8(ascii: "a"): 7, UInt8(ascii: "b"): 8, UInt8(ascii: "f"): 12,
-            UInt8(ascii: "v"): 11,
-            UInt8(ascii: "\\"): 92, UInt8(ascii: "\""): 34, UInt8(ascii: "'"): 39,
-        ]
-        guard let letter = rest.popFirst() else {
-            isBroken = true
-            return
-        }
-        if let byte = simple[letter] { return word.append(byte) }
-        let width = [UInt8(ascii: "x"): 2, UInt8(ascii: "u"): 4, UInt8(ascii: "U"): 8][letter]
-        guard let width, rest.count >= width,
-            let code = UInt32(String(decoding: rest.prefix(width), as: UTF8.self), radix: 16),
-            code > 0
-        else {
-            isBroken = true
-            return
-        }
-        rest.removeFirst(width)
-        if width == 2 { return word.append(UInt8(code)) }
-        guard let scalar = Unicode.Scalar(code) else {
-            isBroken = true
-            return
-        }
-        word += Array(String(Character(scalar)).utf8)
     }
 }
 

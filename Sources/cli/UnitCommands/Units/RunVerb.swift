@@ -141,14 +141,7 @@ package struct RunVerb: Verb {
 
     /// One word in systemd's syntax, with nothing left to expand.
     private static func quoted(_ text: String) -> String {
-        let escaped = text.unicodeScalars.map { scalar -> String in
-            switch scalar {
-            case "%", "$": "\(scalar)\(scalar)"
-            case "\"", "\\": "\\\(scalar)"
-            case "\0"..<" ": "\\x" + Hex.id(UInt64(scalar.value)).suffix(2)
-            default: String(scalar)
-            }
-        }
-        return "\"\(escaped.joined())\""
+        let escaped = text.unicodeScalars.map { $0 == "%" || $0 == "$" ? "\($0)\($0)" : "\($0)" }
+        return UnitWords.quote(escaped.joined())
     }
 }

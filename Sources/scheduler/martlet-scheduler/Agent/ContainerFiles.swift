@@ -57,6 +57,20 @@ struct ContainerFiles {
         try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
     }
 
+    /// Generates the service of a Quadlet file again if an earlier release wrote it, because its
+    /// command may be wrong. The unit keeps its ports. True if systemd has to reload.
+    func regenerate(_ name: String) throws -> Bool {
+        let (unit, path) = (try UnitName(name), "\(units)/\(name)")
+        guard let text = source(of: name), let quadlet = Quadlet(UnitFile(text), of: unit),
+            UnitInstaller.text(at: path)?.hasPrefix(QuadletWords.header) == false
+        else { return false }
+        var hostPorts: [String: UInt16] = [:]
+        for setting in portSettings(of: name) { hostPorts[setting.section] = UInt16(setting.value) }
+        let service = try generator.service(from: quadlet.source(hostPorts: hostPorts), for: unit)
+        try SmallFile.replace(path, Array(service.utf8))
+        return true
+    }
+
     func remove(_ name: String) throws(SmallFile.Fault) {
         try releasePorts(of: name)
         try writeDropIn(of: name, "")
@@ -70,11 +84,14 @@ struct ContainerFiles {
         try SmallFile.replace(path, Array(settings.utf8))
     }
 
+    /// The `Port=` lines of the unit's drop-in.
+    private func portSettings(of name: String) -> [UnitFile.Setting] {
+        let text = UnitInstaller.text(at: ContainerFiles.dropIn(of: name, in: units))
+        return UnitFile(text ?? "").settings.filter { $0.key == "Port" }
+    }
+
     private func releasePorts(of name: String) throws(SmallFile.Fault) {
-        guard let text = UnitInstaller.text(at: ContainerFiles.dropIn(of: name, in: units)) else {
-            return
-        }
-        for setting in UnitFile(text).settings where setting.key == "Port" {
+        for setting in portSettings(of: name) {
             let path = "\(ports)/\(setting.value)"
             if UnitInstaller.text(at: path) == name { try SmallFile.remove(path) }
         }

@@ -48,7 +48,6 @@ struct QuadletGenerator {
             let reason = own.map { $0.drop { $0 != " " }.dropFirst() } ?? done.errors[...]
             throw Failure(description: "podman refuses the Quadlet file: \(reason)")
         }
-        return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
-            .filter { !$0.hasPrefix("SourcePath=") }.map { $0 + "\n" }.joined()
+        return QuadletWords.restore(String(decoding: bytes, as: UTF8.self), generatedFrom: source)
     }
 }

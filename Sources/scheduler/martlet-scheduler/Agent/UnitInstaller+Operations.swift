@@ -15,7 +15,12 @@ extension UnitInstaller {
                 log.warning("ignoring the saved assignment of '\(name)': cannot read it")
                 continue
             }
-            let isUpgraded = try upgrade(name, desired)
+            var isUpgraded = try upgrade(name, desired)
+            do {
+                if try containers.regenerate(name) { isUpgraded = true }
+            } catch {
+                log.warning("cannot generate the service '\(name)' again: \(error)")
+            }
             var unit = SavedUnit(
                 name, desired, installed: installed(name), wasStarted: wasStarted(name))
             unit.wasTransient = wasTransient(name)
