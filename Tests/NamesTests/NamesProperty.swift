@@ -30,7 +30,7 @@ enum NamesProperty {
         guard let question = try? Question(reading: bytes.span) else { return }
         var answer = Answer(code: .failed)
         switch house.names.resolve(question, in: house.catalog) {
-        case .answer(let known, _), .follow(let known, _): answer = known
+        case .answer(let known, _), .follow(let known, _), .forwardOr(let known): answer = known
         case .forward, .read: break
         }
         let message = answer.encoded(to: question, limit: question.datagram)

@@ -63,6 +63,7 @@ struct ResolverFixture {
     func ask(_ name: String, _ type: RecordType = .a) -> String {
         switch names.resolve(Question(DomainName(name)!, type, id: 1), in: catalog) {
         case .forward: return "elsewhere"
+        case .forwardOr(let answer): return "elsewhere or \(answer.code)"
         case .read(let path):
             var informed = self
             informed.names.skyReadings[path] = .noDirectory

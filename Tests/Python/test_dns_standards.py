@@ -136,6 +136,17 @@ def test_having_no_upstream_is_logged(host):
         until("it is logged", lambda: "/etc/resolv.conf lists only this daemon" in log())
 
 
+def test_names_of_another_kubernetes_cluster_are_forwarded(host):
+    names = ["db.prod.svc.cluster.local", "nas.cluster.local"]
+    upstream = Upstream("127.0.0.9")
+    with host.discovery("--dns-upstream", upstream.address):
+        for name in names:
+            until(f"{name} resolves", lambda name=name: records(host, name) == ["192.0.2.1"])
+    with host.discovery() as log:
+        until("it has no upstream", lambda: "/etc/resolv.conf lists only this daemon" in log())
+        assert [ask(name)[3] & 15 for name in names] == [NXDOMAIN, NXDOMAIN]
+
+
 def test_skydns_records(host):
     printer, name = "/skydns/local/skydns/shop/_tcp/_ipp", "_ipp._tcp.shop.skydns.local"
     with host.discovery() as log:

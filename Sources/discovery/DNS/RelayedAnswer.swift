@@ -9,6 +9,8 @@ package struct RelayedAnswer: Equatable, Sendable {
     private let additionalStart: Int
     /// Seconds for which it may be cached; 0 if it may not.
     package private(set) var lifetime: UInt32 = 0
+    /// NOERROR or NXDOMAIN, as opposed to a failure or a refusal of the server.
+    package let isFinal: Bool
 
     private struct Time: Equatable {
         var offset: Int
@@ -27,6 +29,7 @@ package struct RelayedAnswer: Equatable, Sendable {
         // Additional records after OPT go with it: moving them would break name compression.
         message = Array(bytes.prefix(response.optStart ?? bytes.count))
         additionalStart = response.additionalStart
+        isFinal = [ResponseCode.noError, .noSuchName].contains { $0.rawValue == response.code }
         let offsets = response.times.prefix { $0 < message.count }
         let isNegative = RelayedAnswer.isNegative(response, question)
         let seconds =
@@ -35,7 +38,6 @@ package struct RelayedAnswer: Equatable, Sendable {
             + RelayedAnswer.times(of: response.additional)
         times = zip(offsets, seconds).map { Time(offset: $0, seconds: $1) }
         message.setWord(at: 10, times.count - response.records.count - response.authority.count)
-        let isFinal = [ResponseCode.noError, .noSuchName].contains { $0.rawValue == response.code }
         // Without an SOA record, a negative answer is not cached (RFC 2308, 5).
         let hasAuthority = response.authority.contains { $0.content.type == .soa }
         guard isFinal, !response.isCut, hasAuthority || !isNegative else { return }

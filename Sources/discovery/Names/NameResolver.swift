@@ -13,6 +13,8 @@ package struct NameResolver: Equatable, Sendable {
         /// The name is an alias of an external name, whose records must be appended.
         case follow(Answer, DomainName)
         case forward
+        /// Forward, and give this answer if no upstream server has one.
+        case forwardOr(Answer)
         /// Read this path below `/skydns` from the store, update `sky`, and resolve again.
         case read(String)
     }

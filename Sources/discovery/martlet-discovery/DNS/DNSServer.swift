@@ -195,10 +195,16 @@ final class DNSServer {
             send(answer, to: request, about: request.view.isUnrestricted ? subject : nil)
         case .follow(let answer, let target): follow(answer, to: target, request)
         case .read(let path): readSkyDNS(path, request)
-        case .forward:
-            forward(request.question, request) {
-                request.reply($0.encoded(to: request.question, limit: request.limit))
-            }
+        case .forward: relay(request, fallback: nil)
+        case .forwardOr(let answer): relay(request, fallback: answer)
+        }
+    }
+
+    private func relay(_ request: Request, fallback: Answer?) {
+        forward(request.question, request) { relayed in
+            if let fallback, relayed?.isFinal != true { return request.send(fallback) }
+            guard let relayed else { return request.fail() }
+            request.reply(relayed.encoded(to: request.question, limit: request.limit))
         }
     }
 
@@ -238,6 +244,7 @@ final class DNSServer {
     private func follow(_ alias: Answer, to target: DomainName, _ request: Request) {
         let further = Question(target, request.question.type, id: 0)
         forward(further, request) { relayed in
+            guard let relayed else { return request.fail() }
             let message = relayed.encoded(to: further, limit: DNS.Limits.message)
             guard let response = Response(reading: message.span),
                 let code = ResponseCode(rawValue: response.code),
@@ -249,15 +256,13 @@ final class DNSServer {
         }
     }
 
-    /// If there is no answer, the client gets SERVFAIL, and `then` is not called.
-    private func forward(
-        _ question: Question, _ request: Request, then: @escaping (RelayedAnswer) -> Void
-    ) {
-        guard !request.view.isBusy else { return request.fail() }
+    /// `then` gets nil if there is no answer.
+    private func forward(_ question: Question, _ request: Request, then: @escaping Forwarder.Then) {
+        guard !request.view.isBusy else { return then(nil) }
         request.view.pendingQueries += 1
         forwarder.ask(question, byStream: request.byStream) { answer in
             request.view.pendingQueries -= 1
-            if let answer { then(answer) } else { request.fail() }
+            then(answer)
         }
     }
 
