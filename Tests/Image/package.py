@@ -7,6 +7,7 @@ from commands import ROOT, run, run_tests, until
 
 RIG = ROOT / "compose" / "rig"
 DAEMONS = ["store", "discovery", "scheduler", "update", "provision"]
+STORE = ["martlet-store.socket", "martlet-store@n1.service"]
 UNIT = "[Service]\nExecStart=/bin/sh -c 'echo ran >/run/hello; exec tail -f /dev/null'\n"
 
 
@@ -55,6 +56,19 @@ def test_has_man_pages_and_completions(package):
     assert [path for path in wanted if f"/usr/share/{path}" not in files] == []
 
 
+def test_the_target_starts_only_the_enabled_daemons_also_after_an_upgrade(package):
+    node("systemctl", "enable", *STORE, "martlet.target")
+    node("systemctl", "start", "martlet.target")
+    assert running_daemons() == {"store"}
+    install(package)
+    assert running_daemons() == {"store"}
+    node("systemctl", "enable", "--runtime", "martlet-daemons.target")
+    assert "martlet-scheduler.service" in node("systemctl", "list-dependencies", "martlet.target").stdout
+    node("systemctl", "stop", "martlet.target")
+    node("systemctl", "disable", "--runtime", "martlet-daemons.target")
+    node("systemctl", "disable", *STORE, "martlet.target")
+
+
 def test_the_target_is_a_cluster_that_runs_a_unit(package):
     node("systemctl", "start", "martlet.target")
     until("all daemons run", lambda: running_daemons() == set(DAEMONS))
@@ -70,6 +84,19 @@ def test_an_upgrade_restarts_the_daemons_and_keeps_the_data(package):
     install(package)
     until("the scheduler runs again", lambda: scheduler_pid() not in ("0", before))
     until("the key is read", lambda: node("martlet", "store", "get", "greeting", check=False).stdout == "hello\n")
+
+
+def test_enabling_one_daemon_does_not_turn_off_the_others(package):
+    node("systemctl", "stop", "martlet.target")
+    node("systemctl", "enable", *STORE)
+    node("systemctl", "start", "martlet.target")
+    until("all daemons run", lambda: running_daemons() == set(DAEMONS))
+
+
+def test_a_restart_of_the_target_starts_a_stopped_daemon(package):
+    node("systemctl", "stop", "martlet-scheduler.service")
+    node("systemctl", "restart", "martlet.target")
+    until("all daemons run", lambda: running_daemons() == set(DAEMONS))
 
 
 def test_a_purge_stops_the_daemons_and_keeps_the_data(package):

@@ -76,7 +76,7 @@ extension Provisioner {
         if mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
             return
         }
-        try systemctl.run(["start", "--no-block"], [Systemctl.target]).check(
+        try systemctl.run(["start", "--no-block"], [Systemctl.target, Systemctl.allDaemons]).check(
             "start '\(Systemctl.target)'")
     }
 }

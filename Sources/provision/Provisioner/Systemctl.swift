@@ -6,6 +6,8 @@ internal import DataSources
 /// and before D-Bus is up.
 extension Systemctl {
     static let target = "martlet.target"
+    /// `target` leaves this out where the daemons are enabled one by one.
+    static let allDaemons = "martlet-daemons.target"
     static let targetLink = "/etc/systemd/system/multi-user.target.wants/" + target
     static let joinService = "martlet-provision.service"
     static let bootService = "martlet-provision@boot.service"
