@@ -127,6 +127,57 @@ def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
     martlet("unit", "destroy", "--yes", "ill", "rival")
 
 
+def test_exec_and_waits_of_a_unit_that_runs_podman():
+    text = f"""\
+[Service]
+ExecStart=/usr/bin/podman run --rm --name box --network none --volume /run/box:/data {PROBE} sleep 999
+ExecStop=-/usr/bin/podman kill box
+ExecStopPost=sh -c "test ! -e /run/box/slow || sleep 35"
+[X-Fleet]
+MachineID=n1
+"""
+    sh("n1", "mkdir /run/box && echo inside >/run/box/place")
+    martlet("unit", "start", save("box.service", text))
+    until("the container runs", lambda: "box" in sh("n1", "podman ps --format {{.Names}}"))
+    assert inside("box", "cat", "/data/place") == "inside"
+    assert martlet("unit", "exec", "box", "--on-host", "--", "cat", "/run/box/place").stdout == "inside\n"
+    done = martlet("unit", "exec", "box", "--", "podman", "exec", "box", "cat", "/data/place")
+    assert done.stdout == "inside\n" and "running it on the host" in done.stderr, done
+    assert "not found" in martlet("unit", "exec", "box", "--", "systemctl", "--version", code=255).stderr
+
+    martlet("store", "role", "add", "visitor")
+    martlet("store", "role", "grant", "visitor", "--machine-access", "exec")
+    martlet("store", "user", "add", "visitor:opensesame")
+    martlet("store", "user", "grant-role", "visitor", "visitor")
+    visit = ("--user", "visitor:opensesame", "unit", "exec", "box")
+    assert martlet(*visit, "--", "cat", "/data/place").stdout == "inside\n"
+    for words in (("--on-host", "--", "true"), ("--", "podman", "ps")):
+        assert "permission denied" in martlet(*visit, *words, code=1).stderr
+
+    sh("n1", "touch /run/box/slow")
+    martlet("unit", "stop", "box")
+    assert sh("n1", "systemctl show -P ActiveState box") in ("inactive", "failed")
+    sh("n1", "rm /run/box/slow")
+    martlet("unit", "destroy", "--yes", "box")
+
+
+def test_a_restart_fails_if_the_container_exits_at_once():
+    text = f"""\
+[Container]
+Image={PROBE}
+Exec=sh -c "test ! -e /data/broken || exit 1; exec sleep 999"
+Volume=notes:/data
+StopTimeout=0
+[X-Fleet]
+MachineID=n1
+"""
+    martlet("unit", "start", save("notes.container", text))
+    martlet("unit", "restart", "notes")
+    inside("notes", "touch", "/data/broken")
+    assert "'notes.service'" in martlet("unit", "restart", "notes", code=1).stderr
+    martlet("unit", "destroy", "--yes", "notes")
+
+
 def test_probes_of_an_imported_pod():
     def conditions():
         return service_conditions(martlet("service", "show", "checked", "--json", code=None))

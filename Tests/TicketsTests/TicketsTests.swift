@@ -12,6 +12,7 @@ struct TicketsTests {
         let errands: [(Ticket.Purpose, String)] = [
             (.journal(unit("web@1")), "journal/web@1.service/m1"),
             (.exec(unit("web")), "exec/web.service/m1"), (.shell, "shell/m1"),
+            (.execOnHost(unit("web")), "shell/m1/web.service"),
         ]
         for (errand, path) in errands {
             let ticket = Ticket(errand, on: "m1", 1, 2)
@@ -28,6 +29,30 @@ struct TicketsTests {
     ])
     func whatIsNoTicketOpensNothing(_ path: String) {
         #expect(Ticket(key: SystemKeys.key("calls/" + path)) == nil)
+    }
+
+    @Test func onlyAContainerToolMayLeaveTheContainer() {
+        let plain = UnitFile("[Service]\nExecStart=podman run box\n")
+        func probe(_ command: [String], _ file: UnitFile) -> [String]? {
+            ContainerToolProbe(command, in: unit("box"), file)?.arguments
+        }
+        #expect(probe(["podman", "rm", "box"], plain) == ["podman", "--version"])
+        #expect(probe(["/usr/bin/docker", "ps"], plain) == ["/usr/bin/docker", "--version"])
+        for command in [[], [""], ["rm", "-r", "/data"], ["sh", "-c", "podman ps"]] {
+            #expect(probe(command, plain) == nil)
+        }
+        #expect(probe(["podman", "ps"], UnitFile("[Container]\nImage=box\n")) == nil)
+    }
+
+    @Test(arguments: [
+        (255, "executable file `podman` not found in $PATH: No such file or directory", true),
+        (255, "exec failed: stat /usr/bin/podman: no such file or directory", true),
+        (255, "the container is not running", false), (127, "libc.so.6: not found", false),
+        (0, "", false),
+    ])
+    func aToolIsMissingOnlyIfTheRuntimeSaysSo(code: Int, errors: String, isMissing: Bool) {
+        let probe = ContainerToolProbe(["podman"], in: unit("box"), UnitFile(""))
+        #expect(probe?.isMissing(code: UInt32(code), errors: errors) == isMissing)
     }
 
     @Test func keysOfUsersAreNoTickets() {

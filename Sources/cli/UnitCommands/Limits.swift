@@ -7,6 +7,12 @@ enum Limits {
     static let abandonment = Instant.Span.seconds(45)
     /// How long `unit start` waits without progress, unless told otherwise.
     static let units = Instant.Span.seconds(30)
+    /// How long a restarted unit must stay active, and how often that time is checked.
+    static let settle = Instant.Span.seconds(3)
+    static let settleTick = Instant.Span.milliseconds(250)
+    /// How long `unit exec` looks for a program in a container, and the bytes of errors it reads.
+    static let probe = Instant.Span.seconds(30)
+    static let probeOutput = 4_096
     /// Bytes of a secret.
     static let secret = 256 << 10
     /// How long `machine drain` and `unit update` wait unless told otherwise.

@@ -6,6 +6,7 @@
 /// deletes it, and does only what its key names. proto/machine.proto describes the protocol.
 ///
 /// - `Ticket` is a ticket's key: its purpose, its machine and a random ID.
+/// - `ContainerToolProbe` finds the commands that are meant for the host of a unit's container.
 /// - `DetachSequence` detects the key sequence that leaves an unresponsive terminal.
 ///
 /// Invariants:
@@ -25,13 +26,17 @@ package struct Ticket: Equatable, Sendable {
         case journal(UnitName)
         case exec(UnitName)
         case shell
+        /// A command beside a unit's main process, outside its container. The container's runtime
+        /// usually runs as root, so the key lies among those of `shell`.
+        case execOnHost(UnitName)
 
-        /// The parts of the key before the machine's name.
-        fileprivate var keyParts: [String] {
+        /// The parts of the key before the ID.
+        fileprivate func keyParts(on machine: String) -> [String] {
             switch self {
-            case .journal(let unit): ["journal", unit.description]
-            case .exec(let unit): ["exec", unit.description]
-            case .shell: ["shell"]
+            case .journal(let unit): ["journal", unit.description, machine]
+            case .exec(let unit): ["exec", unit.description, machine]
+            case .shell: ["shell", machine]
+            case .execOnHost(let unit): ["shell", machine, unit.description]
             }
         }
     }
@@ -53,21 +58,26 @@ package struct Ticket: Equatable, Sendable {
         else { return nil }
         let words = path.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard words.count >= 3, !words.contains("") else { return nil }
-        switch (words[0], words.count) {
-        case ("journal", 4), ("exec", 4):
-            guard let unit = try? UnitName(words[1]), unit.description == words[1] else {
-                return nil
-            }
-            purpose = words[0] == "exec" ? .exec(unit) : .journal(unit)
-        case ("shell", 3): purpose = .shell
-        default: return nil
+        let unit = { (word: String) in
+            (try? UnitName(word)).flatMap { $0.description == word ? $0 : nil }
         }
-        machine = words[words.count - 2]
+        let found: Purpose? =
+            switch (words[0], words.count) {
+            case ("journal", 4): unit(words[1]).map(Purpose.journal)
+            case ("exec", 4): unit(words[1]).map(Purpose.exec)
+            case ("shell", 3): .shell
+            case ("shell", 4): unit(words[2]).map(Purpose.execOnHost)
+            default: nil
+            }
+        guard let found else { return nil }
+        purpose = found
+        machine = words[words[0] == "shell" ? 1 : 2]
         id = words[words.count - 1]
     }
 
     package var key: [UInt8] {
-        SystemKeys.tickets + Array((purpose.keyParts + [machine, id]).joined(separator: "/").utf8)
+        let path = (purpose.keyParts(on: machine) + [id]).joined(separator: "/")
+        return SystemKeys.tickets + Array(path.utf8)
     }
 }
 

@@ -96,6 +96,9 @@ package struct UnitExecVerb: Verb {
         Example(
             "Run a command with a file as its input",
             "martlet unit exec db.service -- psql <dump.sql"),
+        Example(
+            "Run a command outside the unit's container",
+            "martlet unit exec web.service --on-host -- podman top web"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -106,12 +109,19 @@ package struct UnitExecVerb: Verb {
                 apply to it. If the unit runs a container, the command runs in the container, \
                 with the container's user and system call filter.
 
+                With --on-host it runs beside the container's runtime instead, which needs the \
+                permission for 'martlet machine shell'. So does podman, docker, rkt, crun or runc \
+                without the flag, if the container lacks that program and the unit is not a \
+                Quadlet file.
+
                 martlet exits with the command's exit code. If standard input and output are a \
                 terminal, a TTY is allocated; press Ctrl-] three times to disconnect.
                 """)
     }
     @Argument(help: "The name of the unit.") package var unit: String
     @Option(help: "The machine to use if the unit runs on several.") package var machine: String?
+    @Flag(help: "Run the command outside the unit's container, with the host's files.")
+    package var onHost = false
     @OptionGroup package var tty: TTYOptions
     @Argument(parsing: .postTerminator, help: "The command to run, after '--'. Default: a shell.")
     package var command: [String] = []
@@ -137,9 +147,36 @@ package struct UnitExecVerb: Verb {
             throw .usage(
                 "'\(name)' runs on \(running.joined(separator: ", ")): choose one with --machine")
         }
-        let remote = try RemoteCommand(
-            session, "run a command in '\(name)'", on: place, book, wantsTerminal: tty.isAllowed)
-        try remote.run(.exec(name), command)
+        let isOnHost = onHost ? true : try isMeantForHost(name, on: place, book, session)
+        let what = "run a command " + (isOnHost ? "on the host of '\(name)'" : "in '\(name)'")
+        let remote = try RemoteCommand(session, what, on: place, book, wantsTerminal: tty.isAllowed)
+        try remote.run(isOnHost ? .execOnHost(name) : .exec(name), command)
+    }
+
+    /// Runs the command's `ContainerToolProbe`, if it has one, and announces a change of place.
+    private func isMeantForHost(
+        _ name: UnitName, on machine: String, _ state: SchedulerState, _ session: CommandContext
+    ) throws(CommandError) -> Bool {
+        guard let text = state.desiredState(of: name.description)?.text,
+            let probe = ContainerToolProbe(command, in: name, UnitFile(text))
+        else { return false }
+        var errors: [UInt8] = []
+        var outcome: Result<UInt32, ClientFailure>?
+        let call = TicketedCall(
+            try session.client(), to: try session.address(of: machine, state), .exec(name),
+            on: machine, CallTicket(arguments: probe.arguments),
+            onOutput: { errors += $0.errors.prefix(Limits.probeOutput - errors.count) },
+            then: { outcome = $0 })
+        defer { call.cancel() }
+        _ = session.loop.run(for: Limits.probe) { outcome != nil }
+        // If the probe could not run, the command itself reports why.
+        guard case .success(let code)? = outcome,
+            probe.isMissing(code: code, errors: String(decoding: errors, as: UTF8.self))
+        else { return false }
+        session.note(
+            "the container of '\(name)' has no '\(command[0].printable)': running it on the host, "
+                + "as --on-host does")
+        return true
     }
 }
 

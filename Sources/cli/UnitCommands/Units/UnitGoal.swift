@@ -58,6 +58,11 @@ struct UnitGoal {
             nanoseconds: Limits.units.nanoseconds + (isRolling ? pause.nanoseconds : 0))
     }
 
+    /// How long the goal must hold before it counts as reached.
+    var settleTime: Instant.Span {
+        kind == .restarted && !spec.isJob ? Limits.settle : .seconds(0)
+    }
+
     func progress(in book: SchedulerState) -> Progress {
         switch kind {
         case .stopped, .unloaded, .destroyed: return departure(book)
@@ -65,6 +70,39 @@ struct UnitGoal {
         case .started, .restarted:
             return spec.isJob ? job(book) : isUpdate ? update(book) : arrival(book)
         }
+    }
+
+    // MARK: systemd's jobs
+
+    /// Whether systemd is stopping or starting one of the goal's units, or may have queued its job
+    /// behind the stop of another unit.
+    func hasSystemdJob(in state: SchedulerState) -> Bool {
+        let places = places(in: state)
+        if places.contains(where: { $0.report?.isInTransition == true }) { return true }
+        let queued = Set(places.filter(isYetToStop).map(\.machine))
+        return !queued.isEmpty
+            && state.locations.values.joined().contains {
+                queued.contains($0.machine) && $0.report?.active == "deactivating"
+            }
+    }
+
+    /// Whether systemd is about to restart one of the units, which has exited since this change.
+    func isCrashing(in state: SchedulerState) -> Bool {
+        !isDeparture
+            && places(in: state).compactMap(\.report).contains { isCurrent($0) && $0.awaitsRestart }
+    }
+
+    private var isDeparture: Bool { [.stopped, .unloaded, .destroyed].contains(kind) }
+
+    private func places(in state: SchedulerState) -> [SchedulerState.UnitLocation] {
+        state.placedUnits(of: name).flatMap { state.locations[$0] ?? [] }
+    }
+
+    /// Whether the unit still runs, although its machine has been told to stop or restart it.
+    private func isYetToStop(_ place: SchedulerState.UnitLocation) -> Bool {
+        guard let report = place.report, report.active == "active" else { return false }
+        if isDeparture { return place.assignment?.target != .running }
+        return !isCurrent(report) && (place.assignment?.restarts ?? wish.restarts) == wish.restarts
     }
 
     // MARK: Stopping
@@ -142,7 +180,9 @@ struct UnitGoal {
             let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
             return "'\(unit)' on '\(place.machine)': \(why)"
         }
-        guard report.active == "failed" else { return nil }
+        guard report.active == "failed" || (kind == .restarted && report.awaitsRestart) else {
+            return nil
+        }
         return "'\(unit)' failed on '\(place.machine)' and will be retried. "
             + "See 'martlet unit status \(unit)'"
     }
@@ -186,6 +226,14 @@ struct UnitGoal {
 }
 
 extension UnitReport {
+    /// Its process has exited, and `Restart=` is going to start it again.
+    fileprivate var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
+
+    /// systemd is running its commands to start or to stop.
+    fileprivate var isInTransition: Bool {
+        ["activating", "deactivating"].contains(active) && !awaitsRestart
+    }
+
     /// It is active, and has passed its health checks if it has any.
     var passesChecks: Bool { active == "active" && health != .unproven && health != .unwell }
 }

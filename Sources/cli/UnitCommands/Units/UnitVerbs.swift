@@ -242,7 +242,7 @@ package struct UnitStartVerb: Verb {
             "start", "Start units in the cluster and wait until they are active.",
             more: """
                 All units are changed in one transaction. For a template, the command waits for \
-                every instance. Without --timeout, it gives up after 30 seconds without progress.
+                every instance. \(UnitChangeArguments.waiting)
                 """)
     }
     @OptionGroup package var units: UnitArguments
@@ -297,6 +297,11 @@ package struct UnitChangeArguments: ParsableArguments {
     @Flag(help: "Do not wait for the operation to finish.") package var noBlock = false
     package init() {}
 
+    static let waiting = """
+        Without --timeout, the command waits for as long as systemd is starting or stopping the \
+        units, and otherwise gives up after 30 seconds without progress.
+        """
+
     /// Modifies the specs of the units, and waits until they have reached `goal`.
     fileprivate func modify(
         _ session: CommandContext, until goal: UnitGoal.Kind,
@@ -312,7 +317,9 @@ package struct UnitStopVerb: Verb {
         Example("Stop a unit", "martlet unit stop web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("stop", "Stop units and leave them loaded on their machines.")
+        entry(
+            "stop", "Stop units and leave them loaded on their machines.",
+            more: UnitChangeArguments.waiting)
     }
     @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
@@ -333,7 +340,9 @@ package struct UnitUnloadVerb: Verb {
         Example("Unload a unit; its file stays in the cluster", "martlet unit unload web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("unload", "Stop units and remove them from their machines.")
+        entry(
+            "unload", "Stop units and remove them from their machines.",
+            more: UnitChangeArguments.waiting)
     }
     @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
@@ -349,7 +358,12 @@ package struct UnitRestartVerb: Verb {
         Example("Restart a unit", "martlet unit restart web.service")
     ]
     package static var configuration: CommandConfiguration {
-        entry("restart", "Restart units on their current machines.")
+        entry(
+            "restart", "Restart units on their current machines.",
+            more: """
+                Exits with 1 if a unit fails to start, or fails within 3 seconds of \
+                becoming active. \(UnitChangeArguments.waiting)
+                """)
     }
     @OptionGroup package var arguments: UnitChangeArguments
     @OptionGroup package var globalOptions: GlobalOptions
@@ -418,7 +432,9 @@ package struct UnitDestroyVerb: Verb {
         Example("Destroy a unit without confirmation", "martlet unit destroy web.service --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("destroy", "Stop units and delete them from the cluster.")
+        entry(
+            "destroy", "Stop units and delete them from the cluster.",
+            more: UnitChangeArguments.waiting)
     }
     @OptionGroup package var arguments: UnitChangeArguments
     @Flag(help: "Do not ask for confirmation.") package var yes = false

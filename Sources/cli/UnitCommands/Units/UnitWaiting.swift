@@ -1,27 +1,21 @@
 internal import Base
 internal import ClusterQueries
 internal import CommandBase
+internal import EventLoop
 internal import Fleet
 internal import UnitFiles
 internal import Wire
 
 extension CommandContext {
     /// Waits until each goal is reached or has failed, and calls `report` for those reached.
-    /// Without `--timeout`, it gives up only when nothing has progressed for a while.
+    /// `UnitWait` decides when to give up.
     func wait(
         for goals: [UnitGoal], report: (UnitGoal, _ line: String, SchedulerState) -> Void
     ) throws(CommandError) {
-        guard let patience = goals.map(\.patience).max() else { return }
-        var (book, results) = try watch(goals, for: globalOptions.timeout?.span ?? patience)
-        var before = results.first
-        while globalOptions.timeout == nil, results.last != before,
-            results.last.contains(where: \.isWaiting)
-        {
-            before = results.last
-            (book, results) = try watch(goals, for: patience)
-        }
+        guard !goals.isEmpty else { return }
+        let (book, results) = try watch(goals)
         var failures: [String] = []
-        for (goal, progress) in zip(goals, results.last) {
+        for (goal, progress) in zip(goals, results) {
             switch progress {
             case .reached(let line): report(goal, line, book)
             case .failed(let message): failures.append(message)
@@ -30,7 +24,7 @@ extension CommandContext {
         }
         guard !failures.isEmpty else { return }
         let advice =
-            results.last.contains(where: \.isWaiting)
+            results.contains(where: \.isWaiting)
             ? ". Timed out, but the cluster keeps trying: see 'martlet unit status'" : ""
         throw .failed(failures.joined(separator: "; ") + advice)
     }
@@ -56,27 +50,30 @@ extension CommandContext {
             or: names.map { "\($0) \(noBlock ? "will be " : "")\(kind)" }.joined(separator: "\n"))
     }
 
-    /// The goals' progress at the start and at the end of one period of watching.
-    private func watch(_ goals: [UnitGoal], for span: Instant.Span) throws(CommandError) -> (
-        SchedulerState, (first: [UnitGoal.Progress], last: [UnitGoal.Progress])
+    /// The last state of the cluster, and the goals' progress in it.
+    private func watch(_ goals: [UnitGoal]) throws(CommandError) -> (
+        SchedulerState, [UnitGoal.Progress]
     ) {
-        var first: [UnitGoal.Progress]?
-        var last = goals.map { UnitGoal.Progress.waiting(done: 0, next: $0.name.description) }
-        var shown = ""
         let scope = try scope(of: goals.map(\.name))
-        let (book, _) = try watchUnits(for: span, in: scope, withProgress: true) { book in
-            for index in goals.indices where last[index].isWaiting {
-                last[index] = goals[index].progress(in: book)
+        var wait = UnitWait(goals, timeout: globalOptions.timeout?.span, at: loop.now)
+        // A settle time ends without news from the store.
+        let pulse = Timer(on: loop) { _ in }
+        pulse.start(every: Limits.settleTick)
+        defer { pulse.close() }
+        var shown = ""
+        // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
+        while true {
+            let span = wait.deadline.since(loop.now)
+            let (book, _) = try watchUnits(for: span, in: scope, withProgress: true) { book in
+                wait.step(book, at: loop.now)
+                if let bar = wait.summary, bar != shown {
+                    terminal.show(bar: bar)
+                    shown = bar
+                }
+                return wait.isOver(at: loop.now)
             }
-            first = first ?? last
-            guard case .waiting(_, let next)? = last.first(where: \.isWaiting) else { return true }
-            let done = last.count { !$0.isWaiting }
-            let bar = "\(done) of \(goals.count) \(goals[0].kind); waiting for \(next)"
-            if bar != shown { terminal.show(bar: bar) }
-            shown = bar
-            return false
+            if wait.isOver(at: loop.now) || loop.isStopping { return (book, wait.results) }
         }
-        return (book, (first ?? last, last))
     }
 }
 

@@ -30,8 +30,8 @@ final class ExecRunner {
 
     /// Runs the ticket's command in `unit`, or on the host if `unit` is nil.
     func run(
-        _ callTicket: CallTicket, beside unit: UnitName?, _ id: String, _ session: ExecSession,
-        _ window: Window?
+        _ callTicket: CallTicket, beside unit: UnitName?, _ mode: ExecSupervisor.Mode,
+        _ id: String, _ session: ExecSession, _ window: Window?
     ) {
         guard let bus = connect() else {
             return session.fail(.internal, "cannot connect to systemd on '\(options.machine)'")
@@ -40,7 +40,7 @@ final class ExecRunner {
         guard let unit else {
             let command = callTicket.arguments.isEmpty ? ExecRunner.shell : callTicket.arguments
             let target = ExecTarget(hasTerminal: !callTicket.terminal.isEmpty, command: command)
-            return start(name, target, callTicket, session, window, bus)
+            return start(name, mode, target, callTicket, session, window, bus)
         }
         sessions[name] = session
         bus.status(of: unit.description) { [weak self] result in
@@ -56,7 +56,7 @@ final class ExecRunner {
                     process: status.mainProcess, group: "\(status.controlGroup)/martlet-\(id)",
                     hasTerminal: !callTicket.terminal.isEmpty,
                     command: callTicket.arguments.isEmpty ? ["/bin/sh"] : callTicket.arguments)
-                start(name, target, callTicket, session, window, bus)
+                start(name, mode, target, callTicket, session, window, bus)
             }
         }
     }
@@ -65,9 +65,8 @@ final class ExecRunner {
     private static let shell = ["/bin/sh", "-c", "exec \"${SHELL:-/bin/sh}\" -l"]
 
     private func start(
-        _ name: String, _ target: ExecTarget, _ callTicket: CallTicket, _ session: ExecSession,
-        _ window: Window?,
-        _ bus: SystemdBus
+        _ name: String, _ mode: ExecSupervisor.Mode, _ target: ExecTarget, _ callTicket: CallTicket,
+        _ session: ExecSession, _ window: Window?, _ bus: SystemdBus
     ) {
         sessions[name] = session
         var descriptors: [Int32] = []
@@ -93,7 +92,7 @@ final class ExecRunner {
         session.onHangUp = { [weak self] in self?.stop(name) }
         session.onSignal = { [weak self] in self?.signal(name, $0) }
         let command = SystemdBus.TransientCommand(
-            name, [ExecTarget.program, ExecSupervisor.argument] + target.arguments,
+            name, [ExecTarget.program, mode.rawValue] + target.arguments,
             environment: target.hasTerminal ? ["TERM=\(callTicket.terminal)"] : [], streams: line,
             user: options.owner == .machine ? "root" : nil)
         bus.start(command) { [weak self] result in

@@ -10,21 +10,24 @@ import CLinux
 /// limits apply. It then spawns `ExecHelper`, which joins that cgroup and takes on the unit's
 /// namespaces, user and environment.
 struct ExecSupervisor {
-    /// The first argument that selects this mode. A running daemon of an older release may pass it
-    /// to this binary, so it must not change.
-    static let argument = "attend"
+    /// The first argument, which selects the supervisor. A running daemon of an older release may
+    /// pass it to this binary, so it must not change.
+    enum Mode: String {
+        /// If the target is a unit with a container, the command runs in that.
+        case enteringContainer = "attend"
+        case onHost = "attend-on-host"
+    }
 
     /// Runs the supervisor or the helper and returns its exit code; nil if the arguments select
     /// neither.
     static func runIfRequested(_ arguments: [String]) -> Int32? {
         guard arguments.count > 2 else { return nil }
-        switch arguments[1] {
-        case argument:
-            var supervisor = ExecSupervisor(ExecTarget(arguments.dropFirst(2)))
-            return supervisor.run()
-        case ExecHelper.argument: return ExecHelper(ExecTarget(arguments.dropFirst(2))).run()
-        default: return nil
-        }
+        var target = ExecTarget(arguments.dropFirst(2))
+        if arguments[1] == ExecHelper.argument { return ExecHelper(target).run() }
+        guard let mode = Mode(rawValue: arguments[1]) else { return nil }
+        if mode == .enteringContainer, target.isUnit { target.enterContainer() }
+        var supervisor = ExecSupervisor(target)
+        return supervisor.run()
     }
 
     private var target: ExecTarget
@@ -42,7 +45,6 @@ struct ExecSupervisor {
         unsafe sigemptyset(&signals)
         for number in ExecSupervisor.handledSignals { unsafe _ = sigaddset(&signals, number) }
         unsafe _ = sigprocmask(SIG_BLOCK, &signals, nil)
-        if target.isUnit { target.enterContainer() }
         cgroup = target.isUnit ? target.cgroup : ExecTarget.ownCgroup
         if target.isUnit, unsafe mkdir(cgroup, 0o755) != 0, errno != EEXIST {
             return ExecTarget.printError("cannot create a cgroup in the unit", 126)

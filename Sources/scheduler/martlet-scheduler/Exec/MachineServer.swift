@@ -223,8 +223,13 @@ final class MachineServer {
         switch ticket.purpose {
         case .journal(let unit):
             streamJournal(callTicket.journal(of: unit, isUsers: options.owner == .user), session)
-        case .exec(let unit): runner.run(callTicket, beside: unit, ticket.id, session, window)
-        case .shell: runner.run(callTicket, beside: nil, ticket.id, session, window)
+        case .exec(let unit):
+            runner.run(callTicket, beside: unit, .enteringContainer, ticket.id, session, window)
+        case .execOnHost(let unit):
+            runner.run(callTicket, beside: unit, .onHost, ticket.id, session, window)
+        case .shell:
+            // The target has no unit, so there is no container to enter.
+            runner.run(callTicket, beside: nil, .enteringContainer, ticket.id, session, window)
         }
     }
 
@@ -263,6 +268,7 @@ extension Ticket {
         switch purpose {
         case .journal(let unit): "logs of '\(unit)'"
         case .exec(let unit): "exec in '\(unit)'"
+        case .execOnHost(let unit): "exec on the host in '\(unit)'"
         case .shell: "shell on the machine"
         }
     }
