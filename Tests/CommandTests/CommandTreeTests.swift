@@ -113,7 +113,8 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try ManPages.pages()
         let nouns = [
-            "status", "top", "events", "dashboard", "cluster", "machine", "run", "unit", "secret",
+            "status", "top", "events", "dashboard", "cluster", "machine", "run", "unit", "volume",
+            "secret",
             "template", "service", "dns", "trace", "store", "keys", "provision", "install", "cert",
             "token", "update", "update-server", "release",
         ]
