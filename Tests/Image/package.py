@@ -93,10 +93,11 @@ def test_enabling_one_daemon_does_not_turn_off_the_others(package):
     until("all daemons run", lambda: running_daemons() == set(DAEMONS))
 
 
-def test_a_restart_of_the_target_starts_a_stopped_daemon(package):
-    node("systemctl", "stop", "martlet-scheduler.service")
-    node("systemctl", "restart", "martlet.target")
-    until("all daemons run", lambda: running_daemons() == set(DAEMONS))
+def test_the_active_target_starts_a_stopped_daemon(package):
+    for verb in ("start", "restart"):
+        node("systemctl", "stop", "martlet-scheduler.service")
+        node("systemctl", verb, "martlet.target")
+        until("all daemons run", lambda: running_daemons() == set(DAEMONS))
 
 
 def test_a_purge_stops_the_daemons_and_keeps_the_data(package):
