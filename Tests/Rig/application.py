@@ -27,6 +27,8 @@ LEDGER = Ledger(rig_folder() / "ledger.jsonl")
 SETTINGS = [f'registries: [{{host: "{REGISTRY}", insecure: true}}]']
 # Seconds. A failed unit is tried again at most a minute later, and must then start and pass its checks.
 RECOVERY_LIMIT = 150
+# At the first start, all machines pull their images at once, on the cores of one host.
+START_LIMIT = 600
 
 
 def machines():
@@ -56,7 +58,7 @@ def start():
     rig("outside", sys.executable, SOURCE / "push.py", REGISTRY, layers)
     martlet("secret", "put", "db-password", save("db-password", secrets.token_hex()))
     martlet("unit", "start", "--no-block", *sorted((SOURCE / "units").iterdir()))
-    await_services()
+    await_services(START_LIMIT)
     rig("spawn", sys.executable, SOURCE / "client.py", LEDGER.path, *machines().values())
     await_progress()
 
@@ -67,9 +69,9 @@ def up():
     start()
 
 
-def await_services():
+def await_services(patience=RECOVERY_LIMIT):
     for service, count in {"db": 1, "cache": 1, "web": 3, "proxy": len(machines())}.items():
-        until(f"'{service}' has {count} healthy", lambda: conditions(service) == ["well"] * count, RECOVERY_LIMIT)
+        until(f"'{service}' has {count} healthy", lambda: conditions(service) == ["well"] * count, patience)
 
 
 def await_progress():
