@@ -52,9 +52,9 @@ def api(token, path, *options):
 
 
 def sign_in(user, password="opensesame"):
-    """Repeats while the server answers 503: a busy store can take too long to check a password."""
+    """A busy store can take too long to check a password (503), and such attempts count towards the limit (429)."""
     body = json.dumps({"user": user, "password": password})
-    return until("the store answers", lambda: (answer := api("", "session", "--json", body))[0] != 503 and answer)
+    return until("it decides", lambda: (answer := api("", "session", "--json", body))[0] not in (429, 503) and answer)
 
 
 def setup():
