@@ -19,7 +19,11 @@ struct MachineUnits {
 
     /// Restarts those that run, and starts the others.
     func startDaemons(_ done: @escaping Completion) {
-        withBus(done) { [restartRunningDaemons($0), job(.start, "martlet.target", $0)] }
+        withBus(done) { bus in
+            // The first leaves some out if it was loaded while only those were enabled.
+            let targets = ["martlet.target", "martlet-daemons.target"]
+            return [restartRunningDaemons(bus)] + targets.map { job(.start, $0, bus) }
+        }
     }
 
     private func withBus(_ done: @escaping Completion, _ actions: (SystemdBus) -> [Action]) {
