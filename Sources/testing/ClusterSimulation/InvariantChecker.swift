@@ -127,6 +127,7 @@ struct InvariantChecker {
             view.pendingReason(unit) != nil && view.mayBeHeldByData(name, world)
             && !view.mayStartOnItsData(name, unitSpec, world)
         if waitsForData, running.count <= 1 { return nil }
+        if unitSpec.isJob, running.isEmpty, view.followsPendingInstance(name, world) { return nil }
         if running.count == 1, running[0].systemd.units[unit]!.running != desired.text,
             isCramped(name, unitSpec, on: running[0].name, view, world)
         {

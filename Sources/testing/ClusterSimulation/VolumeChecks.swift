@@ -19,6 +19,13 @@ extension LeaderView {
             unit, assigned + [desiredStates.value(ofUnit: unit.description)?.text])
     }
 
+    /// The instances of a job run in order, so one that waits for its data holds up the later ones.
+    func followsPendingInstance(_ unit: UnitName, _ world: World) -> Bool {
+        guard let template = unit.template, let number = Int(unit.instance!) else { return false }
+        return mayBeHeldByData(unit, world)
+            && (1..<number).contains { pendingReason(template.instance($0).description) != nil }
+    }
+
     /// Whether the unit's records say that its data is not on this machine.
     func hasDataElsewhere(_ unit: UnitName, than machine: String) -> Bool {
         records(of: unit).contains { $0.machine == machine ? !isIntact($0) : !$0.abandoned }
