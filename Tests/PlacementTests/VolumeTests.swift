@@ -33,8 +33,9 @@ extension ControllerHarness {
         try settle()
     }
 
-    fileprivate mutating func drain(_ name: String) throws {
-        try change(name) { ($0.isCordoned, $0.isDraining) = (true, true) }
+    fileprivate mutating func drainAndSettle(_ name: String) throws {
+        drain(name)
+        try settle()
     }
 
     fileprivate mutating func lose(_ name: String) throws {
@@ -73,7 +74,7 @@ extension ControllerHarness {
         let other = home == "m1" ? "m2" : "m1"
         switch event {
         case .crash: try cluster.lose(home)
-        case .drain: try cluster.drain(home)
+        case .drain: try cluster.drainAndSettle(home)
         case .failure: try cluster.report("db", .hopeless)
         case .preemption: try cluster.start("big", "Memory=5G\nPriority=9\nMachineID=\(home)")
         case .newFile: try cluster.want("db.service", "v2", options + "MachineID=\(other)")
@@ -119,7 +120,7 @@ extension ControllerHarness {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("cache")
         try cluster.want("cache.service", "v2", withData + "Ephemeral=yes")
-        try cluster.drain(home)
+        try cluster.drainAndSettle(home)
         #expect(cluster.places("cache").count == 1 && cluster.places("cache") != [home])
         #expect(cluster.bindings.isEmpty)
     }
@@ -128,7 +129,7 @@ extension ControllerHarness {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("db")
         try cluster.want("db.service", "v2")
-        try cluster.drain(home)
+        try cluster.drainAndSettle(home)
         try cluster.want("db.service", "v3", withData)
         try cluster.settle()
         #expect(cluster.versions == "v2" && cluster.places("db") != [home])
@@ -141,7 +142,7 @@ extension ControllerHarness {
         try cluster.inherit("a", on: "m2")
         try cluster.inherit("b", on: "m3")
         try cluster.changeLeader()
-        try cluster.drain("m2")
+        try cluster.drainAndSettle("m2")
         #expect(cluster.bindings.map { "\($0.unit.stem) \($0.machine)" } == ["a m2", "b m3"])
         #expect(cluster.starts.isEmpty)
     }

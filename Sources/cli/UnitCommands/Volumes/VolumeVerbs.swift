@@ -119,7 +119,7 @@ package struct VolumeAbandonVerb: Verb {
                 ("machine", .string($0.machine)), ("abandoned", .bool($0.abandoned)),
             ])
         }
-        session.print(.array(rows), or: "done: \(loss)".printable)
+        session.print(.array(rows), or: "recorded the decision to \(loss)".printable)
         if !noBlock { try wait(for: change, state, in: namespace, session) }
     }
 
