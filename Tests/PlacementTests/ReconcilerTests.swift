@@ -235,13 +235,13 @@ private struct ReconcilerHarness {
         bench.settle()
         _ = bench.take()
         var pauses: [UInt64] = []
-        while bench.reconciler.due != .never {
+        for _ in 0..<7 {
             pauses.append(bench.reconciler.due.since(bench.now).nanoseconds / 1_000_000_000)
             bench.now = bench.reconciler.due
             bench.settle()
         }
-        #expect(pauses == [1, 2, 4, 8, 16])
-        #expect(bench.take().count == 5)
+        #expect(pauses == [1, 2, 4, 8, 16, 30, 30])
+        #expect(bench.take().count == 7)
         bench.broken = []
         bench.order("a.service", restarts: 1)
         bench.settle()

@@ -29,7 +29,8 @@ spec:
     metadata: {{labels: {{app: orders}}}}
     spec:
       terminationGracePeriodSeconds: 0
-      containers: [{{name: main, image: "{PROBE}", command: [sleep, "999"], volumeMounts: [{{name: d, mountPath: /d}}]}}]
+      containers:
+        - {{name: main, image: "{PROBE}", command: [sleep, "999"], volumeMounts: [{{name: d, mountPath: /d}}]}}
   volumeClaimTemplates: [{{metadata: {{name: d}}}}]
 """
 
