@@ -165,8 +165,7 @@ def a_removed_member_leaves_for_good(folder):
     # Its last line says what to do, now and whenever it is started again.
     for member in [trio.members[name], None]:
         if member is None:
-            trio.start(name)
-            member = trio.members[name]
+            member = trio.launch(name)
         last = member.ends(GONE).strip().splitlines()[-1]
         assert "removed" in last and data in last and "--join" in last, last
     trio.stop()

@@ -241,10 +241,14 @@ class Trio:
         martlet(self.ports["a"], "status", "--wait")
 
     def start(self, name):
+        self.launch(name).started()
+
+    def launch(self, name):
         self.members[name] = Member(
             self.folder, "--initial-cluster", self.listing, "--listen",
             f"127.0.0.1:{self.ports[name]}", "--scrub-rate", "off", name=name,
-            data=os.path.join(self.folder, name), peer=self.peers[name]).started()
+            data=os.path.join(self.folder, name), peer=self.peers[name])
+        return self.members[name]
 
     def follower(self):
         leader = json.loads(martlet(self.ports["a"], "status", "--wait", "--json"))["leader_name"]
