@@ -228,9 +228,34 @@ extension ControllerHarness {
         }
         try cluster.abandon(on: "m1")
         #expect(cluster.places("db") == ["m1"])
-        #expect(cluster.reasons["db.service"]?.contains("3 with an old copy of its data") == true)
+        #expect(
+            cluster.reasons["db.service"]?.contains("3 with another copy of its volume") == true)
         try cluster.change("m3") { $0.listsAllVolumes = true }
         #expect(cluster.places("db") == ["m3"])
+    }
+
+    @Test func anAbandonedInstanceDoesNotStartOnTheDataOfAnother() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.want("db@.service", "v1", withData + "Count=3")
+        try cluster.settle()
+        let home = try #require(cluster.places("db@1").first)
+        try cluster.lose(home)
+        #expect(cluster.reasons["db@1.service"]?.contains("abandon data --machine \(home)") == true)
+        try cluster.abandon(on: home)
+        #expect(cluster.places("db@1") == [home])
+        cluster.add("m4")
+        try cluster.settle()
+        #expect(cluster.places("db@1") == ["m4"])
+    }
+
+    @Test func aVolumeWithoutARecordDoesNotStartEmptyBesideAnother() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.start("db", withData + "MachineID=m3")
+        let other = UnitVolume(.stateDirectory, "other")
+        try cluster.change("m2") { $0.volumes = [.init(other, modified: 20)] }
+        #expect(try cluster.start("both", "[Service]\nStateDirectory=other data") == "")
+        try cluster.change("m3") { $0.volumes = [.init(other, modified: 10)] }
+        #expect(cluster.places("both") == ["m3"])
     }
 
     @Test func aMachineThatWasInstalledAgainDoesNotHaveTheData() throws {

@@ -119,6 +119,8 @@ private func machines(_ disks: [String: [String]]) -> [String: MachineRecord] {
         let abandoned = [record("pg", "db", on: "m1", abandoned: true)]
         #expect(try plan(.init("pg"), abandoned) == [])
         #expect(try plan(.init("pg", replacement: "m1"), abandoned) == ["pg db m1"])
+        let offline = [record("pg", "db", on: "m4", abandoned: true)]
+        #expect(try plan(.init("pg", replacement: "m4"), offline) == ["pg db m4"])
     }
 }
 

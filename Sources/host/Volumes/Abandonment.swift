@@ -67,10 +67,10 @@ package struct Abandonment: Equatable, Sendable {
             puts = affected.map(\.abandoning)
             return
         }
-        let machine = try Abandonment.check(replacement, for: named[0], records, machines)
+        let id = try Abandonment.machineID(of: replacement, for: named[0], records, machines)
         // With no copy in use, this takes back an abandonment.
         let moved = affected.isEmpty ? named.filter { $0.machine == replacement } : affected
-        bind(moved.isEmpty ? named : moved, to: replacement, machine.id, records)
+        bind(moved.isEmpty ? named : moved, to: replacement, id, records)
     }
 
     private static func copy(
@@ -85,11 +85,18 @@ package struct Abandonment: Equatable, Sendable {
         return current.filter { $0.machine == candidates.first }
     }
 
-    private static func check(
-        _ name: String, for volume: VolumeRecord, _ records: [VolumeRecord],
+    private static func machineID(
+        of name: String, for volume: VolumeRecord, _ records: [VolumeRecord],
         _ machines: [String: MachineRecord]
-    ) throws(Refusal) -> MachineRecord {
-        guard let machine = machines[name] else { throw .replacementIsOffline }
+    ) throws(Refusal) -> String {
+        guard let machine = machines[name] else {
+            // A decision can be taken back before the machine returns.
+            let known = records.first {
+                $0.machine == name && $0.volume == volume.volume && $0.namespace == volume.namespace
+            }
+            guard let known else { throw .replacementIsOffline }
+            return known.machineID
+        }
         if volume.kind == .podmanVolume, let inventory = machine.inventory, !inventory.truncated,
             !inventory.volumes.contains(where: { $0.volume == volume.volume })
         {
@@ -101,7 +108,7 @@ package struct Abandonment: Equatable, Sendable {
         }) {
             throw .replacementIsForeign(other.namespace)
         }
-        return machine
+        return machine.id
     }
 
     private mutating func bind(

@@ -27,6 +27,8 @@ package struct VolumeList: Equatable, Sendable {
         package var units: [String]
         /// Nil unless the machine has measured it.
         package var usage: VolumeUsage?
+        /// The machine has looked for it, and has not found it.
+        package var isMissing = false
 
         /// Whether several instances of one template write to it.
         package var isSharedByInstances: Bool {
@@ -97,7 +99,8 @@ package struct VolumeList: Equatable, Sendable {
         return Copy(
             volume: volume, namespace: first.namespace, machine: first.machine, isOnline: isOnline,
             state: current.isEmpty ? .abandoned : .current,
-            units: (current.isEmpty ? records : current).map(\.unit).sorted(), usage: usage)
+            units: (current.isEmpty ? records : current).map(\.unit).sorted(), usage: usage,
+            isMissing: isGone && usage == nil && volume.kind != .sticky)
     }
 
     /// Units that name one volume, and were adopted on different machines, do not see each other's data.

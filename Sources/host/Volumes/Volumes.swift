@@ -41,8 +41,6 @@ extension VolumeRecord {
     /// Nil for a kind that this version does not know.
     package var volume: UnitVolume? { kind.volume(name) }
 
-    package var fullName: String { volume?.fullName(in: namespace) ?? name }
-
     package var key: [UInt8] {
         SystemKeys.volumes + Array("\(unit)/\(machine)/\(kind.rawValue)/\(name)".utf8)
     }

@@ -19,7 +19,7 @@ enum Obstacle: Int, CaseIterable {
     case yielded
     /// Its data is on another machine.
     case withoutData
-    /// It is to start empty, and would find an old copy of its volume.
+    /// It is to start empty, and would find an old copy of its volume, or that of another instance.
     case oldCopy
     /// A unit of another namespace keeps a volume of the same name there.
     case foreignVolume
@@ -40,7 +40,7 @@ enum Obstacle: Int, CaseIterable {
         case .failed: "\(count) failed to run the unit repeatedly"
         case .yielded: "\(count) vacated for preemption or rebalancing"
         case .withoutData: "\(count) without its data"
-        case .oldCopy: "\(count) with an old copy of its data"
+        case .oldCopy: "\(count) with another copy of its volume"
         case .foreignVolume: "\(count) with another namespace's volume of the same name"
         }
     }

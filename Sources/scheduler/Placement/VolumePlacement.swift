@@ -4,11 +4,11 @@ internal import UnitFiles
 ///
 /// For each volume of its file, a unit's data is, in this order:
 /// 1. where the unit has a binding for it;
-/// 2. where another unit of the namespace has one, unless that is an instance of the same template.
+/// 2. where another unit of the namespace has one, unless that is an instance of the same template;
+/// 3. where a machine has found a copy without a binding on its disk.
 ///
-/// If that names no machine, the unit stays where it has a binding from an earlier file, or else goes
-/// to the newest copy that a machine has found on its disk. Only a unit with none of these is free,
-/// and it avoids the copies that it must not start from.
+/// If that names no machine, the unit stays where it has a binding from an earlier file. Only a unit
+/// with none of these is free, and it avoids the copies that it must not start from.
 ///
 /// A unit that others name in `MachineOf=` is held by their data too.
 extension Placement {
@@ -54,19 +54,23 @@ extension Placement {
         var sites = volumes.compactMap { volume in
             own.first { $0.volume == volume } ?? volumeTable.shared(volume, with: name)
         }
-        if sites.isEmpty || kinds[kind].need.isSticky { sites += own }
-        guard sites.isEmpty else { return sites }
-        for volume in volumes {
-            if let site = unrecordedSite(of: volume, for: job) { return [site] }
+        if kinds[kind].need.isSticky { sites += own }
+        for volume in volumes where !sites.contains(where: { $0.volume == volume }) {
+            if let site = unrecordedSite(of: volume, for: job, near: sites.first?.machine) {
+                sites.append(site)
+            }
         }
-        return []
+        return sites.isEmpty ? own : sites
     }
 
-    /// A copy from a time when no record was kept: that on the unit's machine, or else the newest. If
-    /// the volume was abandoned, or another namespace has its name, nobody knows whose the copy is.
-    private mutating func unrecordedSite(of volume: UnitVolume, for job: Int) -> VolumeBinding? {
+    /// A copy from a time when no record was kept: that beside the unit's other data, that on its
+    /// machine, or else the newest. If the volume was abandoned, or another namespace has its name,
+    /// nobody knows whose the copy is.
+    private mutating func unrecordedSite(
+        of volume: UnitVolume, for job: Int, near home: String?
+    ) -> VolumeBinding? {
         let (name, kind) = (jobs[job].name, jobs[job].kind!)
-        var best: (isAssigned: Int, modified: UInt64, machine: String)?
+        var best: (rank: Int, modified: UInt64, machine: String)?
         for copy in volumeTable.copies(of: volume) {
             guard copy.abandoned.isEmpty,
                 copy.current.first.map({ $0.unit.namespace == name.namespace }) ?? true
@@ -74,10 +78,11 @@ extension Placement {
             guard !copy.isRecorded, let modified = copy.modified,
                 let host = machines.known(copy.machine), isSelected(host, by: kind)
             else { continue }
-            let isAssigned = jobs[job].assignments[on: host]?.isAssigned == true ? 1 : 0
-            guard best.map({ (isAssigned, modified) > ($0.isAssigned, $0.modified) }) ?? true
+            let isAssigned = jobs[job].assignments[on: host]?.isAssigned == true
+            let rank = copy.machine == home ? 2 : isAssigned ? 1 : 0
+            guard best.map({ (rank, modified) > ($0.rank, $0.modified) }) ?? true
             else { continue }
-            best = (isAssigned, modified, copy.machine)
+            best = (rank, modified, copy.machine)
         }
         return best.map { VolumeBinding(name, volume, on: $0.machine) }
     }
@@ -114,7 +119,14 @@ extension Placement {
             let isInUse = copy.abandoned.contains { isPresent($0.unit, on: host) }
             if copy.modified != nil || isUnknown || isInUse { return .oldCopy }
         }
-        guard current.isEmpty, copy.modified != nil else { return nil }
+        guard current.isEmpty else {
+            // An instance that was told to start empty must not write to the data of another.
+            let startsEmpty = volumeTable.bindings(of: name).contains {
+                $0.volume == volume && $0.isAbandoned
+            }
+            return startsEmpty && !copy.isShared(with: name) ? .oldCopy : nil
+        }
+        guard copy.modified != nil else { return nil }
         return volumeTable.copies(of: volume).contains { !$0.abandoned.isEmpty } ? .oldCopy : nil
     }
 
@@ -170,13 +182,15 @@ extension Placement {
         let sites = dataSites(of: job)
         guard let site = sites.first else { return oldCopyReason(job) }
         let place = "the \(site.volume) is on '\(site.machine)'"
-        let name = site.volume.fullName(in: String(site.unit.namespace ?? ""))
-        let command = "martlet volume abandon \(name)"
+        let command = site.abandonCommand
         if let other = sites.first(where: { $0.machine != site.machine }) {
             return "\(place), but the \(other.volume) on '\(other.machine)'"
         }
         guard let machine = machines.known(site.machine).flatMap({ machines.hosts[$0].machine })
-        else { return "\(place), which is offline. To start without the data, use '\(command)'" }
+        else {
+            return "\(place), which is offline. The unit starts when that machine returns; if "
+                + "it never will, give the data up with '\(command)'"
+        }
         guard !sites.allSatisfy({ $0.isOn(machine) }) else { return place }
         return "the \(site.volume) was on '\(site.machine)', which now has another machine ID. To "
             + "start without the data, use '\(command)'; if the machine still has it, add "

@@ -21,6 +21,12 @@ package struct VolumeBinding: Equatable, Sendable {
         self.isAbandoned = isAbandoned
     }
 
+    /// The command by which an operator lets the unit start without this copy.
+    package var abandonCommand: String {
+        "martlet volume abandon \(volume.fullName(in: String(unit.namespace ?? "")))"
+            + (unit.template == nil || volume.kind == .sticky ? "" : " --machine \(machine)")
+    }
+
     /// False for a machine that was installed again under the same name.
     func isOn(_ machine: Machine) -> Bool {
         self.machine == machine.name

@@ -6,7 +6,8 @@ package import CommandBase
 internal import EventLoop
 internal import Fleet
 internal import Join
-internal import Volumes
+internal import Placement
+internal import Records
 internal import Wire
 
 package struct MachineRemoveVerb: Verb {
@@ -41,9 +42,10 @@ package struct MachineRemoveVerb: Verb {
         let isServing = member.map(session.answers) ?? false
         let more = member == nil || isServing ? "" : " and its store member"
         for record in book.volumes ?? [] where record.machine == machine && !record.abandoned {
+            guard let binding = VolumeBinding(record) else { continue }
             session.note(
                 ("warning: '\(record.unit)' has its data on '\(machine)', and cannot start until you "
-                    + "run 'martlet volume abandon \(record.fullName)'").printable)
+                    + "run '\(binding.abandonCommand)'").printable)
         }
         try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'\(more)")
         if let member, !isServing { try session.remove(member) }

@@ -122,6 +122,10 @@ extension Rendering {
                 ? "'\(unit)' still runs on '\(place.machine)', despite an error: \(trouble)"
                 : "'\(unit)' is assigned to '\(place.machine)' but is not running: \(trouble)"
         }
+        if let failing = places.first(where: { $0.report?.hopeless == true }) {
+            return "'\(unit)' keeps failing on '\(failing.machine)', and is retried there. "
+                + "See 'martlet unit status \(unit)'"
+        }
         let machines =
             places.count == 1 ? "'\(place.machine)'" : Formatting.count(places.count, "machine")
         return "'\(unit)' is assigned to \(machines)"

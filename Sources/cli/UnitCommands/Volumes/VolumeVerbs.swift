@@ -44,7 +44,8 @@ package struct VolumeListVerb: Verb {
         for copy in copies {
             table.add([
                 copy.volume.fullName(in: copy.namespace),
-                copy.machine + (copy.isOnline ? "" : " (offline)"), copy.size ?? "-",
+                copy.machine + (copy.isOnline ? "" : " (offline)"),
+                copy.size ?? (copy.isMissing ? "not found" : "-"),
                 copy.state.rawValue, copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
             ])
         }
@@ -74,7 +75,7 @@ package struct VolumeAbandonVerb: Verb {
                 The units start with an empty volume on a machine that has no copy, or from the \
                 copy that --use names. Their other data on the old machine is given up too. Nothing \
                 is deleted, and --use with the old machine takes the decision back. The command \
-                exits with 1 if a unit then has no place.
+                exits with 1 if a unit has no place so far; it then moves as soon as it can.
                 """)
     }
     @Argument(help: "The name of the volume, as 'martlet volume list' shows it.")
@@ -158,13 +159,21 @@ package struct VolumeAbandonVerb: Verb {
     /// What is given up, and what the units get instead.
     private func describe(_ change: Abandonment, _ state: SchedulerState) -> (String, String) {
         let units = Formatting.names(change.units)
+        let start =
+            use.map { machine in
+                let kept = VolumeList(
+                    change.puts.filter { !$0.abandoned }, machines: state.machines
+                )
+                .copies.filter { $0.machine == machine }
+                .map { "\($0.volume.name): \($0.size ?? "no copy reported")" }
+                return "from what is on '\(machine)' (\(kept.joined(separator: ", ")))"
+            } ?? "EMPTY on another machine"
         guard let machine = change.lost.first?.machine else {
-            return ("use the copy of '\(name)' on '\(use ?? "")'", "\(units) will start from it")
+            return ("use the copy of '\(name)' on '\(use ?? "")'", "\(units) will start \(start)")
         }
         let copies = VolumeList(change.lost, machines: state.machines).copies
             .filter { !$0.units.isEmpty }
             .map { "the \($0.volume)" + ($0.size.map { " (\($0))" } ?? "") }
-        let start = use.map { "from what is on '\($0)'" } ?? "EMPTY on another machine"
         return (
             "give up \(copies.joined(separator: " and ")) on '\(machine)'",
             "\(units) will start \(start)"
@@ -196,7 +205,12 @@ package struct VolumeAbandonVerb: Verb {
         for unit in units {
             guard let machine = place(unit, after) else {
                 let reason = after.pendingReasons[unit] ?? "the scheduler has not answered yet"
-                throw .failed("'\(unit)' has no other place so far: \(reason)".printable)
+                let undo = change.lost.first.map {
+                    "; to take it back, run 'martlet volume abandon \(name) --use \($0.machine)'"
+                }
+                throw .failed(
+                    ("'\(unit)' has no other place so far: \(reason). The decision stands, and the "
+                        + "unit moves as soon as it can\(undo ?? "")").printable)
             }
             session.note("'\(unit)' is assigned to '\(machine)'".printable)
         }
