@@ -8,7 +8,7 @@ let isIncremental = Context.environment["MARTLET_INCREMENTAL"] != nil
 /// Compiles a target in one compiler process in debug builds, which takes a third less CPU time.
 let wholeModuleFlags = [
     "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
-    "-num-threads", "1",
+    "-num-threads", "1", "-Xfrontend", "-disable-llvm-verify",
 ]
 let wholeModule = SwiftSetting.unsafeFlags(
     isIncremental ? [] : wholeModuleFlags, .when(configuration: .debug))
@@ -267,8 +267,8 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "CommandBase", "Fleet", "Join", "Placement", "Records", "Timeline", "UnitFiles",
-                "UpdateEngine", "Volumes", "Client", "EventLoop", "Wire", "Base",
+                "CommandBase", "Fleet", "Join", "Records", "Timeline", "UnitFiles", "UpdateEngine",
+                "Volumes", "Client", "EventLoop", "Wire", "Base",
             ]),
         library(
             "cli/StoreCommands",
@@ -377,7 +377,7 @@ let package = Package(
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
-        tests("RecordsTests", ["Records", "Placement", "UnitFiles", "Wire", "Base"]),
+        tests("RecordsTests", ["Records", "Fleet", "Placement", "UnitFiles", "Wire", "Base"]),
         tests(
             "SchedulingTests", ["Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),

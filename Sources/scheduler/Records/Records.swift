@@ -1,6 +1,7 @@
 /// Converts between the store's records (`proto/scheduler.proto`) and the values of `Placement`.
 ///
-/// It makes no decisions. `Batch` splits the decisions of a plan into transactions.
+/// - `Batch` splits the decisions of a plan into transactions.
+/// - `PlacementQueries` tells clients what the scheduler would do with the stored records.
 ///
 /// Invariants:
 /// - Two assignments have the same revision only if their contents are equal.

@@ -2,6 +2,7 @@ package import Base
 internal import ClusterQueries
 package import CommandBase
 package import Fleet
+internal import Records
 package import Wire
 
 /// The cluster's machines and units at one moment: who carries how much, and what does not run.

@@ -2,6 +2,7 @@ internal import Base
 internal import ClusterQueries
 internal import CommandBase
 internal import Fleet
+internal import Records
 internal import UnitFiles
 internal import Wire
 

@@ -4,6 +4,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Fleet
+internal import Placement
 internal import Records
 internal import UnitFiles
 internal import Volumes
@@ -198,7 +199,8 @@ package struct VolumeAbandonVerb: Verb {
             units.allSatisfy { unit in
                 let reason = state.pendingReasons[unit]
                 let isStuck =
-                    reason?.hasPrefix("0/") == true && reason != before.pendingReasons[unit]
+                    reason != before.pendingReasons[unit]
+                    && Placement.rulesOutAllMachines(reason ?? "")
                 return place(unit, state) != nil || isStuck
             }
         }

@@ -1,7 +1,6 @@
 internal import Base
-internal import Fleet
+package import Fleet
 package import Placement
-internal import Records
 internal import UnitFiles
 internal import Wire
 

@@ -6,19 +6,19 @@ package import Wire
 package struct SpecCache {
     package typealias Entry = (wish: UnitWish, spec: UnitSpec, isValid: Bool)
 
-    private let book: SchedulerState
+    private let state: SchedulerState
     private var entries: [UnitName: Entry] = [:]
 
-    package init(_ book: SchedulerState) { self.book = book }
+    package init(_ state: SchedulerState) { self.state = state }
 
     /// The unit's own file, or else its template's; nil if there is neither.
     package subscript(unit: String) -> Entry? {
         mutating get {
-            guard let name = try? UnitName(unit), let wish = book.desiredState(of: unit) else {
+            guard let name = try? UnitName(unit), let wish = state.desiredState(of: unit) else {
                 return nil
             }
             // An inherited file is parsed under the template's name: only there is Count= valid.
-            let owner = book.desiredStates[unit] == nil ? name.template ?? name : name
+            let owner = state.desiredStates[unit] == nil ? name.template ?? name : name
             if let entry = entries[owner] { return entry }
             var faults: [UnitFault] = []
             let spec = UnitSpec(UnitFile(wish.text), of: owner, &faults)
