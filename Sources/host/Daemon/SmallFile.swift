@@ -70,6 +70,11 @@ package enum SmallFile {
 
     /// The files of a folder by name, but for drafts and hidden ones.
     package static func names(in folder: String) throws(Fault) -> [String] {
+        try allNames(in: folder).filter { !$0.hasPrefix(".") && !$0.hasSuffix(".new") }
+    }
+
+    /// Every entry of a folder, sorted, including "." and "..".
+    package static func allNames(in folder: String) throws(Fault) -> [String] {
         guard let stream = unsafe opendir(folder) else { throw .system(errno) }
         defer { unsafe _ = closedir(stream) }
         var names: [String] = []
@@ -77,7 +82,7 @@ package enum SmallFile {
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
                 unsafe String(cString: UnsafeRawPointer($0).assumingMemoryBound(to: CChar.self))
             }
-            if !name.hasPrefix("."), !name.hasSuffix(".new") { names.append(name) }
+            names.append(name)
         }
         return names.sorted()
     }

@@ -92,8 +92,13 @@ final class VolumeSampler {
 
     private func scheduleNext() { timer?.start(after: survey.pause(afterChange: hasChanged)) }
 
+    /// Nil if the folder exists and cannot be read.
     private func entries(of folder: String) -> [String]? {
-        FileStamp(of: folder) == nil ? [] : try? SmallFile.names(in: folder)
+        do {
+            return try SmallFile.allNames(in: folder).filter { !$0.hasPrefix(".") }
+        } catch {
+            return error.isMissing ? [] : nil
+        }
     }
 
     /// Those of present and earlier units, and those of `DynamicUser=`, which systemd keeps apart.
