@@ -15,7 +15,7 @@ enum Limits {
     static let streams = 100
     /// Commands that run at once, including those that follow a log.
     static let commands = 24
-    /// For a check of a session's password and permissions.
+    /// For the repeated check of a session's password and permissions, which delays a page.
     static let permissionTimeout = Instant.Span.seconds(3)
     static let memberInterval = Instant.Span.seconds(2)
     static let changeInterval = Instant.Span.seconds(1)

@@ -64,7 +64,8 @@ final class Sessions {
         else {
             throw Refusal(401, "wrong user name or password")
         }
-        check(Session(user: user, password: password, mayWrite: false), then: finish)
+        let session = Session(user: user, password: password, mayWrite: false)
+        check(session, timeout: Limits.query, then: finish)
     }
 
     private static let unknown = Refusal(401, "sign in first")
@@ -86,7 +87,7 @@ final class Sessions {
             return then(.failure(Sessions.unknown))
         }
         guard needsCheck else { return then(.success(session)) }
-        check(session) { [self] result in
+        check(session, timeout: Limits.permissionTimeout) { [self] result in
             // While the store is unreachable, the last answer holds, so that the outage can be seen.
             guard case .failure(let refusal) = result, refusal.status != 503 else {
                 return then(.success(session))
@@ -114,7 +115,7 @@ final class Sessions {
         }
     }
 
-    private func check(_ session: Session, then: @escaping Then) {
+    private func check(_ session: Session, timeout: Instant.Span, then: @escaping Then) {
         guard let password = session.password else {
             guard !session.mayWrite else { return then(.success(session)) }
             client.accessStatus {
@@ -125,7 +126,7 @@ final class Sessions {
             return
         }
         let own = connect(Client::Credentials(user: session.user, password: password))
-        let policy = CallPolicy(timeout: Limits.permissionTimeout)
+        let policy = CallPolicy(timeout: timeout)
         let finish: Then = { result in
             own.loop.nextTurn { own.close() }
             then(result)
@@ -142,6 +143,10 @@ final class Sessions {
                 return finish(.failure(Sessions.refusal(failure)))
             }
             own.transact(TxnRequest(compare: never, success: [write]), policy) { result in
+                // No answer says nothing about the user's permissions.
+                if case .failure(let failure) = result, Sessions.refusal(failure).status == 503 {
+                    return finish(.failure(Sessions.refusal(failure)))
+                }
                 session.mayWrite = (try? result.get()) != nil
                 finish(.success(session))
             }
