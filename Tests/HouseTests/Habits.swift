@@ -22,7 +22,7 @@ enum SleepRule {
             .wordBoundaryKind(.simple)
         let command = #/^\s*sleep\s+[0-9.]/#
         return files.filter { $0.path != UntilRule.harness }.flatMap { file in
-            file.lines(of: file.code)
+            file.lines(of: file.code, with: "sleep")
                 .filter { $0.text.contains(call) || !file.isSwift && $0.text.contains(command) }
                 .map { file.violation($0.number, "a test sleeps; wait for the event instead") }
         }
@@ -45,7 +45,7 @@ enum ScenarioRule {
     private static func isThere(_ suite: String, _ name: String, in tests: [SourceFile]) -> Bool {
         tests.contains { file in
             file.isSwift
-                ? file.code.contains("struct \(suite) {") && file.code.contains("func \(name)(")
+                ? file.code.has("struct \(suite) {") && file.code.has("func \(name)(")
                 : file.name == "\(suite).py" && file.text.contains("def \(name)(")
                     && file.text.components(separatedBy: name).count > 2
         }
@@ -211,11 +211,12 @@ enum WordRule {
 
     static func violations(_ files: [SourceFile]) -> [String] {
         files.flatMap { file in
-            file.lines(of: file.text.lowercased()).flatMap { line in
-                words.filter { line.text.contains($0) }.map {
+            let text = file.text.lowercased()
+            return words.flatMap { word in
+                file.lines(of: text, with: word).map {
                     file.violation(
-                        line.number,
-                        "'\($0)' refers to the machine or the tools that the project was written with"
+                        $0.number,
+                        "'\(word)' refers to the machine or the tools that the project was written with"
                     )
                 }
             }

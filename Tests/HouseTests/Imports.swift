@@ -58,7 +58,7 @@ enum ImportRule {
     static func imports(in file: SourceFile) -> [(line: Int, module: String)] {
         let statement =
             #/^\s*(?:@\w+(?:\([^)]*\))?\s+)*(?:(?:public|package|internal|private|fileprivate)\s+)?import\s+(?:(?:struct|class|enum|protocol|func|var|let|typealias)\s+)?(\w+)/#
-        return file.lines(of: file.code).compactMap { line in
+        return file.lines(of: file.code, with: "import").compactMap { line in
             line.text.firstMatch(of: statement).map { (line.number, String($0.1)) }
         }
     }

@@ -28,7 +28,17 @@ struct SourceFile {
             .map { ($0.offset + 1, $0.element) }
     }
 
+    /// A regular expression is slow, so a rule gives it only the lines that have a certain word.
+    func lines(of text: String, with word: String) -> [(number: Int, text: Substring)] {
+        text.has(word) ? lines(of: text).filter { String($0.text).has(word) } : []
+    }
+
     func violation(_ line: Int, _ words: String) -> String { "\(path):\(line): \(words)" }
+}
+
+extension String {
+    /// Compares bytes, which is much faster than `contains`.
+    func has(_ word: String) -> Bool { strstr(self, word) != nil }
 }
 
 /// The repository these tests belong to.
