@@ -110,6 +110,7 @@ def expect_value(port, key, value):
 
 # The last write
 
+@slow
 def a_damaged_last_write_is_not_lost(folder):
     trio = Trio(folder)
     data = os.path.join(folder, "b")

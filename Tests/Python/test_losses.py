@@ -19,7 +19,7 @@ import urllib.parse
 import urllib.request
 
 import test_start
-from harness import Skip, until
+from harness import Skip, slow, until
 from test_scenarios import CLI, run, succeeds
 from test_start import LIMIT, Member, Trio, free_port
 
@@ -166,6 +166,7 @@ def the_quorum_is_lost(folder):
     trio.stop()
 
 
+@slow
 def all_members_are_replaced(folder):
     trio = Trio(folder)
     daemon = Daemon(folder, trio.ports.values())

@@ -56,6 +56,7 @@ def dies(member):
     return False
 
 
+@slow
 def a_founder_begins_anew(folder):
     def start(home, environment):
         port, peer = free_port(), free_port()

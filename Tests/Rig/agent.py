@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
 
 import json
 
-from nodes import node, online_machines, unit, until, write
+from nodes import node, online_machines, slow, unit, until, write
 from secure_cluster import (
     MEMBERS,
     WORKER,
@@ -105,6 +105,7 @@ def test_a_bound_unit_returns_with_its_dependency():
     destroy("bound.service", "main.service")
 
 
+@slow
 def test_schedulers_follow_a_restore():
     assert start("early.service", SLEEP).returncode == 0
     operator("store", "backup", "/run/saved.backup")
@@ -138,6 +139,7 @@ def restore(backup):
         node(name, "systemctl", "start", "--no-block", "martlet-store.socket", unit(name))
 
 
+@slow
 def test_a_second_machine_with_one_machine_id_is_not_admitted():
     """The last test: n2 stays out of the cluster."""
     await_machines([*MEMBERS, WORKER])

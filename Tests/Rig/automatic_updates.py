@@ -100,6 +100,7 @@ def test_a_proxy_and_a_rate_limit_are_used():
     assert time.monotonic() - began > 1.4
 
 
+@slow
 def test_a_download_continues_after_the_server_vanishes():
     for version, mode in (("5", "vanish"), ("6", "plain")):
         name = small_bundle(version).name
@@ -111,6 +112,7 @@ def test_a_download_continues_after_the_server_vanishes():
         assert any(line.startswith(f"/{mode}/{name} bytes=") for line in requests(name)), requests(name)
 
 
+@slow
 def test_a_damaged_download_leaves_the_slots_alone():
     path = small_bundle("7")
     path.write_bytes(path.read_bytes()[:-2000] + bytes(2000))
@@ -119,6 +121,7 @@ def test_a_damaged_download_leaves_the_slots_alone():
     assert slots() == [("1", "good"), ("6", "trial")]
 
 
+@slow
 def test_a_delta_that_does_not_fit_the_running_slot_is_followed_by_the_full_bundle():
     path = small_bundle("8", "--expires", "2020-01-01")
     release("delta", small_bundle("1"), path, "--key", KEY, "--level", "1")
@@ -130,6 +133,7 @@ def test_a_delta_that_does_not_fit_the_running_slot_is_followed_by_the_full_bund
     until("the expiry is an alarm", lambda: "version 8 expired at 2020-01-01" in martlet("status").stdout)
 
 
+@slow
 def test_a_full_partition_is_named_before_anything_changes():
     name, cache = small_bundle("9").name, "/var/lib/martlet/update/bundles"
     sh("n1", f"mount -t tmpfs -o size=1m tmpfs {cache}")
@@ -144,6 +148,7 @@ def test_a_full_partition_is_named_before_anything_changes():
     assert slots() == [("1", "good"), ("8", "trial")]
 
 
+@slow
 def test_an_interrupted_installation_resumes_and_is_still_verified():
     path, cut = small_bundle("10", mebibytes=24), FOLDER / "cut.update"
     cut.write_bytes(path.read_bytes()[: -(1 << 20)] + bytes(1 << 20))
@@ -155,6 +160,7 @@ def test_an_interrupted_installation_resumes_and_is_still_verified():
     martlet("update", "install", path, *N1)
 
 
+@slow
 def test_a_downgrade_needs_an_order():
     old = small_bundle("0.9")
     assert "add --allow-downgrade" in martlet("update", "install", old, *N1, code=1).stderr

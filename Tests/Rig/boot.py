@@ -92,6 +92,7 @@ def serve():
     assert node("n1", *curl, "127.0.0.1:8080").stdout == "hello"
 
 
+@slow
 def test_podman_publishes_a_port_and_keeps_its_images_over_a_crash():
     sh("tar -C / -c bin lib lib64 | podman import - empty")
     serve()

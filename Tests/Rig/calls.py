@@ -171,6 +171,7 @@ def test_a_shell_is_a_terminal():
     assert command.returncode == 9, command.returncode
 
 
+@slow
 def test_who_vanishes_leaves_nothing():
     begin()
     # The caller is killed.

@@ -7,7 +7,7 @@ import base64
 import json
 import re
 
-from nodes import node, rig, run_file, service_conditions, until, write
+from nodes import node, rig, run_file, service_conditions, slow, until, write
 from secure_cluster import (
     FOLDER,
     MEMBERS,
@@ -245,6 +245,7 @@ def test_a_name_is_taken_until_it_is_forgotten():
     await_joined(WORKER)
 
 
+@slow
 def test_certificates_are_renewed_without_a_restart():
     for name in [*MEMBERS, SPARE]:
         node(name, "sh", "-c", "echo 'certificate-lifetime = 20s' >>/etc/martlet/provision.conf")

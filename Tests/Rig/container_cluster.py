@@ -127,6 +127,7 @@ def test_a_quadlet_file_is_verified_and_its_health_command_restarts_it():
     martlet("unit", "destroy", "--yes", "ill", "rival")
 
 
+@slow
 def test_exec_and_waits_of_a_unit_that_runs_podman():
     text = f"""\
 [Service]
@@ -178,6 +179,7 @@ MachineID=n1
     martlet("unit", "destroy", "--yes", "notes")
 
 
+@slow
 def test_probes_of_an_imported_pod():
     def conditions():
         return service_conditions(martlet("service", "show", "checked", "--json", code=None))

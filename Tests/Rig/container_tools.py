@@ -4,7 +4,7 @@ import json
 import subprocess
 
 from container_images import PROBE, REGISTRY, aci_files, fetch, install, push, start
-from image_nodes import main, node, until, write
+from image_nodes import main, node, slow, until, write
 from nodes import RIG, ROOT
 from releases import FOLDER
 
@@ -164,6 +164,7 @@ def test_fleetctl_runs_a_unit():
     assert out("fleetctl", "list-units", "--no-legend") == ""
 
 
+@slow
 def test_collection_keeps_the_images_that_units_name():
     for name in ("kept:1", "kept:2"):
         push(name, name)

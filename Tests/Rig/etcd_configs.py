@@ -50,6 +50,7 @@ def greetings(name):
     return node(name, "martlet", "keys", "ls", "/hello", check=False).stdout.split()
 
 
+@slow
 def test_a_static_list_and_a_proxy():
     up(3, HISTORIC % STATIC)
     add("n4", PROXY)

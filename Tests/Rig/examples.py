@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/examples.py [TEST …]`.
 
 import json
 
-from nodes import NODES, ROOT, main, node, online_machines, settle, until, write
+from nodes import NODES, ROOT, main, node, online_machines, settle, slow, until, write
 
 EXAMPLES = ROOT / "services" / "examples"
 
@@ -51,6 +51,7 @@ def states(pattern):
             for unit in found}
 
 
+@slow
 def test_a_web_tier_has_a_name_and_its_old_sidekick_goes_on():
     begin()
     martlet("unit", "start", bring("web@.service"))
@@ -66,6 +67,7 @@ def test_a_web_tier_has_a_name_and_its_old_sidekick_goes_on():
         "n1", "curl", "--silent", "http://127.0.0.1:4001/v2/keys/services/web/2", check=False).stdout)
 
 
+@slow
 def test_logs_are_shipped_from_every_machine():
     begin()
     martlet("unit", "start", bring("logs.service", LOGS))
@@ -80,6 +82,7 @@ def test_logs_are_shipped_from_every_machine():
     until("a line arrives", arrives)
 
 
+@slow
 def test_a_database_runs_once_on_the_disks_it_wants():
     begin()
     martlet("machine", "label", "n2", "disk=ssd")
@@ -90,6 +93,7 @@ def test_a_database_runs_once_on_the_disks_it_wants():
     assert states("database*") == {"database.service": ["n2"]}
 
 
+@slow
 def test_a_job_waits_for_its_night():
     begin()
     martlet("unit", "start", "--no-block", bring("nightly.service"))

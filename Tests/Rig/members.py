@@ -7,7 +7,7 @@ import json
 import subprocess
 
 from nodes import (NODES, RIG, ROOT, get, is_active, leader, main, main_pid, node, others, properties, put,
-                   restarted, rig, service_conditions, settle, unit, until, write)
+                   restarted, rig, service_conditions, settle, slow, unit, until, write)
 
 JOINING = """\
 name = {name}
@@ -129,6 +129,7 @@ def test_a_killed_member_is_started_again_by_systemd():
     assert get(victim, "killed") == "before"
 
 
+@slow
 def test_a_member_that_hangs_is_killed_by_the_watchdog():
     victim = others(settle())[0]
     old = main_pid(victim)
@@ -151,6 +152,7 @@ def test_the_leaders_node_is_lost_and_the_others_go_on():
     assert get(lost, "lost") == "written without it"
 
 
+@slow
 def test_a_leader_that_is_cut_off_cannot_write():
     old = settle()
     majority = others(old)

@@ -111,6 +111,7 @@ def test_each_daemon_starts_alone_on_a_fresh_node():
     until("the outage is no longer shown", lambda: "cannot" not in show("n3", "martlet-scheduler", "StatusText"))
 
 
+@slow
 def test_the_socket_outlasts_many_restarts_of_its_member():
     for _ in range(6):
         systemctl("n1", "restart", store("n1"))

@@ -198,6 +198,7 @@ def test_invalid_first_boot_founds_no_cluster():
     assert stores() == ["elder"]
 
 
+@slow
 def test_member_is_named_by_its_address_and_keeps_its_secrets():
     config = cluster_config("member") + UNITS
     up(config=config)

@@ -80,6 +80,7 @@ def test_a_failed_unit_is_reverted_and_halts_the_rollout():
     assert "'n4' has reverted the change. Not touched: n1,n2,n3" in done.stderr and sites() == ["one"] * 4
 
 
+@slow
 def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     write("n2", "/etc/systemd/network/50-rig.network", NETWORK % "10.99.0.2")
     sh("n2", "rm /run/systemd/system/systemd-networkd.s*; systemctl daemon-reload; systemctl start systemd-networkd")
@@ -92,6 +93,7 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     until("all are online", lambda: len(online()) == 4 and len(voters()) == 3)
 
 
+@slow
 def test_a_power_cut_during_a_trial_reverts():
     content = "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"
     endless = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
@@ -107,6 +109,7 @@ def test_a_power_cut_during_a_trial_reverts():
     assert node("n4", "systemctl", "cat", "slow.service", check=False).returncode == 1
 
 
+@slow
 def test_a_rollback_skips_reverted_generations():
     martlet("provision", "apply", site("five"), "--machines", "n4")
     martlet("provision", "rollback", "--machines", "n4")

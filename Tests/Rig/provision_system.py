@@ -78,6 +78,7 @@ def test_no_secret_is_readable_or_logged():
     assert "s3cret" not in output("journalctl", "--boot", "--output=verbose") + output("systemctl", "show", "*")
 
 
+@slow
 def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
     restart()
     assert output("cat", "/var/log/commands") == "boot\nit's run tmpfs\nboot"
@@ -85,6 +86,7 @@ def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
     assert output("tail", "-n", "2", "/var/log/commands") == "boot\nagain tmpfs"
 
 
+@slow
 def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     assert "restart martlet-scheduler.service" in apply(CONFIG.replace("ssd", "hdd"))["changes"]
     until("the label has changed", lambda: labels() == ["disk=hdd"])
@@ -93,6 +95,7 @@ def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     until("the scheduler is back", lambda: labels() == ["disk=hdd"])
 
 
+@slow
 def test_what_is_no_longer_listed_is_undone():
     apply("#cloud-config\n")
     assert node("n1", "findmnt", "/media/a-b", check=False).returncode == 1
@@ -100,6 +103,7 @@ def test_what_is_no_longer_listed_is_undone():
     assert output("date", "+%Z") == "UTC" and not is_trusted()
 
 
+@slow
 def test_the_old_units_exist_and_the_docker_api_answers():
     text = (CASES / "03-built-in-units.yaml").read_text()
     apply(text)

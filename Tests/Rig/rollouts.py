@@ -108,6 +108,7 @@ def test_a_member_does_not_reboot_while_another_is_down():
     assert reboots(other) == 0
 
 
+@slow
 def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
     start("agent.service", AGENT)
     until("agent is healthy", lambda: conditions("agent").count("well") >= 4)

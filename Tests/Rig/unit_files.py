@@ -205,6 +205,7 @@ def run_as_transient(name):
     node("n1", "systemd-run", "--unit", name, "--property", stop, "/usr/bin/sleep", "infinity")
 
 
+@slow
 def test_units_of_an_earlier_release_keep_running():
     begin()
     node("n1", "mkdir", "-p", "/srv/data")

@@ -162,6 +162,7 @@ def test_a_plain_service_is_found_again():
     destroy("plain.service")
 
 
+@slow
 def test_a_unit_that_is_unwell_goes_elsewhere():
     begin()
     for name in NODES:
@@ -174,6 +175,7 @@ def test_a_unit_that_is_unwell_goes_elsewhere():
     destroy("checked.service")
 
 
+@slow
 def test_an_exclusive_unit_ends_where_the_store_is_out_of_reach():
     begin()
     write("n1", "/srv/units/only.service", EXCLUSIVE)
@@ -296,6 +298,7 @@ def instances(count):
     return sorted(f"crowd@{number}.service" for number in range(1, count + 1))
 
 
+@slow
 def test_a_plan_outlives_whoever_made_it():
     begin()
     write("n1", "/srv/units/crowd@.service", JOB + "[X-Martlet]\nCount=60\n")

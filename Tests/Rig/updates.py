@@ -3,7 +3,7 @@
 Run by `compose/check`; alone: `python3 Tests/Rig/updates.py [TEST …]`.
 """
 
-from nodes import NODES, main, node, online_machines, settle, until, write
+from nodes import NODES, main, node, online_machines, settle, slow, until, write
 
 SHOP = """\
 [Service]
@@ -50,6 +50,7 @@ def shops():
     return [" ".join(shown(f"shop@{number}.service", "Environment")) for number in (1, 2, 3)]
 
 
+@slow
 def test_a_text_that_does_not_work_is_taken_back():
     begin()
     write("n1", "/srv/shop@.service", SHOP.format(version="one"))
