@@ -26,17 +26,26 @@ let settings: [SwiftSetting] = [
 ]
 
 /// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
-/// the store with its IO, the cores that the simulators run, and the code that reads whole images.
-/// They keep their assertions.
+/// the store with its IO, and the code that reads whole images. They keep their assertions.
 let optimised = [
     "Base", "Wire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
-    "UnitFiles", "Placement", "Scheduling", "ReleaseBundle", "BootSlots", "UpdateEngine",
-    "Simulation", "ClusterSimulation", "UpdateSimulation",
+    "ReleaseBundle",
 ]
-let optimisation: [SwiftSetting] = [
-    .unsafeFlags(
-        isIncremental ? [] : ["-O", "-assert-config", "Debug"], .when(configuration: .debug))
+
+/// The simulators, and the cores that need speed only there. Swift optimises them but LLVM does not,
+/// which takes 40% less time.
+let simulated = [
+    "UnitFiles", "Placement", "Scheduling", "BootSlots", "UpdateEngine", "Simulation",
+    "ClusterSimulation", "UpdateSimulation",
 ]
+
+func optimisation(of name: String) -> [SwiftSetting] {
+    guard !isIncremental, (optimised + simulated).contains(name) else { return [] }
+    let backend = simulated.contains(name) ? ["-Xfrontend", "-disable-llvm-optzns"] : []
+    return [
+        .unsafeFlags(["-O", "-assert-config", "Debug"] + backend, .when(configuration: .debug))
+    ]
+}
 
 #if arch(arm64)
     let triple = "aarch64-unknown-linux-gnu"
@@ -71,7 +80,7 @@ func name(at path: String) -> String { String(path.split(separator: "/")[1]) }
 func library(_ path: String, _ imports: [Target.Dependency] = []) -> Target {
     .target(
         name: name(at: path), dependencies: imports, path: "Sources/" + path,
-        swiftSettings: settings + (optimised.contains(name(at: path)) ? optimisation : []))
+        swiftSettings: settings + optimisation(of: name(at: path)))
 }
 
 func program(_ path: String, _ imports: [Target.Dependency]) -> Target {

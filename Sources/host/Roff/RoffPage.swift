@@ -44,10 +44,15 @@ package struct ManPageSection: Sendable {
     }
 
     fileprivate var lines: [String] {
-        [".SH \(title.uppercased())"]
-            + prose.enumerated().flatMap { ($0 == 0 ? [] : [".PP"]) + [Roff.escape($1)] }
-            + terms.flatMap { Roff.tagged($0.term, $0.text) }
-            + (example.isEmpty ? [] : [".PP"] + RoffPage.verbatim(example.split(separator: "\n")))
+        var lines = [".SH \(title.uppercased())"]
+        for (index, paragraph) in prose.enumerated() {
+            if index > 0 { lines.append(".PP") }
+            lines.append(Roff.escape(paragraph))
+        }
+        for entry in terms { lines += Roff.tagged(entry.term, entry.text) }
+        guard !example.isEmpty else { return lines }
+        lines.append(".PP")
+        return lines + RoffPage.verbatim(example.split(separator: "\n"))
     }
 }
 

@@ -49,6 +49,9 @@ extension Packed {
         return try unsafe built(body)
     }
 
+    /// This and `pack(into:)` exist once for all messages. A copy for each is slow to compile,
+    /// and protobuf-c does nearly all of their work.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     static func built(_ body: Bytes) throws(MessageFault) -> Self {
         try unsafe Arena.with(limit: Limits.maximumMessageMemory) {
             (arena) throws(MessageFault) -> Self in
@@ -71,6 +74,7 @@ extension Packed {
         if unsafe !write(quickly: &bytes) { unsafe pack(into: &bytes) }
     }
 
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func pack(into bytes: inout [UInt8]) {
         unsafe Arena.with(limit: .max) { arena in
             let raw = unsafe Self.fresh(in: arena)

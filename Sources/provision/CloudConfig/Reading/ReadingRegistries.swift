@@ -92,9 +92,14 @@ extension Reader {
 
     private mutating func dockerOptions(_ units: [CloudConfig.Unit]) -> [Registry] {
         guard let docker = units.first(where: { $0.name == "docker.service" }) else { return [] }
-        let words = docker.dropIns.flatMap { $0.content.split(whereSeparator: \.isNewline) }
-            .filter { !$0.drop(while: \.isWhitespace).hasPrefix("#") }
-            .flatMap { $0.split { $0.isWhitespace || "='\"\\".contains($0) } }.map(String.init)
+        let lines = docker.dropIns.flatMap { $0.content.split(whereSeparator: \.isNewline) }
+        let isSeparator = { (letter: Character) in
+            letter.isWhitespace || "='\"\\".contains(letter)
+        }
+        var words: [String] = []
+        for line in lines where !line.drop(while: \.isWhitespace).hasPrefix("#") {
+            words += line.split(whereSeparator: isSeparator).map { String($0) }
+        }
         var registries: [Registry] = []
         for (option, value) in zip(words, words.dropFirst())
         where ["--insecure-registry", "--registry-mirror"].contains(option) {
