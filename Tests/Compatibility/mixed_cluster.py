@@ -2,7 +2,8 @@
 
     MARTLET_RELEASED=FOLDER PYTHONPATH=Tests/Rig python3 Tests/Compatibility/mixed_cluster.py
 
-FOLDER holds that release's programs. n1 keeps them longest. The tests build on each other.
+FOLDER has the name of that release's commit, and holds its programs. n1 keeps them longest.
+The tests build on each other.
 """
 
 import json
@@ -16,6 +17,8 @@ from nodes import NODES, RIG, node, rig, until, write
 from sample_data import RUNNING, SECRET, await_secret, check_store, is_active, martlet
 
 RELEASED = Path(os.environ["MARTLET_RELEASED"])
+IS_FIRST_RELEASE = RELEASED.name == "c6cba22"
+UNITS = RUNNING if IS_FIRST_RELEASE else [*RUNNING, "ledger.service"]
 PROGRAMS = ["martlet", "martlet-store", "martlet-scheduler", "martlet-discovery"]
 PKI = "/etc/martlet/pki"
 CONFIG = """\
@@ -67,7 +70,9 @@ def setup():
     await_cluster()
     sample_data.fill("n1")
     await_secret("n1")
-    until("the units run", lambda: len(running()) == len(RUNNING))
+    if not IS_FIRST_RELEASE:
+        sample_data.start_ledger("n1")
+    until("the units run", lambda: len(running()) == len(UNITS))
     invocations.update(running())
 
 
@@ -81,7 +86,7 @@ def running():
     return {
         (name, unit): node(name, "systemctl", "show", "-P", "InvocationID", unit).stdout
         for name in NODES
-        for unit in RUNNING
+        for unit in UNITS
         if is_active(name, unit)
     }
 
@@ -131,22 +136,30 @@ def has_plain_secret(name):
     return node(name, "grep", "-rqF", SECRET, "/var/lib/martlet/store", check=False).returncode != 1
 
 
+def ledger_homes():
+    return [name for name, unit in invocations if unit == "ledger.service"]
+
+
 def test_an_old_member_and_scheduler_lead_new_ones():
     for name in NODES[1:]:
         upgrade(name, *PROGRAMS)
     lead_store("n1")
     lead_scheduler("n1")
+    for name in ledger_homes():
+        refusal = martlet("n2", "machine", "drain", name, check=False)
+        assert refusal.returncode == 1 and "would move 'ledger.service' away from its data" in refusal.stderr, refusal
     exercise("old")
 
 
 def test_a_new_member_and_scheduler_lead_an_old_one():
     lead_store("n2")
     lead_scheduler("n2")
+    until("units with data are adopted", lambda: sample_data.ledger_machines("n2") == ledger_homes())
     exercise("new")
 
 
 def test_an_old_cli_and_scheduler_use_a_new_store():
-    assert all(has_plain_secret(name) for name in NODES)
+    assert all(has_plain_secret(name) == IS_FIRST_RELEASE for name in NODES)
     upgrade("n1", "martlet-store")
     until("no member has the secret in plain text", lambda: not any(map(has_plain_secret, NODES)), patience=120)
     lead_scheduler("n1")

@@ -57,6 +57,8 @@ def main(commit, binaries):
     folder = Path(__file__).parent / commit
     folder.mkdir(exist_ok=True)
     programs = sorted(path for path in Path(binaries).absolute().glob("martlet*") if not path.suffix and path.is_file())
+    # It takes the command lines of Docker and rkt, and has no table of its own.
+    programs = [program for program in programs if program.name != "martlet-container"]
     files = {
         "commands.txt": (COMMANDS_HEADER, [line for program in programs for line in command_lines(program)]),
         "files.txt": ("# systemd units, and the executable commands of compose/.\n", file_lines(commit)),

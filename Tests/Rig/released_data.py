@@ -1,16 +1,15 @@
-"""The data that c6cba22 wrote opens whole: a killed member's directory, a scheduler's state, and backups.
+"""The data of released commits opens whole: a killed member's directory, a scheduler's state, and backups.
 
-Tests/Compatibility/record_data.py made the fixture.
+Tests/Compatibility/record_data.py made the fixtures. The tests run in order, and begin with c6cba22.
 """
 
 import base64
 
 import sample_data
-from image_nodes import main
+from image_nodes import main, slow
 from nodes import ROOT, node, rig, until, write
 from sample_data import RUNNING, await_secret, check_store, is_active, martlet
 
-FIXTURE = ROOT / "Tests" / "Compatibility" / "c6cba22" / "data.tar.xz"
 FILES = "/var/lib/martlet"
 DATA = f"{FILES}/store/n1"
 STORE = ["martlet-store.socket", "martlet-store@n1.service"]
@@ -23,11 +22,12 @@ ExecStart=/usr/bin/martlet-store --name n1 --data {DATA} --accept-clock
 """
 
 
-def setup():
+def setup(commit="c6cba22"):
+    fixture = ROOT / "Tests" / "Compatibility" / commit / "data.tar.xz"
     rig("down")
     rig("up", "1")
     unpack = f"mkdir -p {FILES} && base64 -d | tar -xJ --no-same-owner -C {FILES}"
-    node("n1", "sh", "-c", unpack, stdin=base64.b64encode(FIXTURE.read_bytes()).decode())
+    node("n1", "sh", "-c", unpack, stdin=base64.b64encode(fixture.read_bytes()).decode())
     write("n1", "/etc/martlet/store/n1.conf", "")
     write("n1", "/etc/systemd/system/martlet-store@n1.service.d/clock.conf", ACCEPT_CLOCK)
     node("n1", "systemctl", "daemon-reload")
@@ -80,6 +80,20 @@ def test_a_full_and_an_incremental_backup_are_restored():
 
 def test_an_encrypted_backup_is_restored():
     restore(f"{FILES}/backups/encrypted", "--decrypt", f"{FILES}/backups/key")
+
+
+def test_f33bf01b_keeps_its_secrets_and_its_unit_with_data_is_adopted():
+    setup("f33bf01b")
+    node("n1", "chown", "-R", "martlet:martlet", f"{FILES}/keys")
+    test_the_files_pass_verification()
+    test_a_killed_member_has_all_its_data()
+    until("the volume is recorded", lambda: sample_data.ledger_machines("n1") == ["n1"])
+
+
+@slow
+def test_the_backups_of_f33bf01b_are_restored():
+    test_a_full_and_an_incremental_backup_are_restored()
+    test_an_encrypted_backup_is_restored()
 
 
 main(__doc__, globals(), setup=setup)

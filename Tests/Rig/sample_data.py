@@ -1,6 +1,6 @@
 """Data of every kind that a store holds, written with the commands of c6cba22 and checked with any later release.
 
-The fixtures in Tests/Compatibility/c6cba22/data were made by `fill`: what it writes must not change.
+The fixtures in Tests/Compatibility were made by `fill`: what it writes must not change.
 """
 
 import json
@@ -30,6 +30,13 @@ Count=2
 
 IDLE = """\
 [Service]
+ExecStart=/usr/bin/sleep infinity
+"""
+
+# c6cba22 refuses StateDirectory=, so only later releases get this unit.
+LEDGER = """\
+[Service]
+StateDirectory=ledger
 ExecStart=/usr/bin/sleep infinity
 """
 
@@ -68,6 +75,17 @@ def fill(name):
         write(name, f"/run/sample/{unit}.service", text)
     run("unit", "submit", "/run/sample/idle.service")
     run("unit", "start", "/run/sample/reader.service", "/run/sample/pool@.service")
+
+
+def start_ledger(name):
+    write(name, "/run/sample/ledger.service", LEDGER)
+    martlet(name, "unit", "start", "/run/sample/ledger.service")
+
+
+def ledger_machines(name):
+    """The machines on which the ledger's volume is recorded."""
+    rows = json.loads(martlet(name, "volume", "list", "--json").stdout)
+    return [row["machine"] for row in rows if row["units"] == ["ledger.service"] and row["state"] == "current"]
 
 
 def check_store(name):
