@@ -61,9 +61,10 @@ def accepts_value(program, path, words):
 
 
 def flag_problems(program, path, old, current):
-    now = {argument.name: argument for argument in current}
     for flag in (argument for argument in old if not argument.is_positional):
-        found = now.get(flag.name)
+        # A command with its own option --version also lists the parser's switch of that name.
+        named = [argument for argument in current if argument.name == flag.name]
+        found = min(named, key=lambda now: (now.values is None) != (flag.values is None), default=None)
         if found is None and not accepts_flag(program, path, flag, current):
             yield f"{flag} is not accepted"
             continue
