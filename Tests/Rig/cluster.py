@@ -142,7 +142,9 @@ def test_a_worker_joins_and_runs_a_unit_with_a_secret():
     await_machines([WORKER])
     operator("unit", "start", "/run/web.service")
     until("the service is registered", lambda: instances("web") == ["well"])
-    until("it has the secret", lambda: "swordfish" in operator("unit", "journal", "web.service", check=False).stdout)
+    # The health checks log ten lines a second, which soon push the first line out of the default tail.
+    journal = ("unit", "journal", "--lines", "10000", "web.service")
+    until("it has the secret", lambda: "swordfish" in operator(*journal, check=False).stdout)
     assert operator("unit", "exec", "web.service", "--", "hostname").stdout == "n4\n"
     assert operator("machine", "shell", WORKER, "--", "hostname").stdout == "n4\n"
     for name in (WORKER, "n1"):
