@@ -254,8 +254,20 @@ extension ControllerHarness {
         let other = UnitVolume(.stateDirectory, "other")
         try cluster.change("m2") { $0.volumes = [.init(other, modified: 20)] }
         #expect(try cluster.start("both", "[Service]\nStateDirectory=other data") == "")
-        try cluster.change("m3") { $0.volumes = [.init(other, modified: 10)] }
+        #expect(cluster.bindings.filter { $0.volume == other }.map(\.machine) == ["m2"])
+        try cluster.lose("m2")
+        #expect(cluster.places("both") == [])
+        try cluster.abandon(on: "m2")
         #expect(cluster.places("both") == ["m3"])
+    }
+
+    @Test func ofTwoUnrecordedCopiesAUnitTakesThatBesideItsOtherData() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.start("db", withData + "MachineID=m3")
+        let other = UnitVolume(.stateDirectory, "other")
+        try cluster.change("m2") { $0.volumes = [.init(other, modified: 20)] }
+        try cluster.change("m3") { $0.volumes = [.init(other, modified: 10)] }
+        #expect(try cluster.start("both", "[Service]\nStateDirectory=other data") == "m3")
     }
 
     @Test func aMachineThatWasInstalledAgainDoesNotHaveTheData() throws {

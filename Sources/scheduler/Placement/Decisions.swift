@@ -132,6 +132,7 @@ extension Placement {
         }
         var place = jobs[job].assignments.isEmpty ? nil : staying(job)
         if place == nil {
+            if jobs[job].hasExtras { recordFoundCopies(of: job, &decisions) }
             if let reason = lostMachineDelay(job, at: now) {
                 return explain(job, reason, &decisions)
             }

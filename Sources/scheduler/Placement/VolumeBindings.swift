@@ -63,6 +63,17 @@ extension Placement {
         }
     }
 
+    /// Binds a unit that looks for a machine to the unrecorded copies that hold it. The unit may have
+    /// to wait, and a machine that goes offline meanwhile no longer lists what it has.
+    mutating func recordFoundCopies(of job: Int, _ decisions: inout [Decision]) {
+        guard !volumeTable.isEmpty, extras[job]?.keepsData == true else { return }
+        for site in ownSites(of: job)
+        where volumeTable.copy(of: site.volume, on: site.machine)?.isRecorded == false {
+            guard let host = machines.known(site.machine) else { continue }
+            bind(site.volume, of: job, to: host, &decisions)
+        }
+    }
+
     // MARK: Assignments
 
     /// Records what follows from assigning the unit's desired file to the machine.

@@ -47,7 +47,7 @@ extension Placement {
         return []
     }
 
-    private mutating func ownSites(of job: Int) -> [VolumeBinding] {
+    mutating func ownSites(of job: Int) -> [VolumeBinding] {
         let (name, kind) = (jobs[job].name, jobs[job].kind!)
         let own = volumeTable.bindings(of: name).filter { !$0.isAbandoned }
         let volumes = volumes(of: job, as: kind)
@@ -184,7 +184,8 @@ extension Placement {
         let place = "the \(site.volume) is on '\(site.machine)'"
         let command = site.abandonCommand
         if let other = sites.first(where: { $0.machine != site.machine }) {
-            return "\(place), but the \(other.volume) on '\(other.machine)'"
+            return "\(place), but the \(other.volume) on '\(other.machine)'. Copy the latter to "
+                + "'\(site.machine)', and run '\(other.abandonCommand) --use \(site.machine)'"
         }
         guard let machine = machines.known(site.machine).flatMap({ machines.hosts[$0].machine })
         else {
