@@ -9,12 +9,15 @@ from releases import martlet, query, sh
 NODES = ("n1", "n2", "n3")
 VOLUMES = "/var/lib/containers/storage/volumes"
 # It stands for a database: it creates its data in an empty volume, and does not start while /data/broken exists.
+# Only the scheduler restarts it: whether systemd's restarts reach their limit depends on the host's speed.
 NOTES = f"""\
 [Container]
 Image={PROBE}
 Exec=sh -c "test ! -e /data/broken || exit 1; test -e /data/id || hostname >/data/id; exec sleep 999"
 Volume=notes:/data
 StopTimeout=0
+[Service]
+Restart=no
 [X-Martlet]
 Retry=attempts=1 pause=200ms
 """
