@@ -165,5 +165,6 @@ import Testing
         }
         #expect(WordRule.violations(told).count == WordRule.words.count)
         #expect(WordRule.violations([file("Sources/base/A/A.swift", "a plain line")]).isEmpty)
+        #expect(WordRule.violations([file("Tests/input", "\0\n" + WordRule.words[0])]).count == 1)
     }
 }

@@ -37,8 +37,10 @@ struct SourceFile {
 }
 
 extension String {
-    /// Compares bytes, which is much faster than `contains`.
-    func has(_ word: String) -> Bool { strstr(self, word) != nil }
+    /// Compares bytes, which is much faster than `contains`, but stops at a zero byte.
+    func has(_ word: String) -> Bool {
+        strlen(self) < utf8.count ? contains(word) : strstr(self, word) != nil
+    }
 }
 
 /// The repository these tests belong to.
