@@ -215,9 +215,21 @@ private struct Machine {
                 Joiner.Step.requestAdmission(
                     member: "10.0.0.1", addresses: ["10.0.0.9"], withToken: $0),
                 .writeClusterConfig,
-            ]
+            ] + ($0 ? [.startDaemons] : [])
         }
         #expect(machine.steps == renewal ?? [])
+    }
+
+    @Test(arguments: [(45, false), (90, true), (-2, true)] as [(Int64, Bool)])
+    func aMemberRestartsItsDaemonsOnceIfItsCertificateWasInvalid(days: Int64, restarts: Bool) throws
+    {
+        var machine = try Machine.joined(.member, 2)
+        machine.state.now += days * day
+        machine.attempt()
+        let signing = Joiner.Step.signCertificate(addresses: ["10.0.0.2", "127.0.0.1"])
+        #expect(machine.steps == [signing] + (restarts ? [.startDaemons] : []))
+        machine.attempt()
+        #expect(machine.steps == [])
     }
 
     @Test func aFailedRenewalLeavesTheMachineJoined() throws {

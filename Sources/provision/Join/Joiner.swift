@@ -95,7 +95,8 @@ package struct Joiner: Equatable, Sendable {
         guard machine.cluster == nil else {
             let starting: [Step] = machine.hasStartedDaemons ? [] : [.startDaemons]
             let renews = settings.role == .worker && needsCertificate && starting.isEmpty
-            return run(signing + starting, thenProbes: renews)
+            let restarting = signing.isEmpty ? [] : afterRenewal
+            return run(signing + (starting.isEmpty ? restarting : starting), thenProbes: renews)
         }
         switch machine.store?.stage {
         case .bootstrap, .founder: return run(signing + founding)
@@ -139,6 +140,11 @@ package struct Joiner: Equatable, Sendable {
         let local = settings.role == .member ? "127.0.0.1" : nil
         return [address, machine.addresses.first, local].compactMap { $0 }.withoutRepeats
     }
+
+    private var hasValidCertificate: Bool { machine.certificate?.isValid(at: machine.now) == true }
+
+    /// A daemon that has started without a valid certificate does not load the new one.
+    private var afterRenewal: [Step] { hasValidCertificate ? [] : [.startDaemons] }
 
     private var needsCertificate: Bool {
         guard let certificate = machine.certificate, !certificate.isDue(at: machine.now),
@@ -225,8 +231,8 @@ package struct Joiner: Equatable, Sendable {
         let isRenewal = machine.cluster != nil
         let admission = Step.requestAdmission(
             member: member, addresses: certificateAddresses,
-            withToken: !isRenewal || machine.certificate?.isValid(at: machine.now) != true)
-        if isRenewal { return [admission, .writeClusterConfig] }
+            withToken: !isRenewal || !hasValidCertificate)
+        if isRenewal { return [admission, .writeClusterConfig] + afterRenewal }
         guard settings.role == .member, let address else {
             return [admission, .markWorker, .writeClusterConfig, .startDaemons]
         }
