@@ -136,5 +136,10 @@ def test_only_abandoning_starts_it_elsewhere():
     until("it has its first data again", lambda: notes_id() == FIRST_ID)
 
 
+def test_the_use_of_a_copy_that_is_not_reported_gets_a_warning():
+    notes = martlet("volume", "abandon", "ledger", "--use", "n3", "--yes", "--no-block").stderr
+    assert "warning: 'n3' has not reported a copy of the state directory 'ledger'" in notes, notes
+
+
 if __name__ == "__main__":
     main(__doc__, globals(), setup)

@@ -122,6 +122,11 @@ package struct VolumeAbandonVerb: Verb {
             ])
         }
         session.print(.array(rows), or: "recorded the decision to \(loss)".printable)
+        for copy in replacements(change, state) where copy.usage == nil {
+            session.note(
+                ("warning: '\(copy.machine)' has not reported a copy of the \(copy.volume). If it "
+                    + "has none, that starts empty").printable)
+        }
         if !noBlock { try wait(for: change, state, in: namespace, session) }
     }
 
@@ -157,16 +162,19 @@ package struct VolumeAbandonVerb: Verb {
         }
     }
 
+    /// The copies that the units get on the machine of --use.
+    private func replacements(_ change: Abandonment, _ state: SchedulerState) -> [VolumeList.Copy] {
+        VolumeList(change.puts.filter { !$0.abandoned }, machines: state.machines)
+            .copies.filter { $0.machine == use }
+    }
+
     /// What is given up, and what the units get instead.
     private func describe(_ change: Abandonment, _ state: SchedulerState) -> (String, String) {
         let units = Formatting.names(change.units)
         let start =
             use.map { machine in
-                let kept = VolumeList(
-                    change.puts.filter { !$0.abandoned }, machines: state.machines
-                )
-                .copies.filter { $0.machine == machine }
-                .map { "\($0.volume.name): \($0.size ?? "no copy reported")" }
+                let kept = replacements(change, state)
+                    .map { "\($0.volume.name): \($0.size ?? "no copy reported")" }
                 return "from what is on '\(machine)' (\(kept.joined(separator: ", ")))"
             } ?? "EMPTY on another machine"
         guard let machine = change.lost.first?.machine else {
