@@ -51,13 +51,13 @@ def fetch(path):
     return json.loads(until(f"'{path}' is answered", lambda: next(filter(None, map(answer, addresses)), None)))
 
 
-def start():
+def start(units=SOURCE / "units"):
     """Starts the application and its client on a cluster that has SETTINGS, and waits until rows are acknowledged."""
     layers = subprocess.check_output([SOURCE / "layers"], text=True).strip()
     serve_registry()
     rig("outside", sys.executable, SOURCE / "push.py", REGISTRY, layers)
     martlet("secret", "put", "db-password", save("db-password", secrets.token_hex()))
-    martlet("unit", "start", "--no-block", *sorted((SOURCE / "units").iterdir()))
+    martlet("unit", "start", "--no-block", *sorted(units.iterdir()))
     await_services(START_LIMIT)
     rig("spawn", sys.executable, SOURCE / "client.py", LEDGER.path, *machines().values())
     await_progress()

@@ -83,10 +83,10 @@ def await_event(name, text):
     return until(f"{name}'s history has '{text}'", lambda: next((line for line in history(name) if text in line), None))
 
 
-def cluster(members, workers=0, settings=()):
+def cluster(members, workers=0, settings=(), cli=MARTLET):
     """Boots n1, n2, …, and waits until all have reported their version.
 
-    `settings` are further lines for the key `martlet` of their cloud-configs.
+    `settings` are further lines for the key `martlet` of their cloud-configs. `cli` runs `cluster init`.
     """
 
     def config(role):
@@ -94,7 +94,7 @@ def cluster(members, workers=0, settings=()):
         return (FOLDER / "cluster" / f"{role}.yaml").read_text().replace("\nmartlet:\n", f"\nmartlet:\n{added}")
 
     listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
-    init = [MARTLET, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]
+    init = [cli, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]
     subprocess.run(init, check=True, capture_output=True)
     up(members, config("member"))
     for number in range(members + 1, members + workers + 1):
