@@ -93,10 +93,9 @@ package struct Joiner: Equatable, Sendable {
             settings.role == .member && machine.hasPinnedCA && needsCertificate
             ? [.signCertificate(addresses: certificateAddresses)] : []
         guard machine.cluster == nil else {
-            let starting: [Step] = machine.hasStartedDaemons ? [] : [.startDaemons]
-            let renews = settings.role == .worker && needsCertificate && starting.isEmpty
-            let restarting = signing.isEmpty ? [] : afterRenewal
-            return run(signing + (starting.isEmpty ? restarting : starting), thenProbes: renews)
+            guard machine.hasStartedDaemons else { return run(signing + [.startDaemons]) }
+            guard signing.isEmpty else { return run(signing + afterRenewal) }
+            return run([], thenProbes: settings.role == .worker && needsCertificate)
         }
         switch machine.store?.stage {
         case .bootstrap, .founder: return run(signing + founding)
