@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # The programs and the image of an earlier release, built from the repository's history.
+# shellcheck source-path=SCRIPTDIR source=../shell/cache.sh
+source "$root/compose/parts/shell/cache.sh"
 
 # find_released COMMIT: sets $released to the folder of that commit's programs; builds them once, unoptimised.
 find_released() {
@@ -21,7 +23,7 @@ find_released() {
 released_image() {
     local tree=$state/released/$1.tree key=${MARTLET_RELEASE_KEY:-$state/keys/release.pem}
     find_released "$1"
-    MARTLET_BINARIES=$released MARTLET_STATE=$tree/.martlet MARTLET_CACHE=${MARTLET_CACHE:-$state/cache} \
+    MARTLET_BINARIES=$released MARTLET_STATE=$tree/.martlet MARTLET_CACHE=$cache \
         MARTLET_RELEASE_KEY=$key SOURCE_DATE_EPOCH=$(git -C "$root" log -1 --format=%ct "$1") \
         "$tree/compose/image" --fast --version 1 >&2 || fail "cannot build the image of $1."
     echo "$tree/.martlet/image/martlet-1.raw"
