@@ -149,12 +149,12 @@ let package = Package(
         library("protocol/Client", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         // host
         library("host/Containers", ["Base"]),
-        library("host/Timeline", ["Wire", "Base"]),
+        library("cluster/Timeline", ["Wire", "Base"]),
         library("host/Roff", ["Base"]),
         library("host/BootSlots", ["Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
-        library("host/Volumes", ["UnitFiles", "Wire", "Base"]),
+        library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
@@ -205,13 +205,13 @@ let package = Package(
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", argumentParser,
             ]),
         // scheduler
-        library("scheduler/Placement", ["UnitFiles", "Base"]),
+        library("cluster/Placement", ["UnitFiles", "Base"]),
         library(
-            "scheduler/Records", ["Placement", "Fleet", "UnitFiles", "Volumes", "Wire", "Base"]),
+            "cluster/Records", ["Placement", "Fleet", "UnitFiles", "Volumes", "Wire", "Base"]),
         library(
             "scheduler/Scheduling",
             ["Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
-        library("scheduler/Tickets", ["UnitFiles", "Wire", "Base"]),
+        library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         program(
@@ -223,7 +223,7 @@ let package = Package(
                 "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
-        library("update/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
+        library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("update/Omaha", ["CExpat", "Base"]),
         library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),

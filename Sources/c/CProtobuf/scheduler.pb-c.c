@@ -367,6 +367,186 @@ void   martlet__scheduler__machine_record__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__machine_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__daemon_state__init
+                     (Martlet__Scheduler__DaemonState         *message)
+{
+  static const Martlet__Scheduler__DaemonState init_value = MARTLET__SCHEDULER__DAEMON_STATE__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__daemon_state__get_packed_size
+                     (const Martlet__Scheduler__DaemonState *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__daemon_state__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__daemon_state__pack
+                     (const Martlet__Scheduler__DaemonState *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__daemon_state__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__daemon_state__pack_to_buffer
+                     (const Martlet__Scheduler__DaemonState *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__daemon_state__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__DaemonState *
+       martlet__scheduler__daemon_state__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__DaemonState *)
+     protobuf_c_message_unpack (&martlet__scheduler__daemon_state__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__daemon_state__free_unpacked
+                     (Martlet__Scheduler__DaemonState *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__daemon_state__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__disk_usage__init
+                     (Martlet__Scheduler__DiskUsage         *message)
+{
+  static const Martlet__Scheduler__DiskUsage init_value = MARTLET__SCHEDULER__DISK_USAGE__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__disk_usage__get_packed_size
+                     (const Martlet__Scheduler__DiskUsage *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__disk_usage__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__disk_usage__pack
+                     (const Martlet__Scheduler__DiskUsage *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__disk_usage__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__disk_usage__pack_to_buffer
+                     (const Martlet__Scheduler__DiskUsage *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__disk_usage__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__DiskUsage *
+       martlet__scheduler__disk_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__DiskUsage *)
+     protobuf_c_message_unpack (&martlet__scheduler__disk_usage__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__disk_usage__free_unpacked
+                     (Martlet__Scheduler__DiskUsage *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__disk_usage__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__certificate_validity__init
+                     (Martlet__Scheduler__CertificateValidity         *message)
+{
+  static const Martlet__Scheduler__CertificateValidity init_value = MARTLET__SCHEDULER__CERTIFICATE_VALIDITY__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__certificate_validity__get_packed_size
+                     (const Martlet__Scheduler__CertificateValidity *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__certificate_validity__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__certificate_validity__pack
+                     (const Martlet__Scheduler__CertificateValidity *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__certificate_validity__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__certificate_validity__pack_to_buffer
+                     (const Martlet__Scheduler__CertificateValidity *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__certificate_validity__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__CertificateValidity *
+       martlet__scheduler__certificate_validity__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__CertificateValidity *)
+     protobuf_c_message_unpack (&martlet__scheduler__certificate_validity__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__certificate_validity__free_unpacked
+                     (Martlet__Scheduler__CertificateValidity *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__certificate_validity__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__machine_health__init
+                     (Martlet__Scheduler__MachineHealth         *message)
+{
+  static const Martlet__Scheduler__MachineHealth init_value = MARTLET__SCHEDULER__MACHINE_HEALTH__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__machine_health__get_packed_size
+                     (const Martlet__Scheduler__MachineHealth *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__machine_health__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__machine_health__pack
+                     (const Martlet__Scheduler__MachineHealth *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__machine_health__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__machine_health__pack_to_buffer
+                     (const Martlet__Scheduler__MachineHealth *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__machine_health__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__MachineHealth *
+       martlet__scheduler__machine_health__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__MachineHealth *)
+     protobuf_c_message_unpack (&martlet__scheduler__machine_health__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__machine_health__free_unpacked
+                     (Martlet__Scheduler__MachineHealth *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__machine_health__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__volume_record__init
                      (Martlet__Scheduler__VolumeRecord         *message)
 {
@@ -1299,7 +1479,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[11] =
 {
   {
     "id",
@@ -1421,11 +1601,24 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "health",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, health),
+    &martlet__scheduler__machine_health__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
   1,   /* field[1] = boot */
   4,   /* field[4] = cpu */
+  10,   /* field[10] = health */
   0,   /* field[0] = id */
   9,   /* field[9] = inventory */
   3,   /* field[3] = labels */
@@ -1437,7 +1630,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
 static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1447,11 +1640,280 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  10,
+  11,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   1,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__daemon_state__field_descriptors[3] =
+{
+  {
+    "unit",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DaemonState, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DaemonState, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "since",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DaemonState, since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__daemon_state__field_indices_by_name[] = {
+  1,   /* field[1] = failure */
+  2,   /* field[2] = since */
+  0,   /* field[0] = unit */
+};
+static const ProtobufCIntRange martlet__scheduler__daemon_state__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__daemon_state__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.DaemonState",
+  "DaemonState",
+  "Martlet__Scheduler__DaemonState",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__DaemonState),
+  3,
+  martlet__scheduler__daemon_state__field_descriptors,
+  martlet__scheduler__daemon_state__field_indices_by_name,
+  1,  martlet__scheduler__daemon_state__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__daemon_state__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__disk_usage__field_descriptors[3] =
+{
+  {
+    "path",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DiskUsage, path),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "used_percent",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DiskUsage, used_percent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "free_bytes",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DiskUsage, free_bytes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__disk_usage__field_indices_by_name[] = {
+  2,   /* field[2] = free_bytes */
+  0,   /* field[0] = path */
+  1,   /* field[1] = used_percent */
+};
+static const ProtobufCIntRange martlet__scheduler__disk_usage__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__disk_usage__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.DiskUsage",
+  "DiskUsage",
+  "Martlet__Scheduler__DiskUsage",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__DiskUsage),
+  3,
+  martlet__scheduler__disk_usage__field_descriptors,
+  martlet__scheduler__disk_usage__field_indices_by_name,
+  1,  martlet__scheduler__disk_usage__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__disk_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__certificate_validity__field_descriptors[2] =
+{
+  {
+    "not_before",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__CertificateValidity, not_before),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "not_after",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__CertificateValidity, not_after),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__certificate_validity__field_indices_by_name[] = {
+  1,   /* field[1] = not_after */
+  0,   /* field[0] = not_before */
+};
+static const ProtobufCIntRange martlet__scheduler__certificate_validity__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__certificate_validity__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.CertificateValidity",
+  "CertificateValidity",
+  "Martlet__Scheduler__CertificateValidity",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__CertificateValidity),
+  2,
+  martlet__scheduler__certificate_validity__field_descriptors,
+  martlet__scheduler__certificate_validity__field_indices_by_name,
+  1,  martlet__scheduler__certificate_validity__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__certificate_validity__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_health__field_descriptors[5] =
+{
+  {
+    "daemons",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__MachineHealth, n_daemons),
+    offsetof(Martlet__Scheduler__MachineHealth, daemons),
+    &martlet__scheduler__daemon_state__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "disks",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__MachineHealth, n_disks),
+    offsetof(Martlet__Scheduler__MachineHealth, disks),
+    &martlet__scheduler__disk_usage__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "clock_offset",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineHealth, clock_offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "certificate",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineHealth, certificate),
+    &martlet__scheduler__certificate_validity__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "ca",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineHealth, ca),
+    &martlet__scheduler__certificate_validity__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__machine_health__field_indices_by_name[] = {
+  4,   /* field[4] = ca */
+  3,   /* field[3] = certificate */
+  2,   /* field[2] = clock_offset */
+  0,   /* field[0] = daemons */
+  1,   /* field[1] = disks */
+};
+static const ProtobufCIntRange martlet__scheduler__machine_health__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.MachineHealth",
+  "MachineHealth",
+  "Martlet__Scheduler__MachineHealth",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__MachineHealth),
+  5,
+  martlet__scheduler__machine_health__field_descriptors,
+  martlet__scheduler__machine_health__field_indices_by_name,
+  1,  martlet__scheduler__machine_health__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__machine_health__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[7] =
@@ -1865,7 +2327,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[14] =
 {
   {
     "active",
@@ -1987,14 +2449,66 @@ static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "automatic_restarts",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, automatic_restarts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_exit",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, last_exit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "crash_loop_since",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, crash_loop_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pulling",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, pulling),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] = {
   0,   /* field[0] = active */
+  10,   /* field[10] = automatic_restarts */
+  12,   /* field[12] = crash_loop_since */
   8,   /* field[8] = ended */
   9,   /* field[9] = failure */
   2,   /* field[2] = hash */
   7,   /* field[7] = health */
   5,   /* field[5] = hopeless */
+  11,   /* field[11] = last_exit */
+  13,   /* field[13] = pulling */
   6,   /* field[6] = restarts */
   3,   /* field[3] = since */
   1,   /* field[1] = sub */
@@ -2003,7 +2517,7 @@ static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__unit_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
 {
@@ -2013,14 +2527,14 @@ const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
   "Martlet__Scheduler__UnitReport",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__UnitReport),
-  10,
+  14,
   martlet__scheduler__unit_report__field_descriptors,
   martlet__scheduler__unit_report__field_indices_by_name,
   1,  martlet__scheduler__unit_report__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__unit_report__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__verdict__field_descriptors[1] =
+static const ProtobufCFieldDescriptor martlet__scheduler__verdict__field_descriptors[2] =
 {
   {
     "reason",
@@ -2034,14 +2548,27 @@ static const ProtobufCFieldDescriptor martlet__scheduler__verdict__field_descrip
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "since",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Verdict, since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__verdict__field_indices_by_name[] = {
   0,   /* field[0] = reason */
+  1,   /* field[1] = since */
 };
 static const ProtobufCIntRange martlet__scheduler__verdict__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 1 }
+  { 0, 2 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__verdict__descriptor =
 {
@@ -2051,7 +2578,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__verdict__descriptor =
   "Martlet__Scheduler__Verdict",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Verdict),
-  1,
+  2,
   martlet__scheduler__verdict__field_descriptors,
   martlet__scheduler__verdict__field_indices_by_name,
   1,  martlet__scheduler__verdict__number_ranges,

@@ -4351,7 +4351,7 @@ const ProtobufCMessageDescriptor martlet__store__status_request__descriptor =
   (ProtobufCMessageInit) martlet__store__status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[25] =
+static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[26] =
 {
   {
     "header",
@@ -4653,6 +4653,18 @@ static const ProtobufCFieldDescriptor martlet__store__status_response__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "wall_time",
+    49,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Store__StatusResponse, wall_time),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__store__status_response__field_indices_by_name[] = {
   20,   /* field[20] = alarms */
@@ -4678,6 +4690,7 @@ static const unsigned martlet__store__status_response__field_indices_by_name[] =
   24,   /* field[24] = unencrypted */
   16,   /* field[16] = uptime_seconds */
   1,   /* field[1] = version */
+  25,   /* field[25] = wall_time */
   11,   /* field[11] = watchers */
   23,   /* field[23] = without_room */
 };
@@ -4686,7 +4699,7 @@ static const ProtobufCIntRange martlet__store__status_response__number_ranges[3 
   { 1, 0 },
   { 32, 17 },
   { 48, 24 },
-  { 0, 25 }
+  { 0, 26 }
 };
 const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
 {
@@ -4696,7 +4709,7 @@ const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
   "Martlet__Store__StatusResponse",
   "martlet.store",
   sizeof(Martlet__Store__StatusResponse),
-  25,
+  26,
   martlet__store__status_response__field_descriptors,
   martlet__store__status_response__field_indices_by_name,
   3,  martlet__store__status_response__number_ranges,

@@ -23,6 +23,8 @@ package struct ServiceSections {
     }
 
     package private(set) var services: [ServiceRegistration] = []
+    /// The names of those services, and of the ones whose port the scheduler has yet to choose.
+    package private(set) var names: [String] = []
     package private(set) var faults: [Fault] = []
 
     /// The maximum size of a file in bytes; a larger one is ignored.
@@ -51,7 +53,7 @@ package struct ServiceSections {
 
     private mutating func finish(_ section: Section) {
         var offer = section.service
-        if section.hasAutomaticPort, offer.port == 0 { return }
+        if section.hasAutomaticPort, offer.port == 0 { return names.append(offer.name) }
         if !section.hasCheck, offer.transport == .udp { offer.check = .none }
         let why: String?
         if offer.port == 0 {
@@ -65,7 +67,9 @@ package struct ServiceSections {
                 services.count < Limits.offers
                 ? nil : "a unit can declare at most \(Limits.offers) services"
         }
-        if let why { report(why, at: section.place) } else { services.append(offer) }
+        if let why { return report(why, at: section.place) }
+        services.append(offer)
+        names.append(offer.name)
     }
 
     private mutating func report(_ message: String, at place: (file: String, line: Int)) {

@@ -17,6 +17,15 @@ package enum SystemKeys {
     package static let scheduler = key("scheduler")
     package static let reboots = key("reboots/")
     package static let volumes = key("volumes/")
+    package static let rollouts = key("rollouts/")
+    package static let jobs = key("jobs/")
+    /// See proto/health.proto.
+    package static let health = key("health/")
+    package static let nameConflicts = key("health/conflicts/")
+    package static let bans = key("health/bans/")
+    package static let problems = key("health/problems/")
+    package static let webhookStatus = key("health/webhook")
+    package static let webhookURL = key("secrets/.webhook")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")

@@ -252,6 +252,7 @@ final class Shell {
 
     private func refreshFacts() {
         measureSpace()
+        store.process.wallClock = Loop.wallClock.nanoseconds
         store.process.residentBytes = Int64(ProcessFacts.residentBytes)
         store.process.diskBytes = Int64(directory.usedBytes())
     }

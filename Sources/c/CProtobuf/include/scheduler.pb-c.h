@@ -23,6 +23,10 @@ typedef struct Martlet__Scheduler__RebootRecord Martlet__Scheduler__RebootRecord
 typedef struct Martlet__Scheduler__MachineLabel Martlet__Scheduler__MachineLabel;
 typedef struct Martlet__Scheduler__MachineLoad Martlet__Scheduler__MachineLoad;
 typedef struct Martlet__Scheduler__MachineRecord Martlet__Scheduler__MachineRecord;
+typedef struct Martlet__Scheduler__DaemonState Martlet__Scheduler__DaemonState;
+typedef struct Martlet__Scheduler__DiskUsage Martlet__Scheduler__DiskUsage;
+typedef struct Martlet__Scheduler__CertificateValidity Martlet__Scheduler__CertificateValidity;
+typedef struct Martlet__Scheduler__MachineHealth Martlet__Scheduler__MachineHealth;
 typedef struct Martlet__Scheduler__VolumeRecord Martlet__Scheduler__VolumeRecord;
 typedef struct Martlet__Scheduler__VolumeUsage Martlet__Scheduler__VolumeUsage;
 typedef struct Martlet__Scheduler__VolumeInventory Martlet__Scheduler__VolumeInventory;
@@ -331,10 +335,98 @@ struct  Martlet__Scheduler__MachineRecord
    * Absent until the machine has looked at its disk, and from older schedulers.
    */
   Martlet__Scheduler__VolumeInventory *inventory;
+  /*
+   * Absent until the machine has looked at itself, and from older schedulers.
+   */
+  Martlet__Scheduler__MachineHealth *health;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL }
+
+
+/*
+ * One of Martlet's daemons, as systemd sees it.
+ */
+struct  Martlet__Scheduler__DaemonState
+{
+  ProtobufCMessage base;
+  /*
+   * Such as "martlet-update.service".
+   */
+  char *unit;
+  /*
+   * Why it does not do its job; human-readable. Empty if it does.
+   */
+  char *failure;
+  /*
+   * When the failure began, in nanoseconds since 1970.
+   */
+  uint64_t since;
+};
+#define MARTLET__SCHEDULER__DAEMON_STATE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__daemon_state__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A local file system.
+ */
+struct  Martlet__Scheduler__DiskUsage
+{
+  ProtobufCMessage base;
+  /*
+   * Where it is mounted.
+   */
+  char *path;
+  /*
+   * As df(1) counts them: of its blocks, or of its inodes if that is more.
+   */
+  uint32_t used_percent;
+  uint64_t free_bytes;
+};
+#define MARTLET__SCHEDULER__DISK_USAGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__disk_usage__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, 0 }
+
+
+/*
+ * When a certificate is valid, in seconds since 1970.
+ */
+struct  Martlet__Scheduler__CertificateValidity
+{
+  ProtobufCMessage base;
+  int64_t not_before;
+  int64_t not_after;
+};
+#define MARTLET__SCHEDULER__CERTIFICATE_VALIDITY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__certificate_validity__descriptor) \
+    , 0, 0 }
+
+
+/*
+ * What a machine knows about itself. It is rewritten only after a notable change.
+ */
+struct  Martlet__Scheduler__MachineHealth
+{
+  ProtobufCMessage base;
+  size_t n_daemons;
+  Martlet__Scheduler__DaemonState **daemons;
+  size_t n_disks;
+  Martlet__Scheduler__DiskUsage **disks;
+  /*
+   * The seconds by which its clock is ahead of the median of the store members' clocks.
+   */
+  int64_t clock_offset;
+  /*
+   * Both are absent without TLS. Of several CAs, this is the one that expires last.
+   */
+  Martlet__Scheduler__CertificateValidity *certificate;
+  Martlet__Scheduler__CertificateValidity *ca;
+};
+#define MARTLET__SCHEDULER__MACHINE_HEALTH__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_health__descriptor) \
+    , 0,NULL, 0,NULL, 0, NULL, NULL }
 
 
 struct  Martlet__Scheduler__VolumeRecord
@@ -481,10 +573,27 @@ struct  Martlet__Scheduler__UnitReport
    * How its process ended, while it is failed or waits for an automatic restart; human-readable.
    */
   char *failure;
+  /*
+   * How often it has exited or failed by itself and was due to be started again. The count begins
+   * with its unit file and restart counter on this machine, or with the machine's scheduler.
+   */
+  uint32_t automatic_restarts;
+  /*
+   * How its process last ended; human-readable.
+   */
+  char *last_exit;
+  /*
+   * When it began to exit again and again, in nanoseconds since 1970; 0 once it has stayed up.
+   */
+  uint64_t crash_loop_since;
+  /*
+   * The image that its start waits for, while the download advances.
+   */
+  char *pulling;
 };
 #define MARTLET__SCHEDULER__UNIT_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__unit_report__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
 
 
 struct  Martlet__Scheduler__Verdict
@@ -494,10 +603,14 @@ struct  Martlet__Scheduler__Verdict
    * Why the unit cannot be scheduled; human-readable.
    */
   char *reason;
+  /*
+   * When the leader gave this reason, in nanoseconds since 1970; 0 from older schedulers.
+   */
+  uint64_t since;
 };
 #define MARTLET__SCHEDULER__VERDICT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__verdict__descriptor) \
-    , (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, 0 }
 
 
 /* Martlet__Scheduler__UnitWish methods */
@@ -651,6 +764,82 @@ Martlet__Scheduler__MachineRecord *
                       const uint8_t       *data);
 void   martlet__scheduler__machine_record__free_unpacked
                      (Martlet__Scheduler__MachineRecord *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__DaemonState methods */
+void   martlet__scheduler__daemon_state__init
+                     (Martlet__Scheduler__DaemonState         *message);
+size_t martlet__scheduler__daemon_state__get_packed_size
+                     (const Martlet__Scheduler__DaemonState   *message);
+size_t martlet__scheduler__daemon_state__pack
+                     (const Martlet__Scheduler__DaemonState   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__daemon_state__pack_to_buffer
+                     (const Martlet__Scheduler__DaemonState   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__DaemonState *
+       martlet__scheduler__daemon_state__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__daemon_state__free_unpacked
+                     (Martlet__Scheduler__DaemonState *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__DiskUsage methods */
+void   martlet__scheduler__disk_usage__init
+                     (Martlet__Scheduler__DiskUsage         *message);
+size_t martlet__scheduler__disk_usage__get_packed_size
+                     (const Martlet__Scheduler__DiskUsage   *message);
+size_t martlet__scheduler__disk_usage__pack
+                     (const Martlet__Scheduler__DiskUsage   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__disk_usage__pack_to_buffer
+                     (const Martlet__Scheduler__DiskUsage   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__DiskUsage *
+       martlet__scheduler__disk_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__disk_usage__free_unpacked
+                     (Martlet__Scheduler__DiskUsage *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__CertificateValidity methods */
+void   martlet__scheduler__certificate_validity__init
+                     (Martlet__Scheduler__CertificateValidity         *message);
+size_t martlet__scheduler__certificate_validity__get_packed_size
+                     (const Martlet__Scheduler__CertificateValidity   *message);
+size_t martlet__scheduler__certificate_validity__pack
+                     (const Martlet__Scheduler__CertificateValidity   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__certificate_validity__pack_to_buffer
+                     (const Martlet__Scheduler__CertificateValidity   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__CertificateValidity *
+       martlet__scheduler__certificate_validity__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__certificate_validity__free_unpacked
+                     (Martlet__Scheduler__CertificateValidity *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__MachineHealth methods */
+void   martlet__scheduler__machine_health__init
+                     (Martlet__Scheduler__MachineHealth         *message);
+size_t martlet__scheduler__machine_health__get_packed_size
+                     (const Martlet__Scheduler__MachineHealth   *message);
+size_t martlet__scheduler__machine_health__pack
+                     (const Martlet__Scheduler__MachineHealth   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__machine_health__pack_to_buffer
+                     (const Martlet__Scheduler__MachineHealth   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__MachineHealth *
+       martlet__scheduler__machine_health__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__machine_health__free_unpacked
+                     (Martlet__Scheduler__MachineHealth *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__VolumeRecord methods */
 void   martlet__scheduler__volume_record__init
@@ -811,6 +1000,18 @@ typedef void (*Martlet__Scheduler__MachineLoad_Closure)
 typedef void (*Martlet__Scheduler__MachineRecord_Closure)
                  (const Martlet__Scheduler__MachineRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__DaemonState_Closure)
+                 (const Martlet__Scheduler__DaemonState *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__DiskUsage_Closure)
+                 (const Martlet__Scheduler__DiskUsage *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__CertificateValidity_Closure)
+                 (const Martlet__Scheduler__CertificateValidity *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__MachineHealth_Closure)
+                 (const Martlet__Scheduler__MachineHealth *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__VolumeRecord_Closure)
                  (const Martlet__Scheduler__VolumeRecord *message,
                   void *closure_data);
@@ -851,6 +1052,10 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descr
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_label__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__daemon_state__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__disk_usage__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__certificate_validity__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descriptor;

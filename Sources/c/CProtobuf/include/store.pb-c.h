@@ -849,10 +849,14 @@ struct  Martlet__Store__StatusResponse
    */
   size_t n_unencrypted;
   char **unencrypted;
+  /*
+   * The member's wall clock, in nanoseconds since 1970; 0 from older members.
+   */
+  uint64_t wall_time;
 };
 #define MARTLET__STORE__STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__store__status_response__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL }
+    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, 0 }
 
 
 /*

@@ -608,6 +608,8 @@ package struct MachineRecord: WireMessage {
     package var listen: String
     /// Absent until the machine has looked at its disk, and from older schedulers.
     package var inventory: VolumeInventory?
+    /// Absent until the machine has looked at itself, and from older schedulers.
+    package var health: MachineHealth?
 
     package init() { self.init(id: "") }
 
@@ -621,7 +623,8 @@ package struct MachineRecord: WireMessage {
         version: String = "",
         load: MachineLoad? = nil,
         listen: String = "",
-        inventory: VolumeInventory? = nil
+        inventory: VolumeInventory? = nil,
+        health: MachineHealth? = nil
     ) {
         self.id = id
         self.boot = boot
@@ -633,6 +636,7 @@ package struct MachineRecord: WireMessage {
         self.load = load
         self.listen = listen
         self.inventory = inventory
+        self.health = health
     }
 }
 
@@ -664,6 +668,7 @@ extension MachineRecord: @unsafe Packed {
         load = unsafe MachineLoad?(unpacking: raw.load)
         listen = unsafe String(unpacking: raw.listen)
         inventory = unsafe VolumeInventory?(unpacking: raw.inventory)
+        health = unsafe MachineHealth?(unpacking: raw.health)
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -678,6 +683,206 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.load = arena.copy(load)
         unsafe raw.listen = arena.copy(listen)
         unsafe raw.inventory = arena.copy(inventory)
+        unsafe raw.health = arena.copy(health)
+    }
+}
+
+/// One of Martlet's daemons, as systemd sees it.
+package struct DaemonState: WireMessage {
+    /// Such as "martlet-update.service".
+    package var unit: String
+    /// Why it does not do its job; human-readable. Empty if it does.
+    package var failure: String
+    /// When the failure began, in nanoseconds since 1970.
+    package var since: UInt64
+
+    package init() { self.init(unit: "") }
+
+    package init(unit: String = "", failure: String = "", since: UInt64 = 0) {
+        self.unit = unit
+        self.failure = failure
+        self.since = since
+    }
+}
+
+extension DaemonState {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DaemonState: @unsafe Packed {
+    static var name: StaticString { "DaemonState" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DaemonState>) {
+        unsafe martlet__scheduler__daemon_state__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__DaemonState) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        failure = unsafe String(unpacking: raw.failure)
+        since = unsafe raw.since
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__DaemonState, _ arena: Arena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.since = since
+    }
+}
+
+/// A local file system.
+package struct DiskUsage: WireMessage {
+    /// Where it is mounted.
+    package var path: String
+    /// As df(1) counts them: of its blocks, or of its inodes if that is more.
+    package var usedPercent: UInt32
+    package var freeBytes: UInt64
+
+    package init() { self.init(path: "") }
+
+    package init(path: String = "", usedPercent: UInt32 = 0, freeBytes: UInt64 = 0) {
+        self.path = path
+        self.usedPercent = usedPercent
+        self.freeBytes = freeBytes
+    }
+}
+
+extension DiskUsage {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DiskUsage: @unsafe Packed {
+    static var name: StaticString { "DiskUsage" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DiskUsage>) {
+        unsafe martlet__scheduler__disk_usage__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__DiskUsage) {
+        self.init()
+        path = unsafe String(unpacking: raw.path)
+        usedPercent = unsafe raw.used_percent
+        freeBytes = unsafe raw.free_bytes
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__DiskUsage, _ arena: Arena) {
+        unsafe raw.path = arena.copy(path)
+        unsafe raw.used_percent = usedPercent
+        unsafe raw.free_bytes = freeBytes
+    }
+}
+
+/// When a certificate is valid, in seconds since 1970.
+package struct CertificateValidity: WireMessage {
+    package var notBefore: Int64
+    package var notAfter: Int64
+
+    package init() { self.init(notBefore: 0) }
+
+    package init(notBefore: Int64 = 0, notAfter: Int64 = 0) {
+        self.notBefore = notBefore
+        self.notAfter = notAfter
+    }
+}
+
+extension CertificateValidity {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension CertificateValidity: @unsafe Packed {
+    static var name: StaticString { "CertificateValidity" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__CertificateValidity>) {
+        unsafe martlet__scheduler__certificate_validity__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__CertificateValidity) {
+        self.init()
+        notBefore = unsafe raw.not_before
+        notAfter = unsafe raw.not_after
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__CertificateValidity, _ arena: Arena) {
+        unsafe raw.not_before = notBefore
+        unsafe raw.not_after = notAfter
+    }
+}
+
+/// What a machine knows about itself. It is rewritten only after a notable change.
+package struct MachineHealth: WireMessage {
+    package var daemons: [DaemonState]
+    package var disks: [DiskUsage]
+    /// The seconds by which its clock is ahead of the median of the store members' clocks.
+    package var clockOffset: Int64
+    /// Both are absent without TLS. Of several CAs, this is the one that expires last.
+    package var certificate: CertificateValidity?
+    package var ca: CertificateValidity?
+
+    package init() { self.init(daemons: []) }
+
+    package init(
+        daemons: [DaemonState] = [],
+        disks: [DiskUsage] = [],
+        clockOffset: Int64 = 0,
+        certificate: CertificateValidity? = nil,
+        ca: CertificateValidity? = nil
+    ) {
+        self.daemons = daemons
+        self.disks = disks
+        self.clockOffset = clockOffset
+        self.certificate = certificate
+        self.ca = ca
+    }
+}
+
+extension MachineHealth {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineHealth: @unsafe Packed {
+    static var name: StaticString { "MachineHealth" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineHealth>) {
+        unsafe martlet__scheduler__machine_health__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Scheduler__MachineHealth) {
+        self.init()
+        daemons = unsafe Array(unpacking: raw.daemons, raw.n_daemons)
+        disks = unsafe Array(unpacking: raw.disks, raw.n_disks)
+        clockOffset = unsafe raw.clock_offset
+        certificate = unsafe CertificateValidity?(unpacking: raw.certificate)
+        ca = unsafe CertificateValidity?(unpacking: raw.ca)
+    }
+
+    func pack(into raw: inout Martlet__Scheduler__MachineHealth, _ arena: Arena) {
+        unsafe raw.n_daemons = daemons.count
+        unsafe raw.daemons = arena.copy(daemons)
+        unsafe raw.n_disks = disks.count
+        unsafe raw.disks = arena.copy(disks)
+        unsafe raw.clock_offset = clockOffset
+        unsafe raw.certificate = arena.copy(certificate)
+        unsafe raw.ca = arena.copy(ca)
     }
 }
 
@@ -989,6 +1194,16 @@ package struct UnitReport: WireMessage {
     package var ended: Bool
     /// How its process ended, while it is failed or waits for an automatic restart; human-readable.
     package var failure: String
+    /// How often it has exited or failed by itself and was due to be started again. The count
+    /// begins
+    /// with its unit file and restart counter on this machine, or with the machine's scheduler.
+    package var automaticRestarts: UInt32
+    /// How its process last ended; human-readable.
+    package var lastExit: String
+    /// When it began to exit again and again, in nanoseconds since 1970; 0 once it has stayed up.
+    package var crashLoopSince: UInt64
+    /// The image that its start waits for, while the download advances.
+    package var pulling: String
 
     package init() { self.init(active: "") }
 
@@ -1002,7 +1217,11 @@ package struct UnitReport: WireMessage {
         restarts: UInt64 = 0,
         health: UnitHealth = UnitHealth(rawValue: 0),
         ended: Bool = false,
-        failure: String = ""
+        failure: String = "",
+        automaticRestarts: UInt32 = 0,
+        lastExit: String = "",
+        crashLoopSince: UInt64 = 0,
+        pulling: String = ""
     ) {
         self.active = active
         self.sub = sub
@@ -1014,6 +1233,10 @@ package struct UnitReport: WireMessage {
         self.health = health
         self.ended = ended
         self.failure = failure
+        self.automaticRestarts = automaticRestarts
+        self.lastExit = lastExit
+        self.crashLoopSince = crashLoopSince
+        self.pulling = pulling
     }
 }
 
@@ -1045,6 +1268,10 @@ extension UnitReport: @unsafe Packed {
         health = unsafe UnitHealth(rawValue: Int32(bitPattern: raw.health.rawValue))
         ended = unsafe raw.ended != 0
         failure = unsafe String(unpacking: raw.failure)
+        automaticRestarts = unsafe raw.automatic_restarts
+        lastExit = unsafe String(unpacking: raw.last_exit)
+        crashLoopSince = unsafe raw.crash_loop_since
+        pulling = unsafe String(unpacking: raw.pulling)
     }
 
     func pack(into raw: inout Martlet__Scheduler__UnitReport, _ arena: Arena) {
@@ -1058,17 +1285,24 @@ extension UnitReport: @unsafe Packed {
         unsafe raw.health = .init(rawValue: UInt32(bitPattern: health.rawValue))
         unsafe raw.ended = ended ? 1 : 0
         unsafe raw.failure = arena.copy(failure)
+        unsafe raw.automatic_restarts = automaticRestarts
+        unsafe raw.last_exit = arena.copy(lastExit)
+        unsafe raw.crash_loop_since = crashLoopSince
+        unsafe raw.pulling = arena.copy(pulling)
     }
 }
 
 package struct Verdict: WireMessage {
     /// Why the unit cannot be scheduled; human-readable.
     package var reason: String
+    /// When the leader gave this reason, in nanoseconds since 1970; 0 from older schedulers.
+    package var since: UInt64
 
     package init() { self.init(reason: "") }
 
-    package init(reason: String = "") {
+    package init(reason: String = "", since: UInt64 = 0) {
         self.reason = reason
+        self.since = since
     }
 }
 
@@ -1091,9 +1325,11 @@ extension Verdict: @unsafe Packed {
     init(unpacking raw: Martlet__Scheduler__Verdict) {
         self.init()
         reason = unsafe String(unpacking: raw.reason)
+        since = unsafe raw.since
     }
 
     func pack(into raw: inout Martlet__Scheduler__Verdict, _ arena: Arena) {
         unsafe raw.reason = arena.copy(reason)
+        unsafe raw.since = since
     }
 }

@@ -1932,6 +1932,8 @@ package struct StatusResponse: WireMessage {
     package var withoutRoom: [String]
     /// The member's client and peer listeners that other machines can reach without TLS.
     package var unencrypted: [String]
+    /// The member's wall clock, in nanoseconds since 1970; 0 from older members.
+    package var wallTime: UInt64
 
     package init() { self.init(header: nil) }
 
@@ -1960,7 +1962,8 @@ package struct StatusResponse: WireMessage {
         clusterVersion: UInt32 = 0,
         supportedVersion: UInt32 = 0,
         withoutRoom: [String] = [],
-        unencrypted: [String] = []
+        unencrypted: [String] = [],
+        wallTime: UInt64 = 0
     ) {
         self.header = header
         self.version = version
@@ -1987,6 +1990,7 @@ package struct StatusResponse: WireMessage {
         self.supportedVersion = supportedVersion
         self.withoutRoom = withoutRoom
         self.unencrypted = unencrypted
+        self.wallTime = wallTime
     }
 }
 
@@ -2033,6 +2037,7 @@ extension StatusResponse: @unsafe Packed {
         supportedVersion = unsafe raw.supported_version
         withoutRoom = unsafe Array(unpacking: raw.without_room, raw.n_without_room)
         unencrypted = unsafe Array(unpacking: raw.unencrypted, raw.n_unencrypted)
+        wallTime = unsafe raw.wall_time
     }
 
     func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: Arena) {
@@ -2063,6 +2068,7 @@ extension StatusResponse: @unsafe Packed {
         unsafe raw.without_room = arena.copy(withoutRoom)
         unsafe raw.n_unencrypted = unencrypted.count
         unsafe raw.unencrypted = arena.copy(unencrypted)
+        unsafe raw.wall_time = wallTime
     }
 }
 

@@ -30,9 +30,14 @@ enum Audit {
     static func isWanted(_ method: UInt32, _ body: Bytes, _ level: AuditLevel) -> Bool {
         switch (level, kind(of: method)) {
         case (.none, _), (_, .looking): false
-        case (.all, _), (.admin, .administrative): true
+        case (.all, _), (.admin, .administrative): !listsAlarms(method, body)
         case (.admin, .writing): isOrder(method, body)
         }
+    }
+
+    /// One method both lists alarms and clears them.
+    private static func listsAlarms(_ method: UInt32, _ body: Bytes) -> Bool {
+        method == Method.alarms.number && (try? AlarmsRequest(request: body))?.action == .list
     }
 
     /// What people say of units and machines; what daemons write besides is no deed of anybody.

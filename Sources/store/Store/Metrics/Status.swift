@@ -48,7 +48,8 @@ extension Store {
                 spaceBytes: Int64(clamping: spaceBytes), freeBytes: max(0, process.freeBytes),
                 alarms: UInt32(alarms.count), clusterVersion: versions.cluster.rawValue,
                 supportedVersion: settings.supportedVersion.rawValue,
-                withoutRoom: transfers.withoutRoom(at: now).map(plainName)
+                withoutRoom: transfers.withoutRoom(at: now).map(plainName),
+                wallTime: process.wallClock
             ))
     }
 }

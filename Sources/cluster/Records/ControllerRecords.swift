@@ -3,11 +3,6 @@ package import Placement
 internal import Volumes
 package import Wire
 
-extension SystemKeys {
-    package static let rollouts = key("rollouts/")
-    package static let jobs = key("jobs/")
-}
-
 /// Keys and messages of proto/scheduler.proto in the words of `Controller`.
 extension Assignment {
     package var edition: Controller.Edition { Controller.Edition(text, restarts: restarts) }
@@ -132,8 +127,8 @@ extension Controller.Decision {
                 SystemKeys.assignments + Array("\(machine)/\(unit)".utf8),
                 Assignment(target: .gone).encoded)
         case .explain(let unit, let reason?):
-            return .put(
-                SystemKeys.pendingReasons + Array(unit.utf8), Verdict(reason: reason).encoded)
+            let verdict = Verdict(reason: reason, since: time)
+            return .put(SystemKeys.pendingReasons + Array(unit.utf8), verdict.encoded)
         case .explain(let unit, nil): return .delete(SystemKeys.pendingReasons + Array(unit.utf8))
         case .noteRollout(let unit, let note?):
             return .put(

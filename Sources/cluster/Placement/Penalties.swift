@@ -21,6 +21,19 @@ extension Placement {
             forPressure: machines.capacities[host].pressure)
     }
 
+    /// By unit, the machines that it has had to leave after repeated failures, and may not return to yet.
+    package var bans: [String: [String]] {
+        var bans: [String: [String]] = [:]
+        for (job, extra) in extras {
+            let hosts = extra.failures.filter {
+                $0.revision == jobs[job].revision && jobs[job].assignments[on: $0.host] == nil
+            }
+            guard !hosts.isEmpty else { continue }
+            bans[jobs[job].name.description] = hosts.map { machines.hosts[$0.host].name }.sorted()
+        }
+        return bans
+    }
+
     /// One failing unit is probably faulty itself; only further ones count against the machine.
     mutating func countFailing(_ job: Int, on host: Int, _ sign: Int) {
         let name = (jobs[job].name.template ?? jobs[job].name).description

@@ -46,7 +46,7 @@ package enum Limits {
     static let memoryPressure = 200
     static let memoryStall = 50
     /// After this time a unit is tried again on a machine where it failed.
-    static let forgiven = Instant.Span.seconds(600)
+    package static let forgiven = Instant.Span.seconds(600)
     /// The longest pause before a failed unit is started again, unless `Retry=` begins with a longer
     /// one; and the shortest once its attempts are used up.
     static let longestPause = Instant.Span.seconds(30)

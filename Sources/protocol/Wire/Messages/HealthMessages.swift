@@ -1,0 +1,215 @@
+// Made by proto/generate from proto/health.proto. Do not edit.
+
+package import Base
+internal import CProtobuf
+
+/// A second machine wants the name or the machine ID of one that is in the cluster.
+package struct NameConflict: WireMessage {
+    /// Of the machine that was refused.
+    package var address: String
+    /// Human-readable.
+    package var reason: String
+
+    package init() { self.init(address: "") }
+
+    package init(address: String = "", reason: String = "") {
+        self.address = address
+        self.reason = reason
+    }
+}
+
+extension NameConflict {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension NameConflict: @unsafe Packed {
+    static var name: StaticString { "NameConflict" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__NameConflict>) {
+        unsafe martlet__health__name_conflict__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Health__NameConflict) {
+        self.init()
+        address = unsafe String(unpacking: raw.address)
+        reason = unsafe String(unpacking: raw.reason)
+    }
+
+    func pack(into raw: inout Martlet__Health__NameConflict, _ arena: Arena) {
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.reason = arena.copy(reason)
+    }
+}
+
+/// The machines that a unit is kept from for a time, because it failed there repeatedly.
+package struct BanRecord: WireMessage {
+    package var machines: [String]
+
+    package init() { self.init(machines: []) }
+
+    package init(machines: [String] = []) {
+        self.machines = machines
+    }
+}
+
+extension BanRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension BanRecord: @unsafe Packed {
+    static var name: StaticString { "BanRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__BanRecord>) {
+        unsafe martlet__health__ban_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Health__BanRecord) {
+        self.init()
+        machines = unsafe Array(unpacking: raw.machines, raw.n_machines)
+    }
+
+    func pack(into raw: inout Martlet__Health__BanRecord, _ arena: Arena) {
+        unsafe raw.n_machines = machines.count
+        unsafe raw.machines = arena.copy(machines)
+    }
+}
+
+/// A problem that has begun. It is deleted when the webhook has been told of its end.
+package struct ProblemRecord: WireMessage {
+    package var kind: String
+    /// False for a warning.
+    package var isError: Bool
+    package var subjectKind: String
+    package var subject: String
+    package var cause: String
+    package var command: String
+    package var since: UInt64
+    /// 0 while it lasts.
+    package var ended: UInt64
+    /// The hash of the URL that has been told of its beginning; 0 if none has.
+    package var announcedTo: UInt64
+
+    package init() { self.init(kind: "") }
+
+    package init(
+        kind: String = "",
+        isError: Bool = false,
+        subjectKind: String = "",
+        subject: String = "",
+        cause: String = "",
+        command: String = "",
+        since: UInt64 = 0,
+        ended: UInt64 = 0,
+        announcedTo: UInt64 = 0
+    ) {
+        self.kind = kind
+        self.isError = isError
+        self.subjectKind = subjectKind
+        self.subject = subject
+        self.cause = cause
+        self.command = command
+        self.since = since
+        self.ended = ended
+        self.announcedTo = announcedTo
+    }
+}
+
+extension ProblemRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProblemRecord: @unsafe Packed {
+    static var name: StaticString { "ProblemRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__ProblemRecord>) {
+        unsafe martlet__health__problem_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Health__ProblemRecord) {
+        self.init()
+        kind = unsafe String(unpacking: raw.kind)
+        isError = unsafe raw.is_error != 0
+        subjectKind = unsafe String(unpacking: raw.subject_kind)
+        subject = unsafe String(unpacking: raw.subject)
+        cause = unsafe String(unpacking: raw.cause)
+        command = unsafe String(unpacking: raw.command)
+        since = unsafe raw.since
+        ended = unsafe raw.ended
+        announcedTo = unsafe raw.announced_to
+    }
+
+    func pack(into raw: inout Martlet__Health__ProblemRecord, _ arena: Arena) {
+        unsafe raw.kind = arena.copy(kind)
+        unsafe raw.is_error = isError ? 1 : 0
+        unsafe raw.subject_kind = arena.copy(subjectKind)
+        unsafe raw.subject = arena.copy(subject)
+        unsafe raw.cause = arena.copy(cause)
+        unsafe raw.command = arena.copy(command)
+        unsafe raw.since = since
+        unsafe raw.ended = ended
+        unsafe raw.announced_to = announcedTo
+    }
+}
+
+/// The result of the last request to the webhook.
+package struct WebhookStatus: WireMessage {
+    /// The hash of the URL.
+    package var urlHash: UInt64
+    /// Human-readable; empty if the request succeeded.
+    package var failure: String
+    /// When the requests began to fail.
+    package var since: UInt64
+
+    package init() { self.init(urlHash: 0) }
+
+    package init(urlHash: UInt64 = 0, failure: String = "", since: UInt64 = 0) {
+        self.urlHash = urlHash
+        self.failure = failure
+        self.since = since
+    }
+}
+
+extension WebhookStatus {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension WebhookStatus: @unsafe Packed {
+    static var name: StaticString { "WebhookStatus" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__WebhookStatus>) {
+        unsafe martlet__health__webhook_status__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Health__WebhookStatus) {
+        self.init()
+        urlHash = unsafe raw.url_hash
+        failure = unsafe String(unpacking: raw.failure)
+        since = unsafe raw.since
+    }
+
+    func pack(into raw: inout Martlet__Health__WebhookStatus, _ arena: Arena) {
+        unsafe raw.url_hash = urlHash
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.since = since
+    }
+}
