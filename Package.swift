@@ -149,12 +149,11 @@ let package = Package(
         library("protocol/Client", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         // host
         library("host/Containers", ["Base"]),
-        library("cluster/Timeline", ["Wire", "Base"]),
         library("host/Roff", ["Base"]),
         library("host/BootSlots", ["Base"]),
+        library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
-        library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
@@ -164,6 +163,17 @@ let package = Package(
                 "Daemon", "Client", "Roff", "Prometheus", "HTTP", "EventLoop", "TLS", "Wire",
                 "Base", argumentParser,
             ]),
+        // cluster
+        library("cluster/ClusterModel", ["Volumes", "UnitFiles", "Wire", "Base"]),
+        library(
+            "cluster/ClusterOperations", ["ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
+        library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
+        library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
+        library("cluster/Placement", ["UnitFiles", "Base"]),
+        library(
+            "cluster/Records",
+            ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
+        library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         // store
         library("store/Raft", ["Base"]),
         library("store/MVCC", ["Base"]),
@@ -205,45 +215,43 @@ let package = Package(
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", argumentParser,
             ]),
         // scheduler
-        library("cluster/Placement", ["UnitFiles", "Base"]),
-        library(
-            "cluster/Records", ["Placement", "Fleet", "UnitFiles", "Volumes", "Wire", "Base"]),
         library(
             "scheduler/Scheduling",
-            ["Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
-        library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
-        library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
+            ["ClusterModel", "Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/Fleet",
+            ["ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         program(
             "scheduler/martlet-scheduler",
             [
-                "Scheduling", "Containers", "Timeline", "Volumes",
-                "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
-                "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
-                "Roff", "Base", "DaemonMain", argumentParser,
+                "ClusterModel", "Scheduling", "Containers", "Timeline", "Volumes", "Records",
+                "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus", "CLinux",
+                "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire", "Roff",
+                "Base", "DaemonMain", argumentParser,
             ]),
         // update
-        library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("update/Omaha", ["CExpat", "Base"]),
-        library("update/UpdateEngine", ["BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
+        library(
+            "update/UpdateEngine",
+            ["ClusterModel", "BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
         library(
             "update/Dashboard",
-            ["Timeline", "OmahaServer", "UpdateEngine", "Volumes", "UnitFiles", "Wire", "Base"]),
+            ["ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles", "Wire", "Base"]),
         program(
             "update/martlet-update",
             [
-                "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain", "Daemon",
-                "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux", "Wire",
-                "UnitFiles",
-                "Roff", "Base", argumentParser,
+                "ClusterModel", "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain",
+                "Daemon", "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux",
+                "Wire", "UnitFiles", "Roff", "Base", argumentParser,
             ]),
         program(
             "update/martlet-update-server",
             [
-                "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS", "UnitFiles",
-                "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "HTTP",
-                "EventLoop", "Wire", "Roff", "Base", argumentParser,
+                "ClusterModel", "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle",
+                "TLS", "CTLS", "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon",
+                "Prometheus", "Client", "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
@@ -258,7 +266,7 @@ let package = Package(
             ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS", "Base"]),
         library(
             "provision/Join",
-            ["Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
+            ["ClusterModel", "Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
         program(
             "provision/martlet-provision",
             [
@@ -276,14 +284,14 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "CommandBase", "Fleet", "Join", "Records", "Timeline", "UnitFiles", "UpdateEngine",
-                "Volumes", "Client", "EventLoop", "Wire", "Base",
+                "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "Timeline",
+                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base",
             ]),
         library(
             "cli/StoreCommands",
             [
-                "CommandBase", "Fetch", "KeyImport", "Client", "EventLoop", "Wire", "Base",
-                argumentParser,
+                "ClusterQueries", "ClusterOperations", "ClusterModel", "CommandBase", "Fetch",
+                "KeyImport", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/BackupCommands",
@@ -294,9 +302,9 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
-                "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
-                "Placement", "Records", "Templates", "Tickets", "UnitFiles", "UpdateEngine",
-                "Volumes", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "ClusterOperations", "ClusterModel", "ClusterQueries", "CommandBase", "Daemon",
+                "Fleet", "Join", "Kubernetes", "Placement", "Records", "Templates", "Tickets",
+                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ServiceCommands",
@@ -307,24 +315,24 @@ let package = Package(
         library(
             "cli/UpdateCommands",
             [
-                "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Omaha", "OmahaServer",
-                "Placement", "Records", "ReleaseBundle", "UnitFiles", "UpdateEngine", "Client",
-                "EventLoop", "Wire", "Base", argumentParser,
+                "UpdateEngine", "ClusterOperations", "ClusterModel", "ClusterQueries",
+                "CommandBase", "Daemon", "Omaha", "OmahaServer", "Placement", "Records",
+                "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ClusterCommands",
             [
-                "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources", "Fleet",
-                "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
-                "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
+                "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig", "Daemon",
+                "DataSources", "Installer", "Join", "Provisioner", "Records", "ReleaseBundle",
+                "Templates", "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
                 argumentParser,
             ]),
         library(
             "cli/Command",
             [
-                "BackupCommands", "ClusterCommands", "ClusterQueries", "CommandBase",
-                "ServiceCommands", "StoreCommands", "UnitCommands", "UpdateCommands", "Fleet",
-                "Roff", "UpdateEngine", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
+                "ClusterQueries", "CommandBase", "ServiceCommands", "StoreCommands", "UnitCommands",
+                "UpdateCommands", "Roff", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         program("cli/martlet", ["Command", "CommandBase"]),
         // compat
@@ -343,11 +351,12 @@ let package = Package(
         library(
             "testing/ClusterSimulation",
             [
-                "Simulation", "Scheduling", "Placement", "Records", "UnitFiles", "Volumes", "Wire",
-                "Base",
+                "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
+                "Volumes", "Wire", "Base",
             ]),
         library(
-            "testing/UpdateSimulation", ["UpdateEngine", "BootSlots", "Placement", "Wire", "Base"]),
+            "testing/UpdateSimulation",
+            ["ClusterModel", "UpdateEngine", "BootSlots", "Placement", "Wire", "Base"]),
         program(
             "testing/martlet-simulate",
             [
@@ -363,7 +372,7 @@ let package = Package(
         tests("ArchiveTests", ["Archive", "Base"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
         tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
-        tests("DiskTests", ["Disk", "WAL", "MVCC", "Base"]),
+        tests("DiskTests", ["Disk", "CLMDB", "WAL", "MVCC", "Base"]),
         tests(
             "SalvageTests",
             [
@@ -386,11 +395,12 @@ let package = Package(
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
-        tests("RecordsTests", ["Records", "Fleet", "Placement", "UnitFiles", "Wire", "Base"]),
+        tests(
+            "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),
         tests(
             "SchedulingTests", ["Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
-        tests("FleetTests", ["Fleet", "UnitFiles", "Wire", "Base"]),
+        tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
         tests("CompatTests", ["Compat", "Containers", "Base"]),
         tests("TimelineTests", ["Timeline", "Dashboard", "Wire", "Base"]),
@@ -404,9 +414,10 @@ let package = Package(
         tests(
             "CommandTests",
             [
-                "Command", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
-                "ServiceCommands", "UpdateCommands", "Client", "Fleet", "RPC", "EventLoop", "TLS",
-                "Wire", "Base", "Roff", "Join", argumentParser,
+                "Command", "ClusterOperations", "ClusterModel", "UnitFiles", "CommandBase",
+                "StoreCommands", "BackupCommands", "UnitCommands", "ServiceCommands",
+                "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire", "Base", "Roff",
+                "Join", argumentParser,
             ],
             resources: ["Golden"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),
@@ -416,10 +427,14 @@ let package = Package(
         tests(
             "SimulationTests", ["Simulation", "Store", "Raft", "MVCC", "WAL", "Wire", "Base"],
             resources: ["Mutants"]),
-        tests("ClusterSimulationTests", ["ClusterSimulation"]),
+        tests("ClusterSimulationTests", ["ClusterSimulation", "Base"]),
         tests("JoinTests", ["Join", "Client", "Daemon", "TLS", "Wire", "Base"]),
         tests(
-            "UpdateTests", ["ReleaseBundle", "BootSlots", "UpdateEngine", "Omaha", "Wire", "Base"],
+            "UpdateTests",
+            [
+                "ReleaseBundle", "ClusterModel", "BootSlots", "UpdateEngine", "Omaha", "Wire",
+                "Base",
+            ],
             resources: ["Fixtures"]),
         tests("OmahaTests", ["Omaha", "OmahaServer", "Wire"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),

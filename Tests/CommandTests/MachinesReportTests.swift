@@ -1,15 +1,15 @@
 import Base
-import Fleet
+import ClusterModel
 import Testing
 import Wire
 
 @testable import UnitCommands
 
 struct MachinesReportTests {
-    private func book() -> SchedulerState {
-        var book = SchedulerState()
+    private func view() -> ClusterView {
+        var view = ClusterView()
         func note(_ prefix: [UInt8], _ path: String, _ record: some WireMessage) {
-            book.apply(prefix + Array(path.utf8), record.encoded)
+            view.apply(prefix + Array(path.utf8), record.encoded)
         }
         note(SystemKeys.machines, "m1", MachineRecord(id: "1", address: "10.0.0.1"))
         note(SystemKeys.machineMarks, "m2", MachineMark(cordoned: true))
@@ -17,10 +17,10 @@ struct MachinesReportTests {
         note(SystemKeys.units, "big.service", UnitWish(text: "[Service]\n", target: .launched))
         note(
             SystemKeys.pendingReasons, "big.service", Verdict(reason: "no machine has 9.0 GB free"))
-        book.apply(
+        view.apply(
             SystemKeys.report(of: "web.service", by: "m1"),
             UnitReport(active: "active", sub: "running").encoded)
-        return book
+        return view
     }
 
     private let answers = [
@@ -29,7 +29,7 @@ struct MachinesReportTests {
     ]
 
     private func lines(columns: Int = 100, rows: Int = 40) -> [String] {
-        MachinesReport(book(), answers).lines(columns: columns, rows: rows) { text, _ in text }
+        MachinesReport(view(), answers).lines(columns: columns, rows: rows) { text, _ in text }
     }
 
     @Test func whoIsAwayAndWhatWaitsIsSaidFirst() {
@@ -44,7 +44,7 @@ struct MachinesReportTests {
     }
 
     @Test func jsonKeepsItsValues() {
-        let json = MachinesReport(book(), answers).json.line
+        let json = MachinesReport(view(), answers).json.line
         for value in [#""is":"there""#, #""is":"gone""#, #""is":"waits: no machine"#] {
             #expect(json.contains(value))
         }

@@ -1,3 +1,4 @@
+import ClusterOperations
 import Testing
 
 @testable import CommandBase

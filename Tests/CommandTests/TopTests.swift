@@ -1,4 +1,5 @@
 import Base
+import ClusterOperations
 import Testing
 import Wire
 

@@ -1,6 +1,6 @@
 import Base
+import ClusterModel
 import EventLoop
-import Fleet
 import Glibc
 import Testing
 import UnitFiles
@@ -16,16 +16,16 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
 
 /// What a command waits for.
 @Suite struct UnitGoalTests {
-    private var book = SchedulerState()
+    private var view = ClusterView()
 
-    init() { book.apply(key(SystemKeys.machines, "m1"), MachineRecord(id: "1").encoded) }
+    init() { view.apply(key(SystemKeys.machines, "m1"), MachineRecord(id: "1").encoded) }
 
     private mutating func goal(
-        _ kind: UnitGoal.Kind, _ name: String, _ wish: UnitWish?, from old: UnitWish? = nil
+        _ kind: UnitGoal.Kind, _ name: String, _ desired: UnitWish?, from old: UnitWish? = nil
     ) throws -> UnitGoal {
-        book.apply(key(SystemKeys.units, name), wish?.encoded)
+        view.apply(key(SystemKeys.units, name), desired?.encoded)
         let stored = old.map { StoredUnitSpec(spec: $0, revision: 1) }
-        return UnitGoal(UnitChange(name: try UnitName(name), old: stored, new: wish), kind)
+        return UnitGoal(UnitChange(name: try UnitName(name), old: stored, new: desired), kind)
     }
 
     private mutating func report(
@@ -36,22 +36,22 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
                 active: $0, hash: Hash64.of(Array(counted.utf8)), restarts: restarts, health: health
             )
         }
-        book.apply(SystemKeys.report(of: "w@\(number).service", by: "m1"), report?.encoded)
+        view.apply(SystemKeys.report(of: "w@\(number).service", by: "m1"), report?.encoded)
     }
 
     @Test mutating func startAndRestartWaitForEveryInstance() throws {
         let start = try goal(.started, "w@.service", UnitWish(text: counted, target: .launched))
         report(1, "active")
-        #expect(start.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
+        #expect(start.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
         report(2, "active")
-        #expect(start.progress(in: book) == .reached("w@.service has 2 instances started"))
+        #expect(start.progress(in: view) == .reached("w@.service has 2 instances started"))
         let restart = try goal(
             .restarted, "w@.service", UnitWish(text: counted, target: .launched, restarts: 1))
         report(1, "active", restarts: 1)
-        #expect(restart.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
+        #expect(restart.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
         report(2, "failed", restarts: 1)
         #expect(
-            restart.progress(in: book)
+            restart.progress(in: view)
                 == .failed(
                     "'w@2.service' failed on 'm1' and will be retried. See 'martlet unit status w@2.service'"
                 ))
@@ -61,14 +61,14 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         let stop = try goal(.stopped, "w@.service", UnitWish(text: counted, target: .loaded))
         report(1, "inactive")
         report(2, "deactivating")
-        #expect(stop.progress(in: book) == .waiting(done: -1, next: "w@2.service"))
+        #expect(stop.progress(in: view) == .waiting(done: -1, next: "w@2.service"))
         report(2, "inactive")
-        #expect(stop.progress(in: book) == .reached("w@.service stopped"))
+        #expect(stop.progress(in: view) == .reached("w@.service stopped"))
         let destroy = try goal(.destroyed, "w@.service", nil)
         report(2, nil)
-        #expect(destroy.progress(in: book) == .waiting(done: -1, next: "w@1.service"))
+        #expect(destroy.progress(in: view) == .waiting(done: -1, next: "w@1.service"))
         report(1, nil)
-        #expect(destroy.progress(in: book) == .reached("w@.service destroyed"))
+        #expect(destroy.progress(in: view) == .reached("w@.service destroyed"))
     }
 
     @Test mutating func aChangedFileMustPassItsChecks() throws {
@@ -77,11 +77,11 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
             .started, "w@.service", UnitWish(text: counted, target: .launched), from: old)
         report(1, "active", health: .well)
         report(2, "active", health: .unproven)
-        #expect(update.progress(in: book) == .waiting(done: 1, next: "w@2.service"))
-        book.apply(key(SystemKeys.units, "w@.service"), old.encoded)
-        book.rollouts["w@.service"] = RolloutRecord(phase: .reverted, reason: "unhealthy")
+        #expect(update.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
+        view.apply(key(SystemKeys.units, "w@.service"), old.encoded)
+        view.rollingUpdates["w@.service"] = RolloutRecord(phase: .reverted, reason: "unhealthy")
         #expect(
-            update.progress(in: book)
+            update.progress(in: view)
                 == .failed("the update of 'w@.service' was rolled back: unhealthy"))
     }
 }

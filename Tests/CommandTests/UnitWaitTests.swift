@@ -1,5 +1,5 @@
 import Base
-import Fleet
+import ClusterModel
 import Testing
 import UnitFiles
 import Wire
@@ -20,7 +20,7 @@ import Wire
     ) throws -> String {
         let spec = UnitWish(text: text, target: .launched, restarts: 1)
         let goal = UnitGoal(UnitChange(name: try UnitName("a"), old: nil, new: spec), kind)
-        var state = SchedulerState()
+        var state = ClusterView()
         state.apply(SystemKeys.machines + Array("m1".utf8), MachineRecord(id: "1").encoded)
         func report(_ unit: String, _ words: String?, restarts: UInt64 = 1) {
             let report = words?.split(separator: " ").map(String.init)

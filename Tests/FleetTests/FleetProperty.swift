@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import UnitFiles
 import Wire
 
@@ -13,15 +14,15 @@ enum FleetProperty {
             method: ["GET", "PUT", "PATCH", "DELETE"][Int(bytes.first ?? 0) % 4],
             target: String(decoding: lines.first?.dropFirst() ?? [], as: UTF8.self),
             contentType: "application/json", body: Array(lines.count > 1 ? lines[1] : []))
-        guard case .write(let changes, _) = FleetPlan(request, book) else { return }
+        guard case .write(let changes, _) = FleetPlan(request, view) else { return }
         for change in changes where change.key.starts(with: SystemKeys.units) {
             let name = String(decoding: change.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
             precondition(!name.contains("/"), "a unit's name leads out of its folder")
-            guard let value = change.value, let wish = try? UnitWish(decoding: value.span),
-                wish.text != text
+            guard let value = change.value, let desired = try? UnitWish(decoding: value.span),
+                desired.text != text
             else { continue }
-            checkFile(wish.text)
-            precondition(UnitFile(wish.text).faults.isEmpty, "a unit is taken that is no file")
+            checkFile(desired.text)
+            precondition(UnitFile(desired.text).faults.isEmpty, "a unit is taken that is no file")
         }
     }
 
@@ -45,12 +46,12 @@ enum FleetProperty {
     private static let name = try! UnitName("shop:web@1.service")
     private static let text = "[Service]\nExecStart=/bin/true\n"
 
-    private static let book = {
-        var book = SchedulerState()
-        let wish = UnitWish(text: text, target: .launched)
-        book.apply(SystemKeys.units + Array("web.service".utf8), wish.encoded)
+    private static let view = {
+        var view = ClusterView()
+        let desired = UnitWish(text: text, target: .launched)
+        view.apply(SystemKeys.units + Array("web.service".utf8), desired.encoded)
         let record = MachineRecord(id: "1", address: "10.0.0.1")
-        book.apply(SystemKeys.machines + Array("m1".utf8), record.encoded)
-        return book
+        view.apply(SystemKeys.machines + Array("m1".utf8), record.encoded)
+        return view
     }()
 }

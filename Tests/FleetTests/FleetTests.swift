@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Testing
 import UnitFiles
 import Wire
@@ -8,8 +9,8 @@ import Wire
 /// fleet's API, row by row of its manual.
 @Suite struct FleetPlans {
     @Test func unitsAreListedWithWhereTheyAre() {
-        let book = Fixture.book()
-        let page = Fixture.ask(book, "GET", "/fleet/v1/units")
+        let view = Fixture.view()
+        let page = Fixture.ask(view, "GET", "/fleet/v1/units")
         #expect(page.status == 200)
         let units = page.json?["units"]?.items ?? []
         #expect(
@@ -23,7 +24,7 @@ import Wire
             units[1]["options"]
                 == .array([Fixture.option("Service", "ExecStart", "/usr/bin/web --quick")]))
         #expect(units[0]["currentState"]?.text == "inactive" && units[0]["machineID"] == nil)
-        #expect(Fixture.ask(book, "GET", "/v1-alpha/units") == page)
+        #expect(Fixture.ask(view, "GET", "/v1-alpha/units") == page)
     }
 
     @Test(arguments: [
@@ -41,7 +42,7 @@ import Wire
         ("GET", "/fleet/v1/units?nextPageToken=MgABAA==", 400),
     ])
     func statuses(_ method: String, _ target: String, _ status: Int) {
-        let answer = Fixture.ask(Fixture.book(), method, target)
+        let answer = Fixture.ask(Fixture.view(), method, target)
         #expect(answer.status == status)
         guard status >= 400 else { return }
         #expect(answer.json?["error"]?["code"] == .integer(Int64(status)))
@@ -89,18 +90,18 @@ import Wire
         let option = Fixture.option("Service", "ExecStart", "/usr/bin/other").line
         let same = Fixture.option("Service", "ExecStart", "/usr/bin/web --quick").line
         let text = body.replacing("OPTION", with: option).replacing("SAME", with: same)
-        let answer = Fixture.ask(Fixture.book(), "PUT", "/fleet/v1/units/\(name)", text)
+        let answer = Fixture.ask(Fixture.view(), "PUT", "/fleet/v1/units/\(name)", text)
         #expect(answer.status == status)
     }
 
     @Test func aPutKeepsWhatItDoesNotSpeakOf() throws {
         let plan = Fixture.plan(
-            Fixture.book(), "PUT", "/fleet/v1/units/web.service", #"{"desiredState":"loaded"}"#)
+            Fixture.view(), "PUT", "/fleet/v1/units/web.service", #"{"desiredState":"loaded"}"#)
         guard case .write(let changes, _) = plan, let value = changes[0].value else {
             throw Missing()
         }
-        let wish = try UnitWish(decoding: value.span)
-        #expect(wish.text == Fixture.web && wish.target == .loaded && wish.restarts == 7)
+        let desired = try UnitWish(decoding: value.span)
+        #expect(desired.text == Fixture.web && desired.target == .loaded && desired.restarts == 7)
         #expect(changes[0].key == SystemKeys.units + Array("web.service".utf8))
     }
 
@@ -108,18 +109,18 @@ import Wire
         let request = FleetRequest(
             method: "PUT", target: "/fleet/v1/units/web.service", contentType: "text/plain",
             body: Array(#"{"desiredState":"loaded"}"#.utf8))
-        #expect(Fixture.answer(FleetPlan(request, Fixture.book())).status == 415)
+        #expect(Fixture.answer(FleetPlan(request, Fixture.view())).status == 415)
     }
 
     @Test func longListsComeInPages() {
-        var book = Fixture.book()
-        for number in 1...197 { Fixture.note(&book, unit: "u\(number).service", Fixture.web) }
+        var view = Fixture.view()
+        for number in 1...197 { Fixture.note(&view, unit: "u\(number).service", Fixture.web) }
         var names: [String] = []
         var sizes: [Int] = []
         var token: String?
         repeat {
             let query = token.map { "?nextPageToken=\($0)" } ?? ""
-            let page = Fixture.ask(book, "GET", "/fleet/v1/units\(query)")
+            let page = Fixture.ask(view, "GET", "/fleet/v1/units\(query)")
             let units = page.json?["units"]?.items ?? []
             names += units.compactMap { $0["name"]?.text }
             sizes.append(units.count)
@@ -130,9 +131,9 @@ import Wire
     }
 
     @Test func statesAreFiltered() {
-        let book = Fixture.book()
+        let view = Fixture.view()
         func names(_ query: String) -> [String] {
-            let page = Fixture.ask(book, "GET", "/fleet/v1/state\(query)")
+            let page = Fixture.ask(view, "GET", "/fleet/v1/state\(query)")
             return (page.json?["states"]?.items ?? []).map {
                 "\($0["name"]?.text ?? "") \($0["machineID"]?.text?.prefix(2) ?? "")"
             }
@@ -141,20 +142,20 @@ import Wire
         #expect(names("?machineID=\(Fixture.id2)") == ["log.service 22"])
         #expect(names("?unitName=web.service") == ["web.service 11"])
         #expect(names("?unitName=web.service&machineID=\(Fixture.id2)") == [])
-        let web = Fixture.ask(book, "GET", "/fleet/v1/state/web.service").json
+        let web = Fixture.ask(view, "GET", "/fleet/v1/state/web.service").json
         #expect(web?["systemdActiveState"]?.text == "active")
         #expect(web?["systemdSubState"]?.text == "running")
         #expect(web?["systemdLoadState"]?.text == "loaded")
     }
 
     @Test func metadataIsChanged() {
-        var book = Fixture.book()
+        var view = Fixture.view()
         func metadata(_ body: String) -> String {
-            let plan = Fixture.plan(book, "PATCH", "/fleet/v1/machines", body)
+            let plan = Fixture.plan(view, "PATCH", "/fleet/v1/machines", body)
             if case .write(let changes, _) = plan {
-                for change in changes { book.apply(change.key, change.value) }
+                for change in changes { view.apply(change.key, change.value) }
             }
-            let now = book.entity(machine: "m1")?["metadata"]?.line ?? ""
+            let now = view.entity(machine: "m1")?["metadata"]?.line ?? ""
             return "\(Fixture.answer(plan).status) \(now)"
         }
         func change(_ verb: String, _ name: String, _ value: String = "") -> String {
@@ -183,7 +184,7 @@ import Wire
     }
 
     @Test func metricsCountUnits() {
-        let text = Fixture.ask(Fixture.book(), "GET", "/metrics").text ?? ""
+        let text = Fixture.ask(Fixture.view(), "GET", "/metrics").text ?? ""
         #expect(text.contains("martlet_scheduler_machines 2\n"))
         #expect(text.contains("\nmartlet_scheduler_units_waiting 0\n"))
         #expect(text.contains("# TYPE martlet_scheduler_units gauge\n"))
@@ -220,31 +221,31 @@ private enum Fixture {
     static let web = "[Service]\nExecStart=/usr/bin/web --quick\n"
 
     static func note(
-        _ book: inout SchedulerState, unit: String, _ text: String, _ target: UnitTarget = .inactive
+        _ view: inout ClusterView, unit: String, _ text: String, _ target: UnitTarget = .inactive
     ) {
-        let wish = UnitWish(text: text, target: target, restarts: 7)
-        book.apply(SystemKeys.units + Array(unit.utf8), wish.encoded)
+        let desired = UnitWish(text: text, target: target, restarts: 7)
+        view.apply(SystemKeys.units + Array(unit.utf8), desired.encoded)
     }
 
-    static func book() -> SchedulerState {
-        var book = SchedulerState()
+    static func view() -> ClusterView {
+        var view = ClusterView()
         for (name, id) in [("m1", id1), ("m2", id2)] {
             let labels = name == "m1" ? [MachineLabel(name: "zone", value: "north")] : []
             let record = MachineRecord(id: id, address: "10.0.0.1", labels: labels)
-            book.apply(SystemKeys.machines + Array(name.utf8), record.encoded)
+            view.apply(SystemKeys.machines + Array(name.utf8), record.encoded)
         }
-        note(&book, unit: "web.service", web, .launched)
-        note(&book, unit: "idle.service", web)
-        note(&book, unit: "worker@.service", web)
+        note(&view, unit: "web.service", web, .launched)
+        note(&view, unit: "idle.service", web)
+        note(&view, unit: "worker@.service", web)
         for (unit, machine) in [("web", "m1"), ("log", "m1"), ("log", "m2")] {
-            book.apply(
+            view.apply(
                 SystemKeys.assignments + Array("\(machine)/\(unit).service".utf8),
                 Assignment(text: web, target: .running).encoded)
-            book.apply(
+            view.apply(
                 SystemKeys.report(of: "\(unit).service", by: machine),
                 UnitReport(active: "active", sub: "running", hash: 5).encoded)
         }
-        return book
+        return view
     }
 
     static func option(_ section: String, _ name: String, _ value: String) -> JSON {
@@ -255,12 +256,12 @@ private enum Fixture {
     }
 
     static func plan(
-        _ book: SchedulerState, _ method: String, _ target: String, _ body: String = ""
+        _ view: ClusterView, _ method: String, _ target: String, _ body: String = ""
     ) -> FleetPlan {
         FleetPlan(
             FleetRequest(
                 method: method, target: target, contentType: "application/json",
-                body: Array(body.utf8)), book)
+                body: Array(body.utf8)), view)
     }
 
     static func answer(_ plan: FleetPlan) -> FleetResponse {
@@ -270,8 +271,8 @@ private enum Fixture {
     }
 
     static func ask(
-        _ book: SchedulerState, _ method: String, _ target: String, _ body: String = ""
+        _ view: ClusterView, _ method: String, _ target: String, _ body: String = ""
     ) -> FleetResponse {
-        answer(plan(book, method, target, body))
+        answer(plan(view, method, target, body))
     }
 }

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Testing
 import UnitFiles
 import Wire
@@ -9,21 +10,21 @@ import Wire
     private static let service = "[Service]\nExecStart=/bin/true\n"
 
     private func plan(
-        _ method: String, _ path: String, _ body: String = "", in book: SchedulerState
+        _ method: String, _ path: String, _ body: String = "", in view: ClusterView
     )
         -> FleetPlan
     {
         let request = FleetRequest(
             method: method, target: "/fleet/v1/" + path, contentType: "application/json",
             body: Array(body.utf8))
-        return FleetPlan(request, book)
+        return FleetPlan(request, view)
     }
 
-    private func book(_ name: String, _ text: String) -> SchedulerState {
-        var book = SchedulerState()
-        book.apply(
+    private func view(_ name: String, _ text: String) -> ClusterView {
+        var view = ClusterView()
+        view.apply(
             SystemKeys.units + Array(name.utf8), UnitWish(text: text, target: .launched).encoded)
-        return book
+        return view
     }
 
     @Test(arguments: ["80 tcpx", "80 tcp # web", "80 http:/ 2000", "80 http:/ ok", "80 dns:"])
@@ -36,14 +37,14 @@ import Wire
     }
 
     @Test func countedInstancesAreChecked() throws {
-        let wish = UnitWish(text: Self.service + "[X-Martlet]\nCount=100\nPorts=800%i\n")
-        let faults = UnitSubmission(wish, as: try UnitName("web@")).faults
+        let desired = UnitWish(text: Self.service + "[X-Martlet]\nCount=100\nPorts=800%i\n")
+        let faults = UnitSubmission(desired, as: try UnitName("web@")).faults
         #expect(faults.first?.message.hasPrefix("for 'web@100.service': invalid port") == true)
     }
 
     @Test func anInvalidServiceSectionIsAWarning() throws {
-        let wish = UnitWish(text: Self.service + "[X-Service]\nPort=80\nChek=tcp\n")
-        let submission = UnitSubmission(wish, as: try UnitName("web"))
+        let desired = UnitWish(text: Self.service + "[X-Service]\nPort=80\nChek=tcp\n")
+        let submission = UnitSubmission(desired, as: try UnitName("web"))
         #expect(submission.faults.isEmpty && submission.warnings.map(\.line) == [5])
     }
 
@@ -54,8 +55,8 @@ import Wire
         #"{"options":[{"section":"Service","name":"ExecStart","value":"/bin/a \\"}]}"#,
     ])
     func invalidBodiesAreBadRequests(body: String) {
-        let book = book("web.service", Self.service)
-        guard case .answer(let answer) = plan("PUT", "units/web.service", body, in: book) else {
+        let view = view("web.service", Self.service)
+        guard case .answer(let answer) = plan("PUT", "units/web.service", body, in: view) else {
             Issue.record("it was written")
             return
         }
@@ -70,14 +71,14 @@ import Wire
     }
 
     @Test func pagesOfLargeUnitsEndEarlyAndMissNothing() {
-        var book = book("w@.service", Self.service + "#" + String(repeating: "x", count: 10_000))
+        var view = view("w@.service", Self.service + "#" + String(repeating: "x", count: 10_000))
         for number in 1...120 {
-            book.apply(
+            view.apply(
                 SystemKeys.pendingReasons + Array("w@\(number).service".utf8), Verdict().encoded)
         }
         var (sizes, names, token) = ([Int](), Set<String?>(), String?.some(""))
         while let next = token,
-            case .answer(let page) = plan("GET", "units?nextPageToken=" + next, in: book)
+            case .answer(let page) = plan("GET", "units?nextPageToken=" + next, in: view)
         {
             let units = page.json?["units"]?.items ?? []
             sizes.append(units.count)
@@ -88,14 +89,14 @@ import Wire
     }
 
     @Test func aUnitWithoutAFileCanBeDeleted() {
-        var book = SchedulerState()
-        book.apply(
+        var view = ClusterView()
+        view.apply(
             SystemKeys.report(of: "old.service", by: "m1"), UnitReport(active: "active").encoded)
         let removal = FleetPlan.Change(
             key: SystemKeys.assignments + Array("m1/old.service".utf8),
             value: Assignment(target: .gone).encoded)
         #expect(
-            plan("DELETE", "units/old.service", in: book)
+            plan("DELETE", "units/old.service", in: view)
                 == .write([removal], then: FleetResponse(204)))
     }
 
@@ -103,6 +104,7 @@ import Wire
         var mark = MachineMark()
         let accepted = (0..<300).count { mark.setLabel("l\($0)", to: "x") }
         let isReplaced = mark.setLabel("l0", to: "") && mark.setLabel("new", to: "x")
-        #expect(accepted == Fleet.Limits.labels && isReplaced && mark.labels.count == accepted)
+        #expect(
+            accepted == ClusterModel.Limits.labels && isReplaced && mark.labels.count == accepted)
     }
 }

@@ -2,9 +2,9 @@
 enum Layers {
     /// A target may import its own group and groups of a lower rank.
     static let ranks = [
-        "c": 0, "base": 1, "protocol": 2, "host": 3,
-        "store": 4, "discovery": 4, "scheduler": 4, "update": 4, "provision": 4,
-        "cli": 5, "compat": 5, "testing": 5,
+        "c": 0, "base": 1, "protocol": 2, "host": 3, "cluster": 4,
+        "store": 5, "discovery": 5, "scheduler": 5, "update": 5, "provision": 5,
+        "cli": 6, "compat": 6, "testing": 6,
     ]
 
     /// Targets without IO. They import no system module.
@@ -15,7 +15,7 @@ enum Layers {
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
-        "Volumes",
+        "Volumes", "ClusterModel", "ClusterOperations", "Problems",
     ]
 
     /// The system modules that all other targets may import.

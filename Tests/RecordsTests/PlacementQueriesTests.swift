@@ -1,4 +1,4 @@
-import Fleet
+import ClusterModel
 import Records
 import Testing
 import Wire
@@ -8,8 +8,8 @@ import Wire
     static let database = "[Service]\nExecStart=/bin/db\nStateDirectory=db\n"
 
     /// Two machines, with `db.service` on m1 and no volume records.
-    static func cluster(_ text: String = database) -> SchedulerState {
-        var state = SchedulerState()
+    static func cluster(_ text: String = database) -> ClusterView {
+        var state = ClusterView()
         for name in ["m1", "m2"] {
             state.apply(SystemKeys.machines + Array(name.utf8), MachineRecord(id: name).encoded)
         }

@@ -1,5 +1,6 @@
 import Base
 import BootSlots
+import ClusterModel
 import Foundation
 import Omaha
 import Testing
@@ -24,8 +25,8 @@ import Wire
             policy.hasSource = true
             configure(&policy)
             agent = UpdateAgent(policy, journal: journal, isInterrupted: true, seed: 1, at: .zero)
-            view.cluster = UpdateCluster()
-            view.cluster?.online = ["m1": MachineRecord(), "m2": MachineRecord()]
+            view.cluster = ClusterView()
+            view.cluster?.machines = ["m1": MachineRecord(), "m2": MachineRecord()]
         }
 
         /// The next action but for reports, two seconds later.
@@ -116,7 +117,7 @@ import Wire
     @Test func aReleaseThatFailedOnAPeerIsWithdrawn() throws {
         var machine = Harness()
         try machine.stage()
-        machine.view.cluster?.records["m2"] = UpdateRecord(
+        machine.view.cluster?.updateRecords["m2"] = UpdateRecord(
             failure: UpdateFailure(version: "2", booted: true))
         #expect(machine.next() == .rollBack)
     }
@@ -156,10 +157,10 @@ import Wire
         try machine.answer(.surveyed(survey))
         var lock = RebootRecord(asked: 1_000_000_000_000_000, exclusive: true)
         #expect(try machine.answer(.done) == .requestLock(lock))
-        machine.view.cluster?.locks["m1"] = lock
+        machine.view.cluster?.rebootLocks["m1"] = lock
         #expect(machine.next() == nil)
         lock.granted = 1
-        (machine.view.cluster!.locks["m1"], survey.lock) = (lock, lock)
+        (machine.view.cluster!.rebootLocks["m1"], survey.lock) = (lock, lock)
         try machine.answer(.surveyed(survey))
         #expect(machine.next() == .reboot(movesLeader: true))
 

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Testing
 import UpdateEngine
 import Wire

@@ -1,6 +1,6 @@
 /// How commands read and change the cluster's records of units, machines and updates.
 ///
-/// - `clusterSnapshot` and `watchUnits` read a `SchedulerState`, and `updateCluster` the updates.
+/// - `clusterSnapshot` and `watchUnits` read a `ClusterView`, and `updateCluster` the updates.
 /// - `resolveMachine`, `unitName` and `MachineSelector` turn arguments into names.
 /// - `GuardedWrite` changes keys that nobody else has changed, and records who asked for it.
 ///

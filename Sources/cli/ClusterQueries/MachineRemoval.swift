@@ -1,6 +1,6 @@
 internal import Client
+package import ClusterModel
 package import CommandBase
-package import Fleet
 internal import Join
 internal import Records
 internal import Volumes
@@ -9,11 +9,11 @@ internal import Wire
 extension CommandContext {
     /// False if the machine is online although it must not be.
     package func deleteRecords(
-        of machine: String, _ book: SchedulerState, onlyIfOffline: Bool, keepsIdentity: Bool = false
+        of machine: String, _ view: ClusterView, onlyIfOffline: Bool, keepsIdentity: Bool = false
     ) throws(CommandError) -> Bool {
         let name = Array(machine.utf8)
-        let assignments = book.locations.keys.sorted().filter { unit in
-            book.locations[unit]?.contains { $0.machine == machine } == true
+        let assignments = view.locations.keys.sorted().filter { unit in
+            view.locations[unit]?.contains { $0.machine == machine } == true
         }.map { SystemKeys.assignments + name + Array("/\($0)".utf8) }
         var folders = [SystemKeys.machineMarks, SystemKeys.reboots, SystemKeys.updateRecords]
         // A role that may manage machines need not have access to these.
@@ -25,7 +25,7 @@ extension CommandContext {
         let guards =
             onlyIfOffline ? [GuardedWrite(key: SystemKeys.machines + name, revision: 0)] : []
         // The records of data in use stay, so that its units do not start empty elsewhere.
-        let abandoned = (book.volumes ?? []).filter { $0.machine == machine && $0.abandoned }
+        let abandoned = (view.volumes ?? []).filter { $0.machine == machine && $0.abandoned }
         let deletions = (assignments + abandoned.map(\.key) + folders.map { $0 + name }).map {
             GuardedWrite(key: $0, operation: .delete($0))
         }

@@ -1,6 +1,6 @@
 internal import Base
+package import ClusterModel
 package import CommandBase
-package import Fleet
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -40,16 +40,16 @@ package struct MachineSelector {
 
     /// Sorted by name. A name or pattern that matches nothing is an error, because it may be misspelled.
     /// `provisioned` names further machines: the scheduler forgets one that is offline and has no units.
-    package func matches(in book: SchedulerState, provisioned: [String]) throws(CommandError)
+    package func matches(in view: ClusterView, provisioned: [String]) throws(CommandError)
         -> [Match]
     {
         let has = { (glob: Glob, name: String) in
             let bytes = Array(name.utf8)
             return glob.matches(bytes.span)
         }
-        let known = Set(book.machineNames + provisioned).sorted()
+        let known = Set(view.machineNames + provisioned).sorted()
         let names = known.filter { name in
-            let labels = (book.machines[name] ?? MachineRecord()).labels(marked: book.marks[name])
+            let labels = (view.machines[name] ?? MachineRecord()).labels(marked: view.marks[name])
             return (patterns.isEmpty || patterns.contains { has($0.glob, name) })
                 && !exclusions.contains { has($0.glob, name) }
                 && requirements.allSatisfy { wanted in
@@ -63,6 +63,6 @@ package struct MachineSelector {
             throw .failed(
                 "no machine matches '\((unmatched ?? text).printable)'. Try 'martlet machine list'")
         }
-        return names.map { Match(name: $0, isOnline: book.machines[$0] != nil) }
+        return names.map { Match(name: $0, isOnline: view.machines[$0] != nil) }
     }
 }

@@ -1,35 +1,36 @@
 package import Base
+package import ClusterModel
+internal import ClusterOperations
 package import CommandBase
 internal import EventLoop
-package import UpdateEngine
 internal import Wire
 
 /// The cluster's versions, rollout and reboot lock, for `martlet status` and others.
-extension UpdateCluster {
+extension ClusterView {
     package var rolloutLine: String? {
-        rollout.map { "rollout of version \($0.version): \($0.summary(in: self))".printable }
+        releaseRollout.map { "rollout of version \($0.version): \($0.summary(in: self))".printable }
     }
 
     package func describeLock(of machine: String) -> String {
-        let lock = locks[machine] ?? RebootRecord()
+        let lock = rebootLocks[machine] ?? RebootRecord()
         let since = UTC.text(seconds: max(lock.granted, lock.asked) / 1_000_000_000)
-        let progress = records[machine].flatMap { $0.progress.isEmpty ? nil : $0.progress }
+        let progress = updateRecords[machine].flatMap { $0.progress.isEmpty ? nil : $0.progress }
         let state =
-            online[machine] == nil
+            machines[machine] == nil
             ? "is offline. If it will not come back, use 'martlet update unlock \(machine)'"
             : "is \(progress ?? "online")"
         return "'\(machine)' has had the reboot lock since \(since), and \(state)"
     }
 
     private var versions: [(version: String, machines: [String])] {
-        Set(records.values.map(\.version)).sorted().map { version in
+        Set(updateRecords.values.map(\.version)).sorted().map { version in
             (version, machines { $0.version == version })
         }
     }
 
     package var versionsLine: String? {
         let parts = versions.map { version, names in
-            let offline = names.count { online[$0] == nil }
+            let offline = names.count { machines[$0] == nil }
             return "version \(version) on \(counted(names.count, "machine"))"
                 + (offline > 0 ? " (\(offline) offline)" : "")
         }
@@ -38,7 +39,7 @@ extension UpdateCluster {
 
     /// What an operator should know of, a line each.
     package var notices: [String] {
-        let machines = records.sorted { $0.key < $1.key }.flatMap { name, record in
+        let machines = updateRecords.sorted { $0.key < $1.key }.flatMap { name, record in
             (record.hold.isEmpty ? [] : ["'\(name)' is on hold: \(record.hold)"])
                 + record.alarms.map { "alarm on '\(name)': \($0)" }
         }
@@ -47,12 +48,12 @@ extension UpdateCluster {
     }
 
     package var rolloutJSON: JSON {
-        guard let rollout else { return .null }
+        guard let rollout = releaseRollout else { return .null }
         let machines = rollout.machines.map {
             Rendering.object([
                 ("machine", .string($0.name)), ("previous", .string($0.previous)),
-                ("version", .string(records[$0.name]?.version ?? "")),
-                ("progress", .string(records[$0.name]?.progress ?? "")),
+                ("version", .string(updateRecords[$0.name]?.version ?? "")),
+                ("progress", .string(updateRecords[$0.name]?.progress ?? "")),
             ])
         }
         let phase =
@@ -72,7 +73,7 @@ extension UpdateCluster {
     }
 
     package var statusJSON: [JSON.Member] {
-        guard !records.isEmpty else { return [] }
+        guard !updateRecords.isEmpty else { return [] }
         return [
             .init(
                 "versions",
@@ -84,11 +85,7 @@ extension UpdateCluster {
 }
 
 extension CommandContext {
-    package func updateCluster() throws(CommandError) -> UpdateCluster {
-        var cluster = UpdateCluster()
-        for prefix in UpdateCluster.prefixes {
-            try scan(prefix, "read the state of updates") { cluster.apply($0, $0.value) }
-        }
-        return cluster
+    package func updateCluster() throws(CommandError) -> ClusterView {
+        try read(ClusterReader(RecordKind.updating), "read the state of updates").view
     }
 }

@@ -1,12 +1,12 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import StoreCommands
-internal import UpdateEngine
 internal import Wire
 
 package struct StatusVerb: Verb {
@@ -62,17 +62,17 @@ package struct StatusVerb: Verb {
         guard report.condition == .healthy else { throw CommandError(.silent, "") }
     }
 
-    private func look(_ session: CommandContext) throws(CommandError) -> ClusterReport {
-        try StatusCollector(session, try session.client()).collect()
+    private func look(_ session: CommandContext) throws(CommandError) -> StoreReport {
+        try StoreSurvey.findings(session).report
     }
 
-    private func waited(_ session: CommandContext) throws(CommandError) -> ClusterReport {
+    private func waited(_ session: CommandContext) throws(CommandError) -> StoreReport {
         let loop = session.loop
         let deadline = loop.now + (globalOptions.timeout?.span ?? CommandBase.Limits.wait)
         var said = ""
         while true {
-            let collector = StatusCollector(session, try session.client())
-            let report = try collector.collect()
+            let collector = try StoreSurvey.findings(session)
+            let report = collector.report
             let isJoining = session.usesConfiguredHosts && collector.isMemberJoining
             let isHealthy = report.condition == .healthy
             if (isHealthy && !isJoining) || loop.now >= deadline { return report }
@@ -113,9 +113,9 @@ private struct UnitCounts {
             "\(Formatting.count(units, "unit file")), \(Formatting.count(machines, "machine"))"
         ]
         guard waiting > 0 || hasFailedReport(session),
-            let book = try? session.clusterSnapshot(allNamespaces: true)
+            let view = try? session.clusterSnapshot(of: nil)
         else { return parts[0] }
-        let places = book.units.map(book.currentLocations)
+        let places = view.units.map(view.currentLocations)
         let pending = places.count(where: \.isEmpty)
         let failed = places.count { $0.contains { $0.report?.active == "failed" } }
         for (count, state) in [(pending, "pending"), (failed, "failed")] where count > 0 {

@@ -21,7 +21,4 @@ enum Limits {
     static let verifyMessages = 20
     /// How long systemd may take to look at a unit.
     static let verify = Instant.Span.seconds(30)
-    /// Machines, or units, that `why` looks at one by one, and those that it names.
-    static let reasons = 1_000
-    static let shownReasons = 20
 }

@@ -1,20 +1,10 @@
 internal import Base
-package import Fleet
+package import ClusterModel
 package import Placement
 internal import UnitFiles
 internal import Wire
 
-extension SchedulerState {
-    package func units(on machine: String) -> [String] {
-        locations.keys.filter { currentLocations($0).contains { $0.machine == machine } }.sorted()
-    }
-
-    /// The units that a drain must move: all on the machine except global ones.
-    package func toMove(from machine: String) -> [String] {
-        var specs = SpecCache(self)
-        return units(on: machine).filter { specs[$0]?.spec.isGlobal == false }
-    }
-
+extension ClusterView {
     /// The units that `MachineID=` pins to the machine, except jobs, which end on their own.
     package func pinnedUnits(on machine: String) -> Set<String> {
         var specs = SpecCache(self)

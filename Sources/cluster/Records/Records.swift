@@ -2,14 +2,15 @@
 ///
 /// - `Batch` splits the decisions of a plan into transactions.
 /// - `PlacementQueries` tells clients what the scheduler would do with the stored records.
+/// - `UnitExplanation` and `PlacementExplainer` tell them why a unit is where it is.
 ///
 /// Invariants:
 /// - Two assignments have the same revision only if their contents are equal.
 /// - An enum value that this version does not know never stops a unit.
 ///
-/// Imports: `Placement`, `Fleet`, `UnitFiles`, `Volumes`, `Wire`, `Base`. Never: store connections, systemd.
+/// Imports: `Placement`, `ClusterModel`, `UnitFiles`, `Volumes`, `Wire`, `Base`. Never: store connections, systemd.
 internal import Base
-internal import Fleet
+internal import ClusterModel
 package import Placement
 package import UnitFiles
 internal import Volumes
@@ -89,13 +90,6 @@ extension UnitWish {
 }
 
 extension UnitReport {
-    /// Of what runs: its text, and how often it was begun anew.
-    package static func version(_ hash: UInt64, _ restarts: UInt64) -> UInt64 {
-        Hash64.of(Array("\(hash) \(restarts)".utf8))
-    }
-
-    package var version: UInt64 { UnitReport.version(hash, restarts) }
-
     package var condition: Placement.Condition {
         if hopeless { return .hopeless }
         if ended { return .ended }
@@ -166,19 +160,5 @@ extension Machine {
             usage.volume.map { Volume($0, modified: usage.modified) }
         }
         listsAllVolumes = record.inventory?.truncated == false
-    }
-}
-
-extension SystemKeys {
-    /// "MACHINE/NAME" under `prefix`; of reports "NAME/MACHINE".
-    package static func pair(_ key: [UInt8], under prefix: [UInt8]) -> (
-        machine: String, unit: UnitName
-    )? {
-        var words = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
-            .split(separator: "/", maxSplits: 1).map(String.init)
-        if prefix == reports { words.reverse() }
-        guard words.count == 2, let unit = try? UnitName(words[1]), unit.description == words[1]
-        else { return nil }
-        return (words[0], unit)
     }
 }

@@ -12,12 +12,6 @@ extension VolumeBinding {
             isAbandoned: record.abandoned)
     }
 
-    /// `value` is nil for a deleted key.
-    package init?(key: [UInt8], value: [UInt8]?) {
-        guard let record = VolumeRecord(key: key, value: value) else { return nil }
-        self.init(record)
-    }
-
     package var record: VolumeRecord {
         VolumeRecord(
             name: volume.name, kind: VolumeKind(volume.kind),

@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 package import Wire
 
 /// Describes each watched key in a few phrases, and makes an event when a phrase changes.
@@ -21,11 +22,6 @@ package struct TimelineRecorder: Sendable {
         }
     }
 
-    package static let prefixes = [
-        SystemKeys.machines, SystemKeys.machineMarks, SystemKeys.units, SystemKeys.assignments,
-        SystemKeys.reports, SystemKeys.pendingReasons, SystemKeys.services, SystemKeys.updates,
-        SystemKeys.provisioning,
-    ]
     static let removal = "was removed from the machine"
 
     /// The hashes of the identities, by the hash of the key.
@@ -36,16 +32,10 @@ package struct TimelineRecorder: Sendable {
     /// `value` is nil for a deleted key. For keys that are only being loaded, ignore the result.
     package mutating func observe(_ pair: KeyValue, _ value: [UInt8]?, at time: Instant) -> [Entry]
     {
-        guard let prefix = TimelineRecorder.prefixes.first(where: pair.key.starts) else {
-            return []
-        }
-        let names = pair.key.dropFirst(prefix.count).split(separator: 0x2F).map {
-            String(decoding: $0, as: UTF8.self)
-        }
+        guard let record = ClusterRecord(key: pair.key, value: value) else { return [] }
         let id = Hash64.of(pair.key)
         let old = known[id]
-        guard let (kind, machine, unit, facts) = describe(prefix, names, value, isNew: old == nil)
-        else {
+        guard let (kind, machine, unit, facts) = Self.describe(record, isNew: old == nil) else {
             return []
         }
         let hashes = facts.map { Hash64.of(Array($0.identity.utf8)) }
@@ -62,87 +52,88 @@ package struct TimelineRecorder: Sendable {
         }
     }
 
-    private func describe(_ prefix: [UInt8], _ names: [String], _ value: [UInt8]?, isNew: Bool)
+    private static func describe(_ record: ClusterRecord, isNew: Bool)
         -> (TimelineEvent.Kind, machine: String, unit: String?, [Fact])?
     {
-        let bytes = value ?? []
-        switch (prefix, names.count) {
-        case (SystemKeys.machines, 1):
-            let boot = (try? MachineRecord(decoding: bytes.span))?.boot
-            let fact =
-                value == nil
-                ? Fact("went offline", isWarning: true)
-                : Fact(isNew ? "is online" : "has rebooted", identity: boot)
-            return (.machine, names[0], nil, [fact])
-        case (SystemKeys.machineMarks, 1):
-            let mark = (try? MachineMark(decoding: bytes.span)) ?? MachineMark()
-            let usual = isNew ? nil : "takes units again"
-            let text = mark.draining ? "is being drained" : mark.cordoned ? "is cordoned" : usual
-            return (
-                .machine, names[0], nil, [Fact(text, identity: "\(mark.draining)\(mark.cordoned)")]
+        switch record {
+        case .machine(let name, let record): (.machine, name, nil, machine(record, isNew))
+        case .mark(let name, let record): (.machine, name, nil, mark(record, isNew))
+        case .unit(let name, let desired): (.unit, "", name, unit(desired, isNew))
+        case .assignment(let unit, let machine, let record):
+            (.placement, machine, unit, assignment(record, isNew))
+        case .report(let unit, let machine, let record):
+            (.health, machine, unit, report(record, isNew))
+        case .verdict(let unit, let verdict):
+            (
+                .placement, "", unit,
+                [Fact(verdict.map { "is pending: \($0.reason)" }, isWarning: true)]
             )
-        case (SystemKeys.units, 1):
-            return (.unit, "", names[0], TimelineRecorder.unit(value, isNew))
-        case (SystemKeys.assignments, 2):
-            return (.placement, names[0], names[1], TimelineRecorder.assignment(value, isNew))
-        case (SystemKeys.reports, 2):
-            return (.health, names[1], names[0], TimelineRecorder.report(value, isNew))
-        case (SystemKeys.pendingReasons, 1):
-            let reason = value == nil ? nil : (try? Verdict(decoding: bytes.span))?.reason
-            return (
-                .placement, "", names[0],
-                [Fact(reason.map { "is pending: \($0)" }, isWarning: true)]
-            )
-        case (SystemKeys.services, 4):
-            return (.health, names[1], names[2], TimelineRecorder.instance(value, names[0], isNew))
-        case (SystemKeys.updates, 2):
-            return (.update, names[1], nil, TimelineRecorder.update(value))
-        case (SystemKeys.updates, 1): return (.update, "", nil, TimelineRecorder.rollout(value))
-        case (SystemKeys.provisioning, 1):
-            return (.configuration, names[0], nil, TimelineRecorder.configuration(value))
-        default: return nil
+        case .instance(let id, let record):
+            (.health, id.machine, id.unit, instance(record, id.service, isNew))
+        case .update(let name, let record): (.update, name, nil, update(record))
+        case .releaseRollout(let record): (.update, "", nil, rollout(record))
+        case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
+        case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
+            .webhookStatus:
+            nil
         }
+    }
+
+    private static func machine(_ record: MachineRecord?, _ isNew: Bool) -> [Fact] {
+        guard let record else { return [Fact("went offline", isWarning: true)] }
+        return [Fact(isNew ? "is online" : "has rebooted", identity: record.boot)]
+    }
+
+    private static func mark(_ stored: MachineMark?, _ isNew: Bool) -> [Fact] {
+        let mark = stored ?? MachineMark()
+        let usual = isNew ? nil : "takes units again"
+        let text = mark.draining ? "is being drained" : mark.cordoned ? "is cordoned" : usual
+        return [Fact(text, identity: "\(mark.draining)\(mark.cordoned)")]
     }
 
     private static func version(_ text: String) -> String {
         String(Hex.id(Hash64.of(Array(text.utf8))).prefix(7))
     }
 
-    private static func unit(_ value: [UInt8]?, _ isNew: Bool) -> [Fact] {
-        guard let value, let wish = try? UnitWish(decoding: value.span) else {
+    private static func unit(_ desired: UnitWish?, _ isNew: Bool) -> [Fact] {
+        guard let desired else {
             return [Fact("was destroyed")]
         }
-        let hash = version(wish.text)
+        let hash = version(desired.text)
         let state =
-            wish.target == .launched ? "started" : wish.target == .loaded ? "loaded" : "unloaded"
+            desired.target == .launched
+            ? "started" : desired.target == .loaded ? "stopped" : "unloaded"
         return [
             Fact(
                 isNew ? "was submitted (unit file \(hash))" : "has a new unit file (\(hash))",
                 identity: hash),
-            Fact(isNew ? nil : "is to be \(state)", identity: state),
-            Fact(isNew ? nil : "was scaled to \(wish.count)", identity: "\(wish.count)"),
+            Fact(isNew ? nil : "is being \(state)", identity: state),
+            Fact(isNew ? nil : "was scaled to \(desired.count)", identity: "\(desired.count)"),
         ]
     }
 
-    private static func assignment(_ value: [UInt8]?, _ isNew: Bool) -> [Fact] {
-        guard let value, let work = try? Assignment(decoding: value.span) else {
+    private static func assignment(_ assignment: Assignment?, _ isNew: Bool) -> [Fact] {
+        guard let assignment else {
             return [Fact(removal)]
         }
-        guard work.target != .gone else { return [Fact("is being removed from the machine")] }
-        let (hash, isRunning) = (version(work.text), work.target == .running)
+        guard assignment.target != .gone else { return [Fact("is being removed from the machine")] }
+        let (hash, isRunning) = (version(assignment.text), assignment.target == .running)
         let change = isRunning ? "is being started" : "is being stopped"
         return [
             Fact(isNew ? "was assigned to the machine" : change, identity: change),
             Fact(isNew ? nil : "is being updated to unit file \(hash)", identity: hash),
-            Fact(isNew ? nil : "is being restarted on request", identity: "\(work.restarts)"),
+            Fact(isNew ? nil : "is being restarted on request", identity: "\(assignment.restarts)"),
         ]
     }
 
-    private static func report(_ value: [UInt8]?, _ isNew: Bool) -> [Fact] {
-        guard let value, let report = try? UnitReport(decoding: value.span) else { return [] }
+    private static func report(_ report: UnitReport?, _ isNew: Bool) -> [Fact] {
+        guard let report else { return [] }
         let failed = report.failure.isEmpty ? nil : "has failed: \(report.failure)"
         let state =
             switch (report.active, report.sub) {
+            case _ where report.crashLoopSince != 0:
+                Fact("is in a crash loop; last exit: \(report.lastExit)", isWarning: true)
+            case _ where !report.pulling.isEmpty: Fact("is pulling \(report.pulling)")
             case (_, "auto-restart"):
                 Fact("\(failed ?? "has exited"), and systemd restarts it", isWarning: true)
             case ("failed", _): Fact(failed ?? "has failed", isWarning: true)
@@ -151,13 +142,13 @@ package struct TimelineRecorder: Sendable {
             default: Fact(nil, identity: report.active)
             }
         let subject = report.health == .unwell ? "is unhealthy: " : ""
-        return [
-            state, Fact(report.trouble.isEmpty ? nil : subject + report.trouble, isWarning: true),
-        ]
+        let error = report.trouble.isEmpty ? nil : subject + report.trouble
+        return [state, Fact(error, isWarning: true)]
     }
 
-    private static func instance(_ value: [UInt8]?, _ service: String, _ isNew: Bool) -> [Fact] {
-        guard let value, let instance = try? Instance(decoding: value.span) else { return [] }
+    private static func instance(_ instance: Instance?, _ service: String, _ isNew: Bool) -> [Fact]
+    {
+        guard let instance else { return [] }
         guard instance.condition != .failing else {
             let text = "is failing in the service '\(service)': \(instance.reason)"
             return [Fact(text, identity: "failing", isWarning: true)]
@@ -168,8 +159,8 @@ package struct TimelineRecorder: Sendable {
         ]
     }
 
-    private static func update(_ value: [UInt8]?) -> [Fact] {
-        guard let value, let record = try? UpdateRecord(decoding: value.span) else { return [] }
+    private static func update(_ record: UpdateRecord?) -> [Fact] {
+        guard let record else { return [] }
         return [
             Fact(
                 record.confirmed
@@ -184,8 +175,8 @@ package struct TimelineRecorder: Sendable {
         ]
     }
 
-    private static func rollout(_ value: [UInt8]?) -> [Fact] {
-        guard let value, let rollout = try? ReleaseRollout(decoding: value.span) else { return [] }
+    private static func rollout(_ rollout: ReleaseRollout?) -> [Fact] {
+        guard let rollout else { return [] }
         let state =
             switch rollout.phase {
             case .halted: "has halted: \(rollout.halt)"
@@ -199,12 +190,11 @@ package struct TimelineRecorder: Sendable {
         return [Fact("the rollout of version \(rollout.version) \(state)", isWarning: isWarning)]
     }
 
-    private static func configuration(_ value: [UInt8]?) -> [Fact] {
-        guard let value, let status = try? JSON(parsing: value) else { return [] }
-        let hasFailed = status["result"]?.text == "failed"
+    private static func configuration(_ status: ProvisioningStatus?) -> [Fact] {
+        guard let status else { return [] }
         return [
-            Fact(status["generation"]?.integer.map { "has configuration generation \($0)" }),
-            Fact(hasFailed ? "could not apply its configuration" : nil, isWarning: true),
+            Fact(status.generation.map { "has configuration generation \($0)" }),
+            Fact(status.failure.map { _ in "could not apply its configuration" }, isWarning: true),
         ]
     }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import Offers
 internal import UnitFiles
 package import Wire
@@ -49,7 +50,7 @@ package struct WorkerAccess: Equatable, Sendable {
     private mutating func addOwnKeys() {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
-            SystemKeys.provisioning, SystemKeys.changeReports,
+            SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
@@ -68,9 +69,9 @@ package struct WorkerAccess: Equatable, Sendable {
     }
 
     private mutating func add(assignment pair: KeyValue, _ held: [[UInt8]: Permission]) {
-        let name = pair.key.dropFirst(WorkerAccess.workPrefix(of: machine).count)
-        guard let unit = try? UnitName(String(decoding: name, as: UTF8.self)),
-            let assignment = try? Assignment(decoding: pair.value.span)
+        let record = ClusterRecord(key: pair.key, value: pair.value)
+        guard case .assignment(let name, _, let assignment?)? = record,
+            let unit = try? UnitName(name)
         else { return }
         add(WorkerAccess.single(SystemKeys.report(of: unit.description, by: machine), .readWrite))
         var faults: [UnitFault] = []

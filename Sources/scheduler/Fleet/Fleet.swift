@@ -1,7 +1,5 @@
-/// An in-memory view of the cluster's units and machines, and fleet's HTTP API v1 on top of it.
+/// fleet's HTTP API v1, on top of a `ClusterView`.
 ///
-/// - `SchedulerState` holds desired states, machines, assignments and reports. It is updated key by key,
-///   in any order.
 /// - `FleetPlan` is the result of a request: a response, or a write followed by a response.
 /// - `UnitSubmission` validates a unit file before it is stored, for this API and for the CLI.
 /// - `FleetResponse` is a status and a body; `FleetUnitOptions` converts between unit files and fleet's
@@ -13,5 +11,6 @@
 /// - A metadata value may be a string, as fleet documented, or an object, as fleet required.
 /// - Metadata for an unknown machine is rejected; fleet stored it forever.
 ///
-/// Imports: `Prometheus`, `Offers`, `UnitFiles`, `Wire`, `Base`. Never: `HTTP`, `Client`, clocks.
+/// Imports: `ClusterModel`, `Prometheus`, `Offers`, `UnitFiles`, `Wire`, `Base`.
+/// Never: `HTTP`, `Client`, clocks.
 internal import Wire

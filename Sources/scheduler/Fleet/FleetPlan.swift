@@ -1,4 +1,5 @@
 internal import Base
+package import ClusterModel
 internal import UnitFiles
 internal import Wire
 
@@ -21,7 +22,7 @@ package struct FleetRequest: Equatable, Sendable {
 /// What a request comes to.
 package enum FleetPlan: Equatable, Sendable {
     case answer(FleetResponse)
-    /// Write these keys (nil deletes) if they are unchanged since the `SchedulerState` read them, then
+    /// Write these keys (nil deletes) if they are unchanged since the `ClusterView` read them, then
     /// respond.
     case write([Change], then: FleetResponse)
 
@@ -30,7 +31,7 @@ package enum FleetPlan: Equatable, Sendable {
         package var value: [UInt8]?
     }
 
-    package init(_ request: FleetRequest, _ cluster: SchedulerState) {
+    package init(_ request: FleetRequest, _ cluster: ClusterView) {
         let halves = request.target.split(
             separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         guard let path = halves.first.flatMap(FleetPlan.path) else {
@@ -105,7 +106,7 @@ struct Query {
 /// Handles one request against the cached cluster state.
 private struct RequestHandler {
     var request: FleetRequest
-    var cluster: SchedulerState
+    var cluster: ClusterView
 
     func plan(_ path: [String], _ query: Query) throws(FleetFault) -> FleetPlan {
         switch (path.first, path.count) {
@@ -327,7 +328,8 @@ private struct RequestHandler {
             if known == nil { marks.append((machine, cluster.marks[machine] ?? MachineMark())) }
             let index = known ?? marks.count - 1
             guard marks[index].mark.setLabel(label, to: value) else {
-                throw FleetFault(400, "a machine can have at most \(Limits.labels) labels")
+                throw FleetFault(
+                    400, "a machine can have at most \(ClusterModel.Limits.labels) labels")
             }
         }
         let changes = marks.map {

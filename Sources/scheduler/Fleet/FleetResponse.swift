@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 internal import Prometheus
 internal import UnitFiles
 internal import Wire
@@ -41,7 +42,7 @@ package struct FleetResponse: Equatable, Sendable {
     }
 }
 
-extension SchedulerState {
+extension ClusterView {
     /// The unit in the format of fleet's `Unit` entity.
     func entity(unit name: String) -> JSON? {
         guard let desired = desiredState(of: name) else { return nil }
@@ -117,7 +118,7 @@ extension SchedulerState {
         metrics.gauge(
             "martlet_scheduler_machines", .init(machines.count), "Number of registered machines.")
         metrics.gauge(
-            "martlet_scheduler_units_waiting", .init(pendingReasons.count),
+            "martlet_scheduler_units_waiting", .init(verdicts.count),
             "Number of pending units.")
         metrics.family(
             "martlet_scheduler_units", .gauge,

@@ -6,6 +6,4 @@ package enum Limits {
     static let pageBytes = 512 << 10
     /// Settings of a unit, and changes of metadata, in one request.
     static let items = 10_000
-    /// Labels that an operator may set on one machine.
-    package static let labels = 256
 }

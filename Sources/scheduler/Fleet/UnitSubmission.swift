@@ -1,3 +1,4 @@
+internal import ClusterModel
 internal import Offers
 package import UnitFiles
 package import Wire
@@ -74,18 +75,5 @@ package struct UnitSubmission {
                 UnitFault(
                     "\($0.message). The service will not be registered\(effect)", line: $0.line)
             }
-    }
-}
-
-extension UnitWish {
-    /// The number of instances of a template: from `martlet unit scale`, or else from `Count=`.
-    package func instanceCount(_ spec: UnitSpec) -> Int? { count > 0 ? Int(count) : spec.count }
-
-    /// Whether `instance` is one of those that this template's count covers.
-    package func covers(_ instance: UnitName) -> Bool {
-        guard let template = instance.template, let number = instance.instance.flatMap({ Int($0) })
-        else { return false }
-        return number > 0 && number <= instanceCount(UnitSpec(text, of: template)) ?? 0
-            && template.instance(number) == instance
     }
 }

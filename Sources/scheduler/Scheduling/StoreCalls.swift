@@ -77,11 +77,3 @@ extension KeyValue {
         String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
     }
 }
-
-extension WireMessage {
-    /// Nil if there is no value, or if it cannot be decoded.
-    init?(stored value: [UInt8]?) {
-        guard let value, let message = try? Self(decoding: value.span) else { return nil }
-        self = message
-    }
-}

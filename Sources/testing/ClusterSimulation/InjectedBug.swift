@@ -62,7 +62,7 @@ extension InjectedBug {
     }
 
     private static func healthyReport(for key: [UInt8], _ value: [UInt8]?) -> Event {
-        let (machine, unit) = SystemKeys.pair(key, under: SystemKeys.assignments)!
+        let (machine, unit) = SystemKeys.pair(key)!
         let key = SystemKeys.report(of: unit.description, by: machine)
         guard let assignment: Assignment = LeaderView.read(value), assignment.target == .running
         else { return Event(type: .delete, kv: KeyValue(key: key)) }

@@ -41,7 +41,7 @@ struct InvariantChecker {
     /// Called before an agent publishes a record. A unit that never ran has not ended successfully.
     func willPublish(_ world: World, _ node: Node, _ key: [UInt8], _ value: [UInt8]?) {
         guard key.starts(with: SystemKeys.reports), let report: UnitReport = LeaderView.read(value),
-            report.ended, let (_, unit) = SystemKeys.pair(key, under: SystemKeys.reports),
+            report.ended, let (_, unit) = SystemKeys.pair(key),
             node.systemd.executed[unit.description]?.contains(report.hash) != true
         else { return }
         world.fail("'\(unit)' is reported as ended on \(node.name), where it never ran")
@@ -52,7 +52,7 @@ struct InvariantChecker {
     func isQuiet(_ world: World, since count: Int) -> Bool {
         world.store.changes.dropFirst(count).allSatisfy { change in
             guard change.key.starts(with: SystemKeys.reports),
-                let (machine, unit) = SystemKeys.pair(change.key, under: SystemKeys.reports),
+                let (machine, unit) = SystemKeys.pair(change.key),
                 let text = world.node(machine).notes[unit.description]?.text
             else { return false }
             return UnitBehavior(text).isBroken || UnitBehavior(text).alwaysFails(machine)

@@ -1,4 +1,5 @@
 import Base
+internal import ClusterModel
 import Placement
 import Records
 import UnitFiles
@@ -35,10 +36,10 @@ struct LeaderView {
             let record: JobRecord? = LeaderView.read(value)
             runs[name] = record?.progress
         case SystemKeys.assignments:
-            let (machine, unit) = SystemKeys.pair(key, under: prefix)!
+            let (machine, unit) = SystemKeys.pair(key)!
             set(unit.description, on: machine, LeaderView.read(value))
         case SystemKeys.reports:
-            let (machine, unit) = SystemKeys.pair(key, under: prefix)!
+            let (machine, unit) = SystemKeys.pair(key)!
             reports[unit.description, default: [:]][machine] = LeaderView.read(value)
         default: break
         }

@@ -85,7 +85,7 @@ final class SimulatedUsers {
     private func destroyStrays() {
         world.after(.seconds(5)) { [unowned self] in
             for pair in world.store.range(SystemKeys.reports) {
-                let (machine, unit) = SystemKeys.pair(pair.key, under: SystemKeys.reports)!
+                let (machine, unit) = SystemKeys.pair(pair.key)!
                 let key = SystemKeys.assignments + Array("\(machine)/\(unit)".utf8)
                 guard world.store[key] == nil else { continue }
                 world.note("user: destroy '\(unit)' on \(machine)")

@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import UpdateEngine
 internal import Wire
 
@@ -30,7 +31,7 @@ extension SimulatedMachine {
             if world.hasStore {
                 var record = agent!.record(before)
                 record.address = name
-                world.cluster.records[name] = record
+                world.cluster.updateRecords[name] = record
             }
             guard let action else { return }
             let outcome = try perform(action)
@@ -71,8 +72,8 @@ extension SimulatedMachine {
             agent!.rolledBack(from: before)
         case .survey: return .surveyed(world.survey(for: name))
         case .requestLock(let record):
-            world.cluster.locks[name] = world.cluster.locks[name] ?? record
-        case .releaseLock: world.cluster.locks[name] = nil
+            world.cluster.rebootLocks[name] = world.cluster.rebootLocks[name] ?? record
+        case .releaseLock: world.cluster.rebootLocks[name] = nil
         case .checkHealth: return isHealthy ? .done : .failed("broken")
         case .reboot:
             world.checkReboot(of: name)

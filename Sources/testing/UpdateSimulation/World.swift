@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Placement
 internal import UpdateEngine
 internal import Wire
@@ -17,7 +18,7 @@ final class World {
     let members: [String]
     var generator: SeededGenerator
     var report = UpdateSimulation.Report()
-    var cluster = UpdateCluster()
+    var cluster = ClusterView()
     private(set) var policy = UpdatePolicy()
     private(set) var machines: [SimulatedMachine] = []
     private(set) var time: UInt64 = 0
@@ -48,7 +49,7 @@ final class World {
         guard scenario == .rollout else { return }
         if generator.below(2) == 0 { fragile = names[Int(generator.below(5))] }
         machines[4].bundles = [CachedBundle(version: "2", content: "2")]
-        cluster.rollout = ReleaseRollout(
+        cluster.releaseRollout = ReleaseRollout(
             attempt: 1, version: "2", content: "2",
             machines: names.map { RolloutMachine(name: $0, previous: "1") }, rebootSeconds: 30)
     }
@@ -71,19 +72,19 @@ final class World {
     func run() {
         // The operator has seen every machine's record before the rollout begins.
         for machine in machines {
-            cluster.records[machine.name] = UpdateRecord(version: "1", confirmed: true)
+            cluster.updateRecords[machine.name] = UpdateRecord(version: "1", confirmed: true)
         }
         while report.violation == nil, !isOver {
             time += 1
             for machine in machines {
                 machine.tick()
-                cluster.online[machine.name] = machine.agent.map { _ in MachineRecord() }
+                cluster.machines[machine.name] = machine.agent.map { _ in MachineRecord() }
             }
             if hasStore { schedule() }
             operate()
             if time > Self.faultTime + Self.calmTime { fail("the update does not end: \(state)") }
         }
-        guard scenario == .rollout, let rollout = cluster.rollout else { return }
+        guard scenario == .rollout, let rollout = cluster.releaseRollout else { return }
         if machines.contains(where: { $0.release != (rollout.rollingBack ? 1 : 2) }) {
             fail("the versions differ: \(state)")
         }
@@ -96,12 +97,12 @@ final class World {
         let lines = machines.map {
             "\($0.name) runs \($0.release) and is '\($0.agent?.progress ?? "off")'"
         }
-        return (lines + (cluster.rollout.map { [$0.summary(in: cluster)] } ?? [])).joined(
+        return (lines + (cluster.releaseRollout.map { [$0.summary(in: cluster)] } ?? [])).joined(
             separator: "; ")
     }
 
     private var isSettled: Bool {
-        cluster.locks.isEmpty
+        cluster.rebootLocks.isEmpty
             && machines.allSatisfy {
                 $0.agent != nil && !$0.table.isTrialBoot && $0.table.next == $0.running
             }
@@ -121,16 +122,16 @@ final class World {
     private func schedule() {
         for machine in machines {
             locks.set(machine.name, zone: machine.name)
-            let request = cluster.locks[machine.name].map {
+            let request = cluster.rebootLocks[machine.name].map {
                 RebootLocks.Request(asked: $0.asked, granted: $0.granted, isExclusive: $0.exclusive)
             }
             _ = locks.set(request, of: machine.name)
         }
         _ = locks.grantLocks(at: now)
         for name in locks.draining where generator.below(2) == 0 {
-            cluster.locks[name]?.granted = time * 1_000_000_000
+            cluster.rebootLocks[name]?.granted = time * 1_000_000_000
         }
-        if let next = RolloutController.advance(cluster, at: time) { cluster.rollout = next }
+        if let next = RolloutController.advance(cluster, at: time) { cluster.releaseRollout = next }
     }
 
     private func operate() {
@@ -141,9 +142,9 @@ final class World {
         }
         guard hasStore, let phase = cluster.activeRollout?.phase else { return }
         if phase == .running {
-            if happens(perMillion: 10_000) { cluster.rollout?.phase = .paused }
+            if happens(perMillion: 10_000) { cluster.releaseRollout?.phase = .paused }
         } else if generator.below(10) == 0 {
-            cluster.rollout?.resume(skipping: [], at: now)
+            cluster.releaseRollout?.resume(skipping: [], at: now)
         }
     }
 
@@ -152,7 +153,7 @@ final class World {
         survey.voters = machines.filter { members.contains($0.name) }.map {
             RebootSurvey.Voter(machine: $0.name, isHealthy: $0.isHealthy)
         }
-        survey.lock = cluster.locks[machine]
+        survey.lock = cluster.rebootLocks[machine]
         return survey
     }
 

@@ -1,44 +1,36 @@
 package import Base
+internal import ClusterModel
 package import OmahaServer
-internal import UpdateEngine
 internal import Wire
 
-extension ClusterView {
-    /// A machine that is down is known by what it has left in the store.
-    var machineNames: [String] {
-        Set(updates.online.keys).union(updates.records.keys).union(marks.keys).union(
-            configurations.keys
-        ).sorted()
-    }
-
+extension DashboardView {
     func state(of name: String) -> String {
         let isUpdating =
-            updates.activeRollout?.phase == .running && updates.rollout?.current == name
-        guard updates.online[name] != nil else { return isUpdating ? "rebooting" : "offline" }
+            cluster.activeRollout?.phase == .running && cluster.releaseRollout?.current == name
+        guard cluster.machines[name] != nil else { return isUpdating ? "rebooting" : "offline" }
         return isUpdating
             ? "updating"
-            : marks[name]?.draining == true
-                ? "draining" : marks[name]?.cordoned == true ? "cordoned" : "ready"
+            : cluster.marks[name]?.draining == true
+                ? "draining" : cluster.marks[name]?.cordoned == true ? "cordoned" : "ready"
     }
 
     private func labels(of name: String) -> [String] {
-        let marked = marks[name]?.labels ?? []
-        let own = (updates.online[name]?.labels ?? []).filter { label in
-            !marked.contains { $0.name == label.name }
-        }
-        return (own + marked).filter { !$0.value.isEmpty }.map { "\($0.name)=\($0.value)" }.sorted()
+        (cluster.machines[name] ?? MachineRecord()).labels(marked: cluster.marks[name])
+            .map { "\($0.name)=\($0.value)" }.sorted()
     }
 
     private var unitsByMachine: [String: [String]] {
         var units: [String: [String]] = [:]
-        for (unit, places) in reports {
-            for machine in places.keys { units[machine, default: []].append(unit) }
+        for (unit, places) in cluster.locations {
+            for place in places where place.report != nil {
+                units[place.machine, default: []].append(unit)
+            }
         }
         return units
     }
 
     private func row(_ name: String, units: [String]) -> JSON {
-        let (record, update) = (updates.online[name], updates.records[name])
+        let (record, update) = (cluster.machines[name], cluster.updateRecords[name])
         let load = record?.load ?? MachineLoad()
         return JSON([
             "machine": .string(name), "state": .string(state(of: name)),
@@ -47,23 +39,23 @@ extension ClusterView {
             "progress": .string(update?.progress ?? ""), "hold": .string(update?.hold ?? ""),
             "failure": .string(update?.failure.map { "version \($0.version): \($0.reason)" } ?? ""),
             "labels": .strings(labels(of: name)), "units": .strings(units.sorted()),
-            "generation": configurations[name]?["generation"] ?? .null,
+            "generation": cluster.provisioning[name]?.generation.map(JSON.integer) ?? .null,
             "cpu": .count(record?.cpu ?? 0), "cpu_used": .count(load.cpu),
             "memory": .count(record?.memory ?? 0), "memory_used": .count(load.memory),
         ])
     }
 
     package func machine(_ name: String) -> JSON? {
-        machineNames.contains(name) ? row(name, units: unitsByMachine[name] ?? []) : nil
+        cluster.machineNames.contains(name) ? row(name, units: unitsByMachine[name] ?? []) : nil
     }
 
     package func machines(_ page: Page) -> JSON {
         let units = unitsByMachine
-        let names = machineNames.filter { name in
+        let names = cluster.machineNames.filter { name in
             page.matches(
                 [
-                    name, state(of: name), updates.online[name]?.address ?? "",
-                    updates.records[name]?.version ?? "",
+                    name, state(of: name), cluster.machines[name]?.address ?? "",
+                    cluster.updateRecords[name]?.version ?? "",
                 ]
                     + labels(of: name) + (units[name] ?? []))
         }
@@ -73,8 +65,8 @@ extension ClusterView {
     /// The machines of the cluster, and the Omaha clients outside it.
     package func versions(_ omaha: OmahaDatabase) -> [String: Int] {
         var counts: [String: Int] = [:]
-        for record in updates.records.values { counts[record.version, default: 0] += 1 }
-        for client in omaha.instances.values where updates.records[client.alias] == nil {
+        for record in cluster.updateRecords.values { counts[record.version, default: 0] += 1 }
+        for client in omaha.instances.values where cluster.updateRecords[client.alias] == nil {
             counts[client.version, default: 0] += 1
         }
         return counts

@@ -1,19 +1,19 @@
 package import Base
+internal import ClusterModel
 package import OmahaServer
-internal import UpdateEngine
 internal import Wire
 
-extension ClusterView {
+extension DashboardView {
     /// The last rollout; null if there was none.
     package var rollout: JSON {
-        guard let rollout = updates.rollout else { return .null }
+        guard let rollout = cluster.releaseRollout else { return .null }
         let steps = rollout.machines.map { machine in
-            let record = updates.records[machine.name]
+            let record = cluster.updateRecords[machine.name]
             let failure = record?.failure.flatMap {
                 $0.version == rollout.version ? $0.reason : nil
             }
             let hasArrived = record?.version == rollout.version && record?.confirmed == true
-            let isCurrent = rollout.current == machine.name && updates.activeRollout != nil
+            let isCurrent = rollout.current == machine.name && cluster.activeRollout != nil
             let state =
                 failure != nil && !hasArrived
                 ? "failed"
@@ -35,8 +35,8 @@ extension ClusterView {
             }
         return JSON([
             "version": .string(rollout.version), "phase": .string(phase),
-            "active": .bool(updates.activeRollout != nil),
-            "summary": .string(rollout.summary(in: updates)),
+            "active": .bool(cluster.activeRollout != nil),
+            "summary": .string(rollout.summary(in: cluster)),
             "updated": count("updated"), "failed": count("failed"),
             "bytes_saved": .count(bytesSaved(rollout.version)), "machines": .array(steps),
         ])
@@ -44,7 +44,9 @@ extension ClusterView {
 
     /// For the machines that have a delta of this version, and not its full bundle.
     private func bytesSaved(_ version: String) -> UInt64 {
-        let bundles = updates.records.values.map { $0.bundles.filter { $0.version == version } }
+        let bundles = cluster.updateRecords.values.map {
+            $0.bundles.filter { $0.version == version }
+        }
         guard let full = bundles.joined().first(where: \.baseVersion.isEmpty)?.size else {
             return 0
         }

@@ -1,7 +1,8 @@
 package import Base
+internal import ClusterModel
 internal import Wire
 
-extension ClusterView {
+extension DashboardView {
     struct UnitRow {
         var unit: String
         var machine = ""
@@ -12,8 +13,10 @@ extension ClusterView {
     }
 
     var unitRows: [UnitRow] {
-        var rows = reports.flatMap { unit, places in
-            places.map { machine, report in
+        var rows = cluster.locations.flatMap { unit, places in
+            places.compactMap { place -> UnitRow? in
+                guard let report = place.report else { return nil }
+                let machine = place.machine
                 let isFailing =
                     report.hopeless || report.active == "failed" || report.sub == "auto-restart"
                     || !report.trouble.isEmpty
@@ -26,30 +29,31 @@ extension ClusterView {
                     since: report.since / 1_000_000)
             }
         }
-        rows += pending.map { UnitRow(unit: $0, state: "pending", detail: $1) }
-        rows += desired.filter {
-            !$0.key.contains("@.") && reports[$0.key] == nil && pending[$0.key] == nil
+        rows += cluster.verdicts.map { UnitRow(unit: $0, state: "pending", detail: $1.reason) }
+        rows += cluster.desiredStates.filter {
+            !$0.key.contains("@.") && cluster.locations[$0.key] == nil
+                && cluster.verdicts[$0.key] == nil
         }
         .map {
             UnitRow(
                 unit: $0, state: "stopped",
-                detail: $1 == .inactive ? "not started" : "not on a machine")
+                detail: $1.target == .inactive ? "not started" : "not on a machine")
         }
         return rows.sorted { ($0.unit, $0.machine) < ($1.unit, $1.machine) }
     }
 
     package func units(_ page: Page) -> JSON {
         page.json(
-            unitRows.filter { page.matches([$0.unit, $0.machine, $0.state]) }, ClusterView.json)
+            unitRows.filter { page.matches([$0.unit, $0.machine, $0.state]) }, DashboardView.json)
     }
 
     package func unit(_ name: String) -> JSON? {
         let stem = name.contains("@.") ? name.prefix { $0 != "@" } + "@" : nil
         let rows = unitRows.filter { row in row.unit == name || stem.map(row.unit.hasPrefix) == true
         }
-        guard !rows.isEmpty || desired[name] != nil else { return nil }
+        guard !rows.isEmpty || cluster.desiredStates[name] != nil else { return nil }
         return JSON([
-            "unit": .string(name), "rows": .array(rows.prefix(Page.size).map(ClusterView.json)),
+            "unit": .string(name), "rows": .array(rows.prefix(Page.size).map(DashboardView.json)),
         ])
     }
 
@@ -61,8 +65,10 @@ extension ClusterView {
     }
 
     var serviceRows: [(name: String, instances: [Instance])] {
-        Dictionary(grouping: instances.sorted { $0.key < $1.key }.map(\.value), by: \.service)
-            .map { ($0, $1) }.sorted { $0.name < $1.name }
+        Dictionary(
+            grouping: cluster.instances.sorted { $0.key < $1.key }.map(\.value), by: \.service
+        )
+        .map { ($0, $1) }.sorted { $0.name < $1.name }
     }
 
     package func services(_ page: Page) -> JSON {

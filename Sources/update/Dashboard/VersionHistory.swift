@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 
 /// The number of machines for each version, whenever it has changed.
 package struct VersionHistory: Equatable, Sendable {

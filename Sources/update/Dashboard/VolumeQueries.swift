@@ -1,11 +1,11 @@
 package import Base
+internal import ClusterModel
 internal import UnitFiles
-internal import UpdateEngine
 internal import Volumes
 
-extension ClusterView {
+extension DashboardView {
     package func volumes(_ page: Page) -> JSON {
-        let copies = VolumeList(Array(volumeRecords.values), machines: updates.online).copies
+        let copies = VolumeList(cluster.volumes ?? [], machines: cluster.machines).copies
         let found = copies.filter {
             page.matches([$0.volume.name, $0.namespace, $0.machine, $0.state.rawValue] + $0.units)
         }

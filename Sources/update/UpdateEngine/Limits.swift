@@ -14,8 +14,6 @@ enum Limits {
     static let retry = Instant.Span.seconds(1)
     /// A maintenance window is noticed this late at most.
     static let idlePoll = Instant.Span.seconds(30)
-    /// A voter that lags by more log entries cannot be counted on for the quorum.
-    static let voterLag: UInt64 = 5_000
     /// Seconds that the clock may be before the image's build time without an alarm.
     static let clockSlack: UInt64 = 86_400
 }

@@ -1,13 +1,14 @@
-package import Base
+internal import Base
+package import ClusterModel
 package import Wire
 
 /// Moves a rollout on. The machines' agents act on its `current` and report in their records.
 package struct RolloutController {
-    private let cluster: UpdateCluster
+    private let cluster: ClusterView
     private var rollout: ReleaseRollout
 
     /// The rollout's next state; nil if it stays as it is. `time` is in seconds since 1970.
-    package static func advance(_ cluster: UpdateCluster, at time: UInt64) -> ReleaseRollout? {
+    package static func advance(_ cluster: ClusterView, at time: UInt64) -> ReleaseRollout? {
         guard let rollout = cluster.activeRollout else { return nil }
         var controller = RolloutController(cluster: cluster, rollout: rollout)
         controller.turnBackAfterFailedBoot()
@@ -16,7 +17,7 @@ package struct RolloutController {
     }
 
     private func failure(of machine: String) -> UpdateFailure? {
-        cluster.records[machine]?.failure.flatMap { $0.attempt == rollout.attempt ? $0 : nil }
+        cluster.updateRecords[machine]?.failure.flatMap { $0.attempt == rollout.attempt ? $0 : nil }
     }
 
     /// The failed machine stays the current one until it is healthy again.
@@ -44,45 +45,26 @@ package struct RolloutController {
         if let failure = failure(of: rollout.current), !failure.booted {
             return "'\(rollout.current)' failed: \(failure.reason)"
         }
-        for (name, lock) in cluster.locks.sorted(by: { $0.key < $1.key }) {
-            let isOnline = cluster.online[name] != nil
+        for (name, lock) in cluster.rebootLocks.sorted(by: { $0.key < $1.key }) {
+            let isOnline = cluster.machines[name] != nil
             let start = max(max(lock.granted, lock.asked) / 1_000_000_000, rollout.since)
             guard lock.granted != 0 || !isOnline, time >= start + UInt64(rollout.rebootSeconds)
             else { continue }
             return "'\(name)' has held the reboot lock for over \(rollout.rebootSeconds) s, and "
                 + (isOnline
-                    ? "is \(cluster.records[name]?.progress ?? "not reporting")" : "is offline")
+                    ? "is \(cluster.updateRecords[name]?.progress ?? "not reporting")"
+                    : "is offline")
         }
         return nil
     }
 
     /// Whether the machine is done, or on hold and untouched, or was removed from the cluster.
     private func mayLeave(_ machine: String) -> Bool {
-        guard let record = cluster.records[machine] else { return true }
-        guard cluster.locks[machine] == nil, record.confirmed, record.staged.isEmpty else {
+        guard let record = cluster.updateRecords[machine] else { return true }
+        guard cluster.rebootLocks[machine] == nil, record.confirmed, record.staged.isEmpty else {
             return false
         }
         // An offline machine may have installed the release and gone down before it reported that.
-        return rollout.isDone(record) || (cluster.online[machine] != nil && !record.hold.isEmpty)
-    }
-}
-
-extension ReleaseRollout {
-    fileprivate func isDone(_ record: UpdateRecord) -> Bool {
-        rollingBack ? record.version != version : record.version == version && record.confirmed
-    }
-
-    /// After a halt, the machine that failed tries again. `time` counts from 1970.
-    package mutating func resume(skipping skipped: [String], at time: Instant) {
-        if phase == .halted { attempt = max(attempt + 1, time.nanoseconds) }
-        (phase, halt, since) = (.running, "", time.nanoseconds / 1_000_000_000)
-        machines.removeAll { skipped.contains($0.name) }
-        if skipped.contains(current) { current = "" }
-    }
-
-    /// The machines that have yet to reboot, in their order.
-    package func remaining(in cluster: UpdateCluster) -> [String] {
-        let names = machines.map(\.name).filter { cluster.records[$0].map(isDone) == false }
-        return rollingBack ? names.reversed() : names
+        return rollout.isDone(record) || (cluster.machines[machine] != nil && !record.hold.isEmpty)
     }
 }

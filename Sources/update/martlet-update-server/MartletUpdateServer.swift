@@ -119,7 +119,7 @@ struct MartletUpdateServer: DaemonCommand {
                 credentials: $0)
         }
         server.api = DashboardAPI(
-            ClusterMirror(client, mirror), sessions, CommandRunner(settings, on: context.loop),
+            DashboardMirror(client, mirror), sessions, CommandRunner(settings, on: context.loop),
             Uploads(folder: packages), on: context.loop)
         return server
     }

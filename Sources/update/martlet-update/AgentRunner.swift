@@ -1,6 +1,7 @@
 import Base
 import BootSlots
 import Client
+import ClusterModel
 import Daemon
 import EventLoop
 import Glibc

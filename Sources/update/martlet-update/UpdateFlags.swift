@@ -1,5 +1,6 @@
 import ArgumentParser
 import Base
+import ClusterModel
 import Daemon
 import Fetch
 import Glibc

@@ -1,8 +1,8 @@
 package import ArgumentParser
 package import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import Fleet
 internal import Timeline
 package import Wire
 
@@ -106,7 +106,7 @@ package struct PermissionOptions: ParsableArguments {
             Timeline.clusterState + [SystemKeys.reboots, SystemKeys.volumes]
             + (mode == .read ? [] : [SystemKeys.tickets])
         let schedulers =
-            [SystemKeys.assignments, SystemKeys.nodes] + SchedulerState.progressPrefixes(of: nil)
+            ([.assignments, .nodes, .health] + RecordKind.progress).map(\.prefix)
         return shared.map { Permission(prefix: $0, mode == .read ? .read : .readWrite) }
             + schedulers.map { Permission(prefix: $0, .read) } + [
                 Permission(space: .cluster, right: .inspect)
@@ -128,7 +128,7 @@ package struct PermissionOptions: ParsableArguments {
         let tickets = SystemKeys.tickets + Array("\(kind)/\(halves.dropFirst().first ?? "")".utf8)
         // Access that is limited to one namespace does not reveal the units of others.
         let owner = halves.count > 1 ? halves[1].split(separator: ":").first.map(String.init) : nil
-        let seen = SchedulerState.prefixes(of: halves.last!.contains(":") ? owner : nil)
+        let seen = RecordKind.scheduling.prefixes(of: halves.last!.contains(":") ? owner : nil)
         return [Permission(prefix: tickets, .write)] + seen.map { Permission(prefix: $0, .read) }
     }
 

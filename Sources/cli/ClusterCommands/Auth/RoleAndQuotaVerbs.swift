@@ -1,9 +1,9 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import Fleet
 internal import Join
 internal import Wire
 
@@ -82,11 +82,8 @@ package struct RoleAddVerb: Verb {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
-        let progress =
-            SchedulerState.progressPrefixes(of: namespace) + [
-                SchedulerState.volumePrefix(of: namespace)
-            ]
-        return (SchedulerState.prefixes(of: namespace) + progress).map {
+        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes]
+        return kinds.prefixes(of: namespace).map {
             Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
         } + tickets
     }

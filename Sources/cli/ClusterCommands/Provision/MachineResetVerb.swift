@@ -1,9 +1,9 @@
 package import ArgumentParser
 internal import Base
 internal import CloudConfig
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import Fleet
 internal import Join
 internal import Provisioner
 internal import Records
@@ -53,9 +53,9 @@ package struct MachineResetVerb: Verb {
     }
 
     private func reset(_ name: String, _ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachine(name, book)
-        guard book.machines[machine] != nil else {
+        let view = try session.clusterSnapshot(of: nil)
+        let machine = try session.resolveMachine(name, view)
+        guard view.machines[machine] != nil else {
             throw .failed(
                 "cannot reset '\(machine)': it is offline. Try 'martlet machine remove \(machine)'")
         }
@@ -85,7 +85,7 @@ package struct MachineResetVerb: Verb {
             )
         }
         channel.close()
-        _ = try session.deleteRecords(of: machine, book, onlyIfOffline: false)
+        _ = try session.deleteRecords(of: machine, view, onlyIfOffline: false)
         session.print(
             .array([.string(machine)]),
             or: Rendering.escapedLines([

@@ -66,7 +66,7 @@ package struct ProvisionTargetFlags: ParsableArguments {
         guard let machines else { return nil }
         guard root == nil else { throw .usage("--root cannot be combined with --machines") }
         let selector = try MachineSelector(machines)
-        let snapshot = try session.clusterSnapshot(allNamespaces: true)
+        let snapshot = try session.clusterSnapshot(of: nil)
         var provisioned: [String] = []
         try session.scan(SystemKeys.provisioning, "list the machines") {
             provisioned.append(

@@ -1,6 +1,9 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
+internal import ClusterOperations
+internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Wire
@@ -154,7 +157,7 @@ package struct CheckDatascaleVerb: Verb {
     }
 
     private func memory(_ session: CommandContext) throws(CommandError) -> Int64 {
-        let report = try StatusCollector(session, try session.client()).collect()
+        let report = try StoreSurvey.findings(session).report
         guard let leader = report.leader else {
             throw .failed("cannot read the leader's memory usage: \(report.headline())")
         }

@@ -1,6 +1,8 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
+internal import ClusterOperations
 package import CommandBase
 internal import EventLoop
 internal import Wire
@@ -112,7 +114,7 @@ private final class TopSampler {
     private func heard(_ status: StatusResponse, _ client: Client, _ address: Address) {
         let id = status.header?.memberID ?? 0
         guard found[id] == nil else { return }
-        found[id] = TopSample.Member(id: id, name: ClusterReport.name(status), status: status)
+        found[id] = TopSample.Member(id: id, name: StoreReport.name(status), status: status)
         open += 2
         client.metrics(of: address, patience) { outcome in
             self.open -= 1

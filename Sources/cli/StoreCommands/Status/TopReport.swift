@@ -1,4 +1,5 @@
 package import Base
+package import ClusterOperations
 package import CommandBase
 internal import EventLoop
 package import Wire

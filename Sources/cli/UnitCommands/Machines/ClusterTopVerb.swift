@@ -1,10 +1,10 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Wire
 
 package struct ClusterTopVerb: Verb {
@@ -50,11 +50,11 @@ private final class MachinePoller {
     init(_ session: CommandContext) { self.session = session }
 
     func sample(_ stop: () -> Bool) throws(CommandError) -> MachinesReport {
-        let book = try session.clusterSnapshot()
+        let view = try session.clusterSnapshot()
         var answers: [String: MachineStatusResponse] = [:]
         var open = 0
-        for name in book.machines.keys.sorted().prefix(MachinePoller.maximumMachines) {
-            guard let line = try connection(to: name, book) else { continue }
+        for name in view.machines.keys.sorted().prefix(MachinePoller.maximumMachines) {
+            guard let line = try connection(to: name, view) else { continue }
             open += 1
             line.status(within: .seconds(1)) { outcome in
                 open -= 1
@@ -64,13 +64,13 @@ private final class MachinePoller {
         while open > 0, !stop() {
             _ = session.loop.run(for: CommandBase.Limits.keyEvery) { open == 0 }
         }
-        return MachinesReport(book, answers)
+        return MachinesReport(view, answers)
     }
 
-    private func connection(to machine: String, _ book: SchedulerState) throws(CommandError)
+    private func connection(to machine: String, _ view: ClusterView) throws(CommandError)
         -> MachineConnection?
     {
-        let address = book.machines[machine].flatMap { try? Address($0.listen) }
+        let address = view.machines[machine].flatMap { try? Address($0.listen) }
         if let line = connections[machine], line.address == address { return line }
         connections[machine]?.close()
         connections[machine] = nil

@@ -1,9 +1,9 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Placement
 internal import Records
 internal import UnitFiles
@@ -49,19 +49,18 @@ package struct MachineDrainVerb: Verb {
             }
             return Loop.wallClock + span
         }
-        let book = try session.addingVolumes(
-            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
-        let machine = try session.resolveMachine(machine, book)
-        if let unit = book.toMove(from: machine).first(where: {
-            book.wouldLoseData($0, on: machine)
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
+        let machine = try session.resolveMachine(machine, view)
+        if let unit = view.toMove(from: machine).first(where: {
+            view.wouldLoseData($0, on: machine)
         }) {
             throw .failed(
                 "cannot drain '\(machine)': the leading scheduler is of an earlier release, and "
                     + "would move '\(unit)' away from its data. Upgrade the cluster first")
         }
-        let moves = book.machines[machine].map {
-            book.placement().rehearse(
-                emptying: Machine($0, book.marks[machine], name: machine), at: .zero)
+        let moves = view.machines[machine].map {
+            view.placement().rehearse(
+                emptying: Machine($0, view.marks[machine], name: machine), at: .zero)
         }
         if dryRun { return try printDryRun(machine, moves, session) }
         try session.updateMachines([machine], "is draining") {
@@ -69,7 +68,7 @@ package struct MachineDrainVerb: Verb {
             $0.draining = true
             $0.deadline = end?.nanoseconds ?? 0
         }
-        var pinned = book.pinnedUnits(on: machine)
+        var pinned = view.pinnedUnits(on: machine)
         for unit in pinned.sorted() {
             session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
         }
@@ -91,10 +90,10 @@ package struct MachineDrainVerb: Verb {
     ) throws(CommandError) {
         var (shown, named) = (-1, pinned)
         let span = session.globalOptions.timeout?.span ?? Limits.drain
-        let (after, isOver) = try session.watchUnits(for: span, in: nil) { book in
-            let left = book.toMove(from: machine)
+        let (after, isOver) = try session.watchUnits(for: span, in: nil) { view in
+            let left = view.toMove(from: machine)
             for unit in left {
-                guard let reason = book.pendingReasons[unit], named.insert(unit).inserted else {
+                guard let reason = view.verdicts[unit]?.reason, named.insert(unit).inserted else {
                     continue
                 }
                 session.note("'\(unit)' cannot move yet: \(TerminalText.escape(reason))")
@@ -110,7 +109,8 @@ package struct MachineDrainVerb: Verb {
         guard isOver else {
             throw .failed(
                 "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
-                    + (left.compactMap { after.pendingReasons[$0] }.first ?? "the drain continues"))
+                    + (left.compactMap { after.verdicts[$0]?.reason }.first ?? "the drain continues")
+            )
         }
         guard left.isEmpty else {
             throw .failed(

@@ -1,10 +1,10 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Join
 internal import Placement
 internal import Records
@@ -30,18 +30,17 @@ package struct MachineRemoveVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.addingVolumes(
-            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
         let identity = try? session.readKey(Identity.key(of: machine), "look up '\(machine)'")
-        let machine = identity == nil ? try session.resolveMachineOrRecord(machine, book) : machine
+        let machine = identity == nil ? try session.resolveMachineOrRecord(machine, view) : machine
         let online = CommandError.failed(
             "cannot remove '\(machine)': it is online. Drain it and shut it down, or use 'martlet machine reset'"
         )
-        guard book.machines[machine] == nil else { throw online }
+        guard view.machines[machine] == nil else { throw online }
         let member = (try? session.members())?.members.first { $0.name == machine }
         let isServing = member.map(session.answers) ?? false
         let more = member == nil || isServing ? "" : " and its store member"
-        for record in book.volumes ?? [] where record.machine == machine && !record.abandoned {
+        for record in view.volumes ?? [] where record.machine == machine && !record.abandoned {
             guard let binding = VolumeBinding(record) else { continue }
             session.note(
                 ("warning: '\(record.unit)' has its data on '\(machine)', and cannot start until you "
@@ -51,7 +50,7 @@ package struct MachineRemoveVerb: Verb {
         if let member, !isServing { try session.remove(member) }
         guard
             try session.deleteRecords(
-                of: machine, book, onlyIfOffline: true, keepsIdentity: isServing)
+                of: machine, view, onlyIfOffline: true, keepsIdentity: isServing)
         else { throw online }
         if isServing {
             session.note(

@@ -1,10 +1,9 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import Fleet
 internal import Records
-internal import UpdateEngine
 internal import Wire
 
 package struct MachineListVerb: Verb {
@@ -18,17 +17,17 @@ package struct MachineListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let names = book.machineNames
-        let versions = (try? session.updateCluster())?.records.mapValues(\.version) ?? [:]
+        let view = try session.clusterSnapshot(of: nil, with: [.updates, .provisioning])
+        let names = view.machineNames
+        let versions = view.updateRecords.mapValues(\.version)
         session.print(
             .array(
                 names.map {
-                    Rendering.json(machine: $0, book).adding([
+                    Rendering.json(machine: $0, view).adding([
                         .init("version", .string(versions[$0] ?? ""))
                     ])
                 }),
-            or: Rendering.plainText(machinesOf: book, versions: versions))
+            or: Rendering.plainText(machinesOf: view, versions: versions))
     }
 }
 
@@ -37,10 +36,10 @@ extension CommandContext {
         _ names: [String], _ done: String, _ body: (inout MachineMark) throws(CommandError) -> Void
     ) throws(CommandError) {
         guard !names.isEmpty else { throw .usage("specify at least one machine") }
-        let book = try clusterSnapshot(allNamespaces: true)
+        let view = try clusterSnapshot(of: nil)
         var known: [String] = []
         for name in names {
-            let machine = try resolveMachine(name, book)
+            let machine = try resolveMachine(name, view)
             if !known.contains(machine) { known.append(machine) }
         }
         try commit("update \(Formatting.names(known))") { () throws(CommandError) in
@@ -70,10 +69,10 @@ package struct MachineShowVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachine(machine, book)
+        let view = try session.clusterSnapshot(of: nil)
+        let machine = try session.resolveMachine(machine, view)
         session.print(
-            Rendering.json(machine: machine, book), or: Rendering.plainText(machine: machine, book))
+            Rendering.json(machine: machine, view), or: Rendering.plainText(machine: machine, view))
     }
 }
 
@@ -89,15 +88,14 @@ package struct MachineWhyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachine(machine, book)
-        let words = PlacementExplainer(try session.addingVolumes(to: book, of: nil)).lines(
-            machine: machine)
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
+        let machine = try session.resolveMachine(machine, view)
+        let words = PlacementExplainer(view).lines(machine: machine)
         session.print(
             Rendering.object([
                 ("machine", .string(machine)), ("reasons", .array(words.map { .string($0) })),
             ]),
-            or: ([Rendering.plainText(machine: machine, book)] + words).joined(separator: "\n"))
+            or: ([Rendering.plainText(machine: machine, view)] + words).joined(separator: "\n"))
     }
 }
 
@@ -135,7 +133,7 @@ package struct MachineLabelVerb: Verb {
         }
         try session.updateMachines([machine], "labeled") { mark throws(CommandError) in
             for change in changes where !mark.setLabel(change.name, to: change.value) {
-                throw .usage("a machine can have at most \(Fleet.Limits.labels) labels")
+                throw .usage("a machine can have at most \(ClusterModel.Limits.labels) labels")
             }
         }
     }

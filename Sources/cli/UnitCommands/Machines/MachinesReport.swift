@@ -1,33 +1,33 @@
 package import Base
+package import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-package import Fleet
 internal import Records
 package import Wire
 
 /// The cluster's machines and units at one moment: who carries how much, and what does not run.
 package struct MachinesReport: LiveReport {
-    private let book: SchedulerState
+    private let view: ClusterView
     /// What each machine says of itself; nil when it does not answer.
     private let answers: [String: MachineStatusResponse]
 
-    package init(_ book: SchedulerState, _ answers: [String: MachineStatusResponse]) {
-        self.book = book
+    package init(_ view: ClusterView, _ answers: [String: MachineStatusResponse]) {
+        self.view = view
         self.answers = answers
     }
 
-    private var here: Int { book.machines.count }
+    private var here: Int { view.machines.count }
 
     /// Places of units, and those of them where it runs.
     private var places: (all: Int, up: Int) {
-        let all = book.units.flatMap(book.currentLocations)
+        let all = view.units.flatMap(view.currentLocations)
         return (all.count, all.count { $0.report?.active == "active" })
     }
 
     /// What waits or fails, and why.
     private func troubles(pendingLabel: String) -> [(unit: String, machine: String, why: String)] {
-        book.units.flatMap { unit -> [(String, String, String)] in
-            let failing = book.currentLocations(unit).compactMap {
+        view.units.flatMap { unit -> [(String, String, String)] in
+            let failing = view.currentLocations(unit).compactMap {
                 place -> (String, String, String)? in
                 guard let report = place.report, report.active != "active",
                     place.assignment?.target != .held
@@ -36,7 +36,7 @@ package struct MachinesReport: LiveReport {
                     report.trouble.isEmpty ? "\(report.active) (\(report.sub))" : report.trouble
                 return (unit, place.machine, why)
             }
-            guard let reason = book.pendingReasons[unit] else { return failing }
+            guard let reason = view.verdicts[unit]?.reason else { return failing }
             return failing + [(unit, "-", "\(pendingLabel): \(reason)")]
         }
     }
@@ -49,7 +49,7 @@ package struct MachinesReport: LiveReport {
         let troubles = troubles(pendingLabel: "pending")
         let machines = machineLines
         let colour: Terminal.Colour =
-            here < book.machineNames.count ? .red : troubles.isEmpty ? .green : .yellow
+            here < view.machineNames.count ? .red : troubles.isEmpty ? .green : .yellow
         var lines = [headline(troubles.count), ""]
         // At least a third is for what is not well.
         let share = troubles.isEmpty ? rows : max(4, rows / 3 * 2)
@@ -73,7 +73,7 @@ package struct MachinesReport: LiveReport {
 
     private func headline(_ troubles: Int) -> String {
         let (all, up) = places
-        let away = book.machineNames.count - here
+        let away = view.machineNames.count - here
         return Formatting.count(here, "machine") + (away > 0 ? " online, \(away) offline" : "")
             + ", \(Formatting.count(up)) of \(Formatting.count(all, "unit")) active"
             + (troubles > 0 ? ", \(Formatting.count(troubles, "problem"))" : "")
@@ -83,9 +83,9 @@ package struct MachinesReport: LiveReport {
         var table = Table(
             ["MACHINE", "STATE", "UNITS", "LOAD", "MEMORY", "CPU-PRESSURE", "MEMORY-PRESSURE"],
             right: [2, 3, 4, 5, 6])
-        for name in book.machineNames {
-            let units = Formatting.count(book.units(on: name).count)
-            let state = Rendering.stateLabel(name, book)
+        for name in view.machineNames {
+            let units = Formatting.count(view.units(on: name).count)
+            let state = Rendering.stateLabel(name, view)
             guard let answer = answers[name] else {
                 table.add([name, state, units, "-", "-", "-", "-"])
                 continue
@@ -114,7 +114,7 @@ package struct MachinesReport: LiveReport {
 
     package var json: JSON {
         Rendering.object([
-            ("machines", .array(book.machineNames.map(json))),
+            ("machines", .array(view.machineNames.map(json))),
             (
                 "troubles",
                 .array(
@@ -131,9 +131,9 @@ package struct MachinesReport: LiveReport {
     private func json(_ machine: String) -> JSON {
         let answer = answers[machine]
         return Rendering.object([
-            ("machine", .string(machine)), ("is", .string(Rendering.state(machine, book))),
+            ("machine", .string(machine)), ("is", .string(Rendering.state(machine, view))),
             ("answers", .bool(answer != nil)),
-            ("units", .integer(Int64(book.units(on: machine).count))),
+            ("units", .integer(Int64(view.units(on: machine).count))),
             ("load", .number(MachinesReport.hundredths(answer?.load ?? 0))),
             ("memory", .integer(Int64(clamping: answer?.memory ?? 0))),
             ("memory_available", .integer(Int64(clamping: answer?.memoryAvailable ?? 0))),

@@ -1,8 +1,8 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Glibc
 internal import Tickets
 internal import Wire
@@ -24,14 +24,14 @@ final class RemoteCommand {
     private var hasLeft = false
 
     init(
-        _ session: CommandContext, _ what: String, on machine: String, _ book: SchedulerState,
+        _ session: CommandContext, _ what: String, on machine: String, _ view: ClusterView,
         wantsTerminal: Bool
     ) throws(CommandError) {
         self.session = session
         self.what = what
         self.machine = machine
         client = try session.client()
-        address = try session.address(of: machine, book)
+        address = try session.address(of: machine, view)
         hasTerminal =
             wantsTerminal && session.terminal.inputIsTerminal && session.terminal.out.isTerminal
     }

@@ -1,8 +1,8 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Tickets
 internal import Wire
 
@@ -93,8 +93,8 @@ final class TicketedCall {
 
 extension CommandContext {
     /// Where a machine can be asked.
-    func address(of machine: String, _ book: SchedulerState) throws(CommandError) -> Address {
-        guard let record = book.machines[machine] else {
+    func address(of machine: String, _ view: ClusterView) throws(CommandError) -> Address {
+        guard let record = view.machines[machine] else {
             throw .failed("machine '\(machine)' is not online. Try 'martlet machine list'")
         }
         guard let address = try? Address(record.listen) else {

@@ -1,10 +1,11 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
+internal import Records
 internal import Tickets
 internal import UnitFiles
 internal import Wire
@@ -36,8 +37,8 @@ package struct UnitJournalVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.snapshotWithJobs()
-        let name = try session.resolveUnit(unit, book)
+        let view = try session.clusterSnapshot(with: [.jobs])
+        let name = try session.resolveUnit(unit, view)
         let paper = CallTicket(lines: lines, follow: follow, json: session.isJSON)
         let reader = try JournalReader(session, name, paper) { text in
             let shown =
@@ -48,10 +49,10 @@ package struct UnitJournalVerb: Verb {
         defer { reader.close() }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
-        reader.connect(at: book, on: machine)
+        reader.connect(at: view, on: machine)
         if reader.isDone, reader.failures.isEmpty, !follow {
             throw .failed(
-                "\(Rendering.reason(name.description, book)). "
+                "\(view.stateSummary(of: name.description)). "
                     + "Use --machine to read its logs on a machine where it ran"
             )
         }
@@ -64,8 +65,8 @@ package struct UnitJournalVerb: Verb {
             pulse.start(every: .seconds(1))
             defer { pulse.close() }
             while !isOver() {
-                _ = try session.watchUnits(for: .seconds(3_600), in: session.namespace) { book in
-                    reader.connect(at: book, on: machine)
+                _ = try session.watchUnits(for: .seconds(3_600), in: session.namespace) { view in
+                    reader.connect(at: view, on: machine)
                     return isOver()
                 }
             }
@@ -129,10 +130,10 @@ package struct UnitExecVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
-        let name = try session.resolveUnit(unit, book)
-        guard !name.isTemplate else { throw .failed(Rendering.needsInstance(name)) }
-        let running = book.currentLocations(name.description).filter {
+        let view = try session.clusterSnapshot()
+        let name = try session.resolveUnit(unit, view)
+        guard !name.isTemplate else { throw .failed(name.adviceToNameInstance) }
+        let running = view.currentLocations(name.description).filter {
             $0.report?.active == "active"
         }
         .map(\.machine)
@@ -147,15 +148,15 @@ package struct UnitExecVerb: Verb {
             throw .usage(
                 "'\(name)' runs on \(running.joined(separator: ", ")): choose one with --machine")
         }
-        let isOnHost = onHost ? true : try isMeantForHost(name, on: place, book, session)
+        let isOnHost = onHost ? true : try isMeantForHost(name, on: place, view, session)
         let what = "run a command " + (isOnHost ? "on the host of '\(name)'" : "in '\(name)'")
-        let remote = try RemoteCommand(session, what, on: place, book, wantsTerminal: tty.isAllowed)
+        let remote = try RemoteCommand(session, what, on: place, view, wantsTerminal: tty.isAllowed)
         try remote.run(isOnHost ? .execOnHost(name) : .exec(name), command)
     }
 
     /// Runs the command's `ContainerToolProbe`, if it has one, and announces a change of place.
     private func isMeantForHost(
-        _ name: UnitName, on machine: String, _ state: SchedulerState, _ session: CommandContext
+        _ name: UnitName, on machine: String, _ state: ClusterView, _ session: CommandContext
     ) throws(CommandError) -> Bool {
         guard let text = state.desiredState(of: name.description)?.text,
             let probe = ContainerToolProbe(command, in: name, UnitFile(text))
@@ -203,10 +204,10 @@ package struct MachineShellVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let machine = try session.resolveMachine(machine, book)
+        let view = try session.clusterSnapshot(of: nil)
+        let machine = try session.resolveMachine(machine, view)
         let remote = try RemoteCommand(
-            session, "run a command on '\(machine)'", on: machine, book,
+            session, "run a command on '\(machine)'", on: machine, view,
             wantsTerminal: tty.isAllowed)
         try remote.run(.shell, command)
     }

@@ -1,8 +1,8 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Tickets
 internal import UnitFiles
 internal import Wire
@@ -44,32 +44,32 @@ final class JournalReader {
 
     /// Goes to each machine where it is and was not yet asked for. A template stands for its instances.
     /// A finished job is read on the machine of its last attempt.
-    func connect(at book: SchedulerState, on machine: String? = nil) {
-        for unit in units(book) {
-            let machines = machine.map { [$0] } ?? book.currentLocations(unit).map(\.machine)
-            for machine in machines { begin(Place(unit: unit, machine: machine), book) }
+    func connect(at view: ClusterView, on machine: String? = nil) {
+        for unit in units(view) {
+            let machines = machine.map { [$0] } ?? view.currentLocations(unit).map(\.machine)
+            for machine in machines { begin(Place(unit: unit, machine: machine), view) }
         }
-        for result in book.jobResults(of: name.description)
-        where book.currentLocations(result.unit).isEmpty {
+        for result in view.jobResults(of: name.description)
+        where view.currentLocations(result.unit).isEmpty {
             // With --follow, an offline machine must not end the wait for the next run.
-            if ticket.follow, machine == nil, book.machines[result.machine] == nil { continue }
-            begin(Place(unit: result.unit, machine: machine ?? result.machine), book)
+            if ticket.follow, machine == nil, view.machines[result.machine] == nil { continue }
+            begin(Place(unit: result.unit, machine: machine ?? result.machine), view)
         }
         isFirst = false
     }
 
-    private func units(_ book: SchedulerState) -> [String] {
+    private func units(_ view: ClusterView) -> [String] {
         guard name.isTemplate else { return [name.description] }
-        return book.units.filter { (try? UnitName($0))?.template == name }
+        return view.units.filter { (try? UnitName($0))?.template == name }
     }
 
-    private func begin(_ place: Place, _ book: SchedulerState) {
+    private func begin(_ place: Place, _ view: ClusterView) {
         guard open[place] == nil, ticket.follow || left[place] == nil,
             session.loop.now >= pauses[place] ?? .zero, let unit = try? UnitName(place.unit)
         else { return }
         let address: Address
         do throws(CommandError) {
-            address = try session.address(of: place.machine, book)
+            address = try session.address(of: place.machine, view)
         } catch {
             if !ticket.follow || isFirst { failures.append(error.message) }
             if ticket.follow { pauses[place] = session.loop.now + JournalReader.pause }
@@ -130,13 +130,13 @@ final class JournalReader {
 
 extension CommandContext {
     /// A unit's most recent log lines from each of its machines that accepts remote calls.
-    func lastLines(_ name: UnitName, _ count: UInt32, _ book: SchedulerState) throws(CommandError)
+    func lastLines(_ name: UnitName, _ count: UInt32, _ view: ClusterView) throws(CommandError)
         -> [String]
     {
         var text: [UInt8] = []
         let reader = try JournalReader(self, name, CallTicket(lines: count)) { text += $0 }
         defer { reader.close() }
-        reader.connect(at: book)
+        reader.connect(at: view)
         _ = loop.run(for: CommandBase.Limits.memberTimeout) { reader.isDone }
         for failure in reader.failures { note(failure) }
         return String(decoding: text, as: UTF8.self).split(separator: "\n").map(String.init)

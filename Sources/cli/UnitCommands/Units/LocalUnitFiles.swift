@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import CommandBase
 internal import Daemon
 internal import Fleet

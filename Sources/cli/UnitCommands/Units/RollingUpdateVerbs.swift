@@ -1,10 +1,10 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Placement
 internal import Records
 internal import UnitFiles
@@ -31,8 +31,8 @@ extension CommandContext {
         defer { pulse.close() }
         let span = globalOptions.timeout?.span ?? Limits.drain
         let scope = try scope(of: [name])
-        let (book, isOver) = try watchUnits(for: span, in: scope, withProgress: true) { book in
-            let progress = RolloutProgress(of: name, hash, book)
+        let (view, isOver) = try watchUnits(for: span, in: scope, withProgress: true) { view in
+            let progress = RolloutProgress(of: name, hash, view)
             if progress.summary != shown {
                 terminal.show(bar: "\(progress.summary) updated")
                 (shown, changed) = (progress.summary, loop.now)
@@ -42,25 +42,25 @@ extension CommandContext {
                 note("'\(unit)' has not passed its health check yet; it has \(deadline) to do so")
                 changed = .never
             }
-            switch book.rolloutState(of: name, hash) {
+            switch view.rolloutState(of: name, hash) {
             case .running: return false
             case .unknown: return (change.isNoOp ? progress.active : progress.done) == progress.all
             case .done, .held, .failed: return true
             }
         }
-        try reportRollout(name, hash, book, isOver: isOver)
+        try reportRollout(name, hash, view, isOver: isOver)
     }
 
     private func reportRollout(
-        _ name: UnitName, _ hash: UInt64, _ book: SchedulerState, isOver: Bool
+        _ name: UnitName, _ hash: UInt64, _ view: ClusterView, isOver: Bool
     ) throws(CommandError) {
-        var words = "\(RolloutProgress(of: name, hash, book).summary) of '\(name)' updated"
+        var words = "\(RolloutProgress(of: name, hash, view).summary) of '\(name)' updated"
         guard isOver else {
             throw .failed(
                 "timed out with \(words). The update continues; "
                     + "follow it with 'martlet unit update \(name)'")
         }
-        switch book.rolloutState(of: name, hash) {
+        switch view.rolloutState(of: name, hash) {
         case .failed(let message): throw .failed(message)
         case .held(let advice): words += "; \(advice)"
         case .unknown, .running, .done: break
@@ -68,48 +68,6 @@ extension CommandContext {
         print(
             Rendering.object([("unit", .string(name.description)), ("state", .string(words))]),
             or: words)
-    }
-}
-
-/// Counts the instances that run one version of a unit file.
-private struct RolloutProgress {
-    private(set) var all = 0
-    private(set) var active = 0
-    /// Those that are active and healthy.
-    private(set) var done = 0
-    /// One that is active and not healthy.
-    private(set) var unhealthy: String?
-
-    init(of name: UnitName, _ hash: UInt64, _ book: SchedulerState) {
-        for unit in book.placedUnits(of: name) {
-            for place in book.currentLocations(unit) {
-                all += 1
-                guard let report = place.report, report.hash == hash, report.active == "active"
-                else { continue }
-                active += 1
-                if report.passesChecks { done += 1 } else { unhealthy = unhealthy ?? unit }
-            }
-        }
-    }
-
-    var summary: String { "\(done) of \(Formatting.count(all, "instance"))" }
-}
-
-extension SchedulerState {
-    /// The line of `unit why` about an unfinished rolling update of the unit or its template.
-    func rolloutDetails(of unit: String) -> [String] {
-        guard let own = try? UnitName(unit), let wish = desiredState(of: unit) else { return [] }
-        let name = desiredStates[unit] == nil ? own.template ?? own : own
-        guard let record = rollouts[name.description], ![.done, .reverted].contains(record.phase),
-            record.hash == Hash64.of(Array(wish.text.utf8))
-        else { return [] }
-        var state = record.note.summary
-        if record.phase == .spreading,
-            let unhealthy = RolloutProgress(of: name, record.hash, self).unhealthy
-        {
-            state = "waiting for '\(unhealthy)' to pass its health check"
-        }
-        return ["  rolling update of '\(name)': \(state)"]
     }
 }
 
@@ -155,17 +113,17 @@ package struct UnitUpdateVerb: Verb {
         // An instance would be told that Count= is invalid in its template's file.
         _ = try session.requireStoredUnit(name)
         let draft = try file.map { path throws(CommandError) in try LocalUnitFile(path, as: name) }
-        let changes = try session.modifyUnits([name]) { _, wish throws(CommandError) in
-            if let draft, !draft.isSame(as: wish.text) {
-                try session.admit(draft, count: wish.count)
-                wish.text = draft.text
+        let changes = try session.modifyUnits([name]) { _, desired throws(CommandError) in
+            if let draft, !draft.isSame(as: desired.text) {
+                try session.admit(draft, count: desired.count)
+                desired.text = draft.text
             }
-            let hash = Hash64.of(Array(wish.text.utf8))
+            let hash = Hash64.of(Array(desired.text.utf8))
             if resumes {
-                wish.approved = hash
-                wish.paused = 0
+                desired.approved = hash
+                desired.paused = 0
             }
-            if pause { wish.paused = hash }
+            if pause { desired.paused = hash }
         }
         guard !noBlock, !pause else {
             let words =

@@ -1,6 +1,6 @@
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
-internal import Fleet
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -39,7 +39,7 @@ extension CommandContext {
 
     func storedUnits() throws(CommandError) -> [String: StoredUnitSpec] {
         var known: [String: StoredUnitSpec] = [:]
-        try scan(SchedulerState.prefixes(of: namespace)[0], "read the unit files") { pair in
+        try scan(RecordKind.units.prefix(of: namespace)!, "read the unit files") { pair in
             let name = String(decoding: pair.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
             known[name] = StoredUnitSpec(pair)
         }
@@ -54,8 +54,8 @@ extension CommandContext {
     /// The error for a unit that has no record of its own.
     func notStored(_ name: UnitName) throws(CommandError) -> CommandError {
         if let error = try managedByTemplate(name) { return error }
-        let book = try clusterSnapshot(of: try scope(of: [name]))
-        if let machine = book.placedUnits(of: name).flatMap(book.currentLocations).first?.machine {
+        let view = try clusterSnapshot(of: try scope(of: [name]))
+        if let machine = view.placedUnits(of: name).flatMap(view.currentLocations).first?.machine {
             return .failed(
                 "'\(name)' runs on '\(machine)' but has no unit file in the cluster. Submit it "
                     + "again, or stop it with 'martlet unit destroy \(name)'")

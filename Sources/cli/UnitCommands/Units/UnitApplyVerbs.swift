@@ -1,10 +1,10 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Templates
 internal import UnitFiles
 internal import Wire

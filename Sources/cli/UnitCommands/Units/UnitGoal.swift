@@ -1,7 +1,7 @@
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
-internal import Fleet
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -27,7 +27,7 @@ struct UnitGoal {
 
     let name: UnitName
     let kind: Kind
-    private let wish: UnitWish
+    private let desired: UnitWish
     private let spec: UnitSpec
     private let hash: UInt64
     /// The unit was running, and gets another file by a rolling update.
@@ -39,14 +39,14 @@ struct UnitGoal {
         let (name, old) = (change.name, change.old?.spec)
         self.name = name
         self.kind = kind
-        wish = change.new ?? UnitWish()
-        spec = UnitSpec(wish.text, of: name)
-        hash = Hash64.of(Array(wish.text.utf8))
+        desired = change.new ?? UnitWish()
+        spec = UnitSpec(desired.text, of: name)
+        hash = Hash64.of(Array(desired.text.utf8))
         isUpdate =
-            kind == .started && old?.target == .launched && old?.text != wish.text && !spec.isJob
+            kind == .started && old?.target == .launched && old?.text != desired.text && !spec.isJob
         units =
             name.isTemplate
-            ? (0..<(wish.instanceCount(spec) ?? 0)).map { name.instance($0 + 1).description }
+            ? (0..<(desired.instanceCount(spec) ?? 0)).map { name.instance($0 + 1).description }
             : [name.description]
     }
 
@@ -63,12 +63,12 @@ struct UnitGoal {
         kind == .restarted && !spec.isJob ? Limits.settle : .seconds(0)
     }
 
-    func progress(in book: SchedulerState) -> Progress {
+    func progress(in view: ClusterView) -> Progress {
         switch kind {
-        case .stopped, .unloaded, .destroyed: return departure(book)
-        case .loaded: return arrival(book)
+        case .stopped, .unloaded, .destroyed: return departure(view)
+        case .loaded: return arrival(view)
         case .started, .restarted:
-            return spec.isJob ? job(book) : isUpdate ? update(book) : arrival(book)
+            return spec.isJob ? job(view) : isUpdate ? update(view) : arrival(view)
         }
     }
 
@@ -76,7 +76,7 @@ struct UnitGoal {
 
     /// Whether systemd is stopping or starting one of the goal's units, or may have queued its job
     /// behind the stop of another unit.
-    func hasSystemdJob(in state: SchedulerState) -> Bool {
+    func hasSystemdJob(in state: ClusterView) -> Bool {
         let places = places(in: state)
         if places.contains(where: { $0.report?.isInTransition == true }) { return true }
         let queued = Set(places.filter(isYetToStop).map(\.machine))
@@ -87,39 +87,40 @@ struct UnitGoal {
     }
 
     /// Whether systemd is about to restart one of the units, which has exited since this change.
-    func isCrashing(in state: SchedulerState) -> Bool {
+    func isCrashing(in state: ClusterView) -> Bool {
         !isDeparture
             && places(in: state).compactMap(\.report).contains { isCurrent($0) && $0.awaitsRestart }
     }
 
     private var isDeparture: Bool { [.stopped, .unloaded, .destroyed].contains(kind) }
 
-    private func places(in state: SchedulerState) -> [SchedulerState.UnitLocation] {
+    private func places(in state: ClusterView) -> [ClusterView.UnitLocation] {
         state.placedUnits(of: name).flatMap { state.locations[$0] ?? [] }
     }
 
     /// Whether the unit still runs, although its machine has been told to stop or restart it.
-    private func isYetToStop(_ place: SchedulerState.UnitLocation) -> Bool {
+    private func isYetToStop(_ place: ClusterView.UnitLocation) -> Bool {
         guard let report = place.report, report.active == "active" else { return false }
         if isDeparture { return place.assignment?.target != .running }
-        return !isCurrent(report) && (place.assignment?.restarts ?? wish.restarts) == wish.restarts
+        return !isCurrent(report)
+            && (place.assignment?.restarts ?? desired.restarts) == desired.restarts
     }
 
     // MARK: Stopping
 
-    private func departure(_ book: SchedulerState) -> Progress {
-        let open = book.placedUnits(of: name).filter { unit in
-            !(book.locations[unit] ?? []).allSatisfy { hasLeft($0, book) }
+    private func departure(_ view: ClusterView) -> Progress {
+        let open = view.placedUnits(of: name).filter { unit in
+            !(view.locations[unit] ?? []).allSatisfy { hasLeft($0, view) }
         }
         guard let next = open.first else { return .reached("\(name) \(kind)") }
         return .waiting(done: -open.count, next: next)
     }
 
     /// An offline machine has no reports, and is not waited for.
-    private func hasLeft(_ place: SchedulerState.UnitLocation, _ book: SchedulerState) -> Bool {
+    private func hasLeft(_ place: ClusterView.UnitLocation, _ view: ClusterView) -> Bool {
         let target = place.assignment?.target ?? .gone
         guard let report = place.report else {
-            return target == .gone || book.machines[place.machine] == nil
+            return target == .gone || view.machines[place.machine] == nil
         }
         return kind == .stopped && target != .running && !report.ended
             && ["inactive", "failed"].contains(report.active)
@@ -127,11 +128,11 @@ struct UnitGoal {
 
     // MARK: Starting
 
-    private func arrival(_ book: SchedulerState) -> Progress {
-        guard name.isTemplate else { return arrival(of: name.description, book) }
+    private func arrival(_ view: ClusterView) -> Progress {
+        guard name.isTemplate else { return arrival(of: name.description, view) }
         var (done, next) = (0, String?.none)
-        for unit in units where book.desiredStates[unit] == nil {
-            switch arrival(of: unit, book) {
+        for unit in units where view.desiredStates[unit] == nil {
+            switch arrival(of: unit, view) {
             case .failed(let message): return .failed(message)
             case .reached: done += 1
             case .waiting: next = next ?? unit
@@ -142,9 +143,9 @@ struct UnitGoal {
     }
 
     /// A global unit must arrive on all of its machines, and any other on one.
-    private func arrival(of unit: String, _ book: SchedulerState) -> Progress {
-        let places = book.currentLocations(unit).filter {
-            $0.report != nil || book.machines[$0.machine] != nil
+    private func arrival(of unit: String, _ view: ClusterView) -> Progress {
+        let places = view.currentLocations(unit).filter {
+            $0.report != nil || view.machines[$0.machine] != nil
         }
         let arrived = places.filter { $0.report.map(hasArrived) ?? false }
         if let first = arrived.first, !spec.isGlobal || arrived.count == places.count {
@@ -156,16 +157,16 @@ struct UnitGoal {
             return .failed(message)
         }
         let hasFile = places.contains {
-            $0.report?.hash == hash || $0.assignment?.text == wish.text
+            $0.report?.hash == hash || $0.assignment?.text == desired.text
         }
-        if let reason = book.pendingReasons[unit], !hasFile {
+        if let reason = view.verdicts[unit]?.reason, !hasFile {
             return .failed("'\(unit)' is pending: \(reason)")
         }
         return .waiting(done: arrived.count, next: unit)
     }
 
     private func isCurrent(_ report: UnitReport) -> Bool {
-        report.hash == hash && report.restarts == wish.restarts
+        report.hash == hash && report.restarts == desired.restarts
     }
 
     private func hasArrived(_ report: UnitReport) -> Bool {
@@ -174,7 +175,7 @@ struct UnitGoal {
         return isUpdate ? report.passesChecks : report.active == "active"
     }
 
-    private func failure(of unit: String, _ place: SchedulerState.UnitLocation) -> String? {
+    private func failure(of unit: String, _ place: ClusterView.UnitLocation) -> String? {
         guard let report = place.report, isCurrent(report) else { return nil }
         if report.hopeless || !report.trouble.isEmpty {
             let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
@@ -187,8 +188,8 @@ struct UnitGoal {
             + "See 'martlet unit status \(unit)'"
     }
 
-    private func update(_ book: SchedulerState) -> Progress {
-        switch (book.rolloutState(of: name, hash), arrival(book)) {
+    private func update(_ view: ClusterView) -> Progress {
+        switch (view.rolloutState(of: name, hash), arrival(view)) {
         case (.failed(let message), _): .failed(message)
         case (.held(let advice), _): .reached("\(name) is partly updated; \(advice)")
         case (.running, .reached): .waiting(done: .max, next: name.description)
@@ -197,19 +198,19 @@ struct UnitGoal {
     }
 
     /// A job has started once one of its instances runs. A short one may have ended by then.
-    private func job(_ book: SchedulerState) -> Progress {
+    private func job(_ view: ClusterView) -> Progress {
         guard spec.schedule == nil else { return .reached("\(name) scheduled") }
-        switch book.jobState(of: name.description) {
+        switch view.jobState(of: name.description) {
         case .failed?:
-            let summary = book.jobSummary(of: name.description) ?? "failed"
+            let summary = view.jobSummary(of: name.description) ?? "failed"
             return jobFailure("the job '\(name)' \(summary)")
         case .succeeded?: return .reached("\(name) succeeded")
         case .scheduled?, nil: break
         }
         for unit in units {
-            let progress = arrival(of: unit, book)
+            let progress = arrival(of: unit, view)
             // The machine reports the last attempt before the leader records it.
-            let isFinal = book.currentLocations(unit).compactMap(\.report).contains {
+            let isFinal = view.currentLocations(unit).compactMap(\.report).contains {
                 $0.hopeless && isCurrent($0)
             }
             if isFinal, case .failed(let message) = progress { return jobFailure(message) }
@@ -226,14 +227,8 @@ struct UnitGoal {
 }
 
 extension UnitReport {
-    /// Its process has exited, and `Restart=` is going to start it again.
-    fileprivate var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
-
     /// systemd is running its commands to start or to stop.
     fileprivate var isInTransition: Bool {
         ["activating", "deactivating"].contains(active) && !awaitsRestart
     }
-
-    /// It is active, and has passed its health checks if it has any.
-    var passesChecks: Bool { active == "active" && health != .unproven && health != .unwell }
 }

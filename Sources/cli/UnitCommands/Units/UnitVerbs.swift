@@ -1,5 +1,6 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import Fleet
@@ -143,18 +144,18 @@ extension CommandContext {
         _ target: UnitTarget, for name: UnitName, _ path: String, replace: Bool
     ) throws(CommandError) -> UnitChange {
         let known = try storedUnit(name)
-        var wish = known?.spec ?? UnitWish()
-        wish.text = try text(name, path, known?.spec, replace: replace)
+        var desired = known?.spec ?? UnitWish()
+        desired.text = try text(name, path, known?.spec, replace: replace)
         if name.isTemplate, target != .inactive,
-            wish.instanceCount(UnitSpec(wish.text, of: name)) == nil
+            desired.instanceCount(UnitSpec(desired.text, of: name)) == nil
         {
             throw .usage(
-                Rendering.needsInstance(name)
+                name.adviceToNameInstance
                     + ", or set the number of instances with Count= or 'martlet unit scale'")
         }
         // Submitting again does not stop what runs.
-        if target != .inactive || known == nil { wish.target = target }
-        return UnitChange(name: name, old: known, new: wish)
+        if target != .inactive || known == nil { desired.target = target }
+        return UnitChange(name: name, old: known, new: desired)
     }
 
     /// Makes `unit start` start a unit again that was started before and has exited since.
@@ -163,9 +164,9 @@ extension CommandContext {
             changes[$0].isNoOp && !changes[$0].name.isTemplate
         }
         guard !unchanged.isEmpty else { return }
-        let book = try clusterSnapshot(of: try scope(of: unchanged.map { changes[$0].name }))
+        let view = try clusterSnapshot(of: try scope(of: unchanged.map { changes[$0].name }))
         for index in unchanged {
-            let places = book.currentLocations(changes[index].name.description)
+            let places = view.currentLocations(changes[index].name.description)
             guard !places.isEmpty, places.allSatisfy({ $0.report?.ended == true }),
                 changes[index].new?.isJob(changes[index].name) == false
             else { continue }
@@ -326,11 +327,11 @@ package struct UnitStopVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try arguments.modify(session, until: .stopped) { name, wish in
+        try arguments.modify(session, until: .stopped) { name, desired in
             // systemd may have started a loaded unit as a dependency; its machine needs a new assignment.
             // A job would take that for a new run.
-            if wish.target == .loaded, !wish.isJob(name) { wish.restarts += 1 }
-            wish.target = .loaded
+            if desired.target == .loaded, !desired.isJob(name) { desired.restarts += 1 }
+            desired.target = .loaded
         }
     }
 }
@@ -401,10 +402,10 @@ package struct UnitScaleVerb: Verb {
             throw .failed(
                 "unit '\(name)' not found. Submit it first: 'martlet unit submit \(name)'")
         }
-        _ = try session.modifyUnits([name]) { _, wish throws(CommandError) in
-            try check(wish, of: name)
-            wish.count = count
-            wish.target = count == 0 ? .inactive : .launched
+        _ = try session.modifyUnits([name]) { _, desired throws(CommandError) in
+            try check(desired, of: name)
+            desired.count = count
+            desired.target = count == 0 ? .inactive : .launched
         }
         session.print(
             Rendering.object([
@@ -413,14 +414,15 @@ package struct UnitScaleVerb: Verb {
             or: "\(name) scaled to \(Formatting.count(Int(count), "instance"))")
     }
 
-    private func check(_ wish: UnitWish, of name: UnitName) throws(CommandError) {
-        let spec = UnitSpec(wish.text, of: name)
+    private func check(_ desired: UnitWish, of name: UnitName) throws(CommandError) {
+        let spec = UnitSpec(desired.text, of: name)
         guard !spec.isGlobal else {
             throw .failed("cannot scale '\(name)': it runs on every machine (Global=)")
         }
-        guard count > wish.instanceCount(spec) ?? 0 else { return }
+        guard count > desired.instanceCount(spec) ?? 0 else { return }
         do throws(UnitFault) {
-            try UnitCost.check(wish.text, spec, of: name, instances: Int(count) + spec.update.surge)
+            try UnitCost.check(
+                desired.text, spec, of: name, instances: Int(count) + spec.update.surge)
         } catch {
             throw .failed("cannot scale '\(name)': \(error)")
         }
@@ -449,12 +451,12 @@ package struct UnitDestroyVerb: Verb {
         for name in names { try requirePermission(for: name, what, session) }
         let scope = try session.scope(of: names)
         try session.commit(what) { () throws(CommandError) in
-            let book = try session.clusterSnapshot(of: scope)
+            let view = try session.clusterSnapshot(of: scope)
             var writes: [GuardedWrite] = []
             changes = []
             for name in names {
                 let change = UnitChange(name: name, old: try session.storedUnit(name), new: nil)
-                writes += [change.write] + (try removals(for: change, book, of: scope, session))
+                writes += [change.write] + (try removals(for: change, view, of: scope, session))
                 changes.append(change)
             }
             return writes
@@ -486,15 +488,15 @@ package struct UnitDestroyVerb: Verb {
 
     /// The writes that stop the copies which the scheduler has not assigned, as after a restore.
     private func removals(
-        for change: UnitChange, _ book: SchedulerState, of scope: String?, _ session: CommandContext
+        for change: UnitChange, _ view: ClusterView, of scope: String?, _ session: CommandContext
     ) throws(CommandError) -> [GuardedWrite] {
         if change.old == nil, let error = try session.managedByTemplate(change.name) { throw error }
         // The snapshot of one namespace has no assignments, so there every copy looks unassigned.
         guard change.old == nil || scope == nil else { return [] }
-        guard change.old != nil || !book.placedUnits(of: change.name).isEmpty else {
+        guard change.old != nil || !view.placedUnits(of: change.name).isEmpty else {
             throw try session.notStored(change.name)
         }
-        return book.removals(ofUnassigned: change.name).map {
+        return view.removals(ofUnassigned: change.name).map {
             GuardedWrite(key: $0.key, revision: nil, operation: .put($0.key, $0.value ?? []))
         }
     }
@@ -549,26 +551,26 @@ package struct UnitListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.snapshotWithJobs()
+        let view = try session.clusterSnapshot(with: [.jobs])
         let machine = try machine.map { name throws(CommandError) in
-            try session.resolveMachine(name, book)
+            try session.resolveMachine(name, view)
         }
         // "waits" is a hidden alias of "pending".
         let wantsPending = [nil, "pending", "waits"].contains(state)
-        let all = Set(book.units).union(book.jobs.keys.filter { book.jobState(of: $0) != nil })
+        let all = Set(view.units).union(view.jobs.keys.filter { view.jobState(of: $0) != nil })
         let names = try filter.names(all.sorted(), session).filter { name in
-            let places = book.currentLocations(name).filter {
+            let places = view.currentLocations(name).filter {
                 (machine ?? $0.machine) == $0.machine
             }
-            if places.isEmpty, let job = book.jobState(of: name) {
-                return [nil, book.jobResults(of: name).first?.machine].contains(machine)
+            if places.isEmpty, let job = view.jobState(of: name) {
+                return [nil, view.jobResults(of: name).first?.machine].contains(machine)
                     && [nil, job.activeState, job.rawValue].contains(state)
             }
             if places.isEmpty { return machine == nil && wantsPending }
             return state == nil || places.contains { $0.report?.active == state }
         }
         session.print(
-            .array(names.map { Rendering.json($0, book) }), or: Rendering.plainText(names, book))
+            .array(names.map { Rendering.json($0, view) }), or: Rendering.plainText(names, view))
     }
 }
 
@@ -582,29 +584,29 @@ package struct UnitListFilesVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
-        let names = try filter.names(book.desiredStates.keys.sorted(), session)
+        let view = try session.clusterSnapshot()
+        let names = try filter.names(view.desiredStates.keys.sorted(), session)
         let counts = names.map { text -> Int? in
             guard let name = try? UnitName(text), name.isTemplate,
-                let wish = book.desiredStates[text]
+                let desired = view.desiredStates[text]
             else { return nil }
-            return wish.instanceCount(UnitSpec(wish.text, of: name)) ?? 0
+            return desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
         }
         var table = Table(["UNIT", "HASH", "DESIRED", "INSTANCES"])
         for (name, count) in zip(names, counts) {
-            let wish = book.desiredStates[name]!
+            let desired = view.desiredStates[name]!
             table.add([
-                name, Rendering.hash(wish.text), wish.target.label,
+                name, Rendering.hash(desired.text), desired.target.label,
                 count.map(String.init) ?? "-",
             ])
         }
         session.print(
             .array(
                 zip(names, counts).map { name, count in
-                    let wish = book.desiredStates[name]!
+                    let desired = view.desiredStates[name]!
                     return Rendering.object([
-                        ("unit", .string(name)), ("hash", .string(Rendering.hash(wish.text))),
-                        ("target", .string(wish.target.word)),
+                        ("unit", .string(name)), ("hash", .string(Rendering.hash(desired.text))),
+                        ("target", .string(desired.target.word)),
                         ("count", .integer(Int64(count ?? 0))),
                     ])
                 }), or: names.isEmpty ? "no unit files found" : table.text)
@@ -612,10 +614,10 @@ package struct UnitListFilesVerb: Verb {
 }
 
 extension CommandContext {
-    func resolveUnit(_ unit: String, _ book: SchedulerState) throws(CommandError) -> UnitName {
+    func resolveUnit(_ unit: String, _ view: ClusterView) throws(CommandError) -> UnitName {
         let name = try unitName(unit)
-        let all = Set(book.units).union(book.desiredStates.keys).sorted()
-        guard all.contains(name.description) || !book.jobResults(of: name.description).isEmpty
+        let all = Set(view.units).union(view.desiredStates.keys).sorted()
+        guard all.contains(name.description) || !view.jobResults(of: name.description).isEmpty
         else {
             let near = Suggestion.nearest(to: name.description, among: all)
             throw .failed(
@@ -640,12 +642,12 @@ package struct UnitStatusVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.snapshotWithJobs()
-        let name = try session.resolveUnit(unit, book)
-        let said = lines == 0 ? [] : try session.lastLines(name, lines, book)
+        let view = try session.clusterSnapshot(with: [.jobs])
+        let name = try session.resolveUnit(unit, view)
+        let said = lines == 0 ? [] : try session.lastLines(name, lines, view)
         session.print(
-            Rendering.json(name.description, book, saying: said),
-            or: ([Rendering.plainText(name.description, book)] + (said.isEmpty ? [] : [""])
+            Rendering.json(name.description, view, saying: said),
+            or: ([Rendering.plainText(name.description, view)] + (said.isEmpty ? [] : [""])
                 + said.map { TerminalText.escape($0, keepingLayout: true) })
                 .joined(separator: "\n"))
     }
@@ -665,12 +667,9 @@ package struct UnitWhyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.addingVolumes(
-            to: try session.snapshotWithJobs(andRollouts: true), of: session.namespace)
-        let name = try session.resolveUnit(unit, book).description
-        var reasons = [Rendering.reason(name, book)] + book.jobDetails(of: name)
-        reasons += book.rolloutDetails(of: name) + PlacementExplainer(book).lines(unit: name)
-        let words = Rendering.escapedLines(reasons)
+        let view = try session.clusterSnapshot(with: PlacementExplainer.kinds)
+        let name = try session.resolveUnit(unit, view).description
+        let words = view.explanation(of: name)
         session.print(
             Rendering.object([("unit", .string(name)), ("reason", .string(words))]), or: words)
     }
@@ -688,9 +687,9 @@ package struct UnitCatVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let book = try session.clusterSnapshot()
-        let name = try session.resolveUnit(unit, book).description
-        let text = book.desiredState(of: name)?.text ?? ""
+        let view = try session.clusterSnapshot()
+        let name = try session.resolveUnit(unit, view).description
+        let text = view.desiredState(of: name)?.text ?? ""
         guard !session.isJSON else {
             return session.print(
                 Rendering.object([("unit", .string(name)), ("text", .string(text))]))

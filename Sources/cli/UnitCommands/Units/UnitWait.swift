@@ -1,5 +1,5 @@
 internal import Base
-internal import Fleet
+internal import ClusterModel
 internal import UnitFiles
 
 /// Decides how long a command waits for its goals. It does no IO, and is given the time.
@@ -19,7 +19,7 @@ struct UnitWait {
         var isFinal = false
 
         /// Returns whether the goal has advanced, or systemd is working on it.
-        mutating func step(_ state: SchedulerState, at now: Instant) -> Bool {
+        mutating func step(_ state: ClusterView, at now: Instant) -> Bool {
             progress = goal.progress(in: state)
             switch progress {
             case .failed:
@@ -53,7 +53,7 @@ struct UnitWait {
         deadline = now + (timeout ?? longest)
     }
 
-    mutating func step(_ state: SchedulerState, at now: Instant) {
+    mutating func step(_ state: ClusterView, at now: Instant) {
         for index in entries.indices where !entries[index].isFinal {
             if entries[index].step(state, at: now), let idleLimit { deadline = now + idleLimit }
         }

@@ -1,8 +1,8 @@
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import UnitFiles
 internal import Wire
 
@@ -10,14 +10,14 @@ extension CommandContext {
     /// Waits until each goal is reached or has failed, and calls `report` for those reached.
     /// `UnitWait` decides when to give up.
     func wait(
-        for goals: [UnitGoal], report: (UnitGoal, _ line: String, SchedulerState) -> Void
+        for goals: [UnitGoal], report: (UnitGoal, _ line: String, ClusterView) -> Void
     ) throws(CommandError) {
         guard !goals.isEmpty else { return }
-        let (book, results) = try watch(goals)
+        let (view, results) = try watch(goals)
         var failures: [String] = []
         for (goal, progress) in zip(goals, results) {
             switch progress {
-            case .reached(let line): report(goal, line, book)
+            case .reached(let line): report(goal, line, view)
             case .failed(let message): failures.append(message)
             case .waiting(_, let next): failures.append("'\(next)' is not \(goal.kind) yet")
             }
@@ -31,8 +31,8 @@ extension CommandContext {
 
     /// Waits for units to be loaded or started, and prints where they are.
     func waitForArrival(_ goals: [UnitGoal]) throws(CommandError) {
-        try wait(for: goals) { goal, line, book in
-            print(Rendering.json(goal.name.description, book), or: TerminalText.escape(line))
+        try wait(for: goals) { goal, line, view in
+            print(Rendering.json(goal.name.description, view), or: TerminalText.escape(line))
         }
     }
 
@@ -41,8 +41,8 @@ extension CommandContext {
     {
         let names = changes.map(\.name.description)
         if !noBlock {
-            try wait(for: changes.map { UnitGoal($0, kind) }) { goal, _, book in
-                for remark in book.remarks(after: goal) { note(remark) }
+            try wait(for: changes.map { UnitGoal($0, kind) }) { goal, _, view in
+                for remark in view.remarks(after: goal) { note(remark) }
             }
         }
         print(
@@ -52,7 +52,7 @@ extension CommandContext {
 
     /// The last state of the cluster, and the goals' progress in it.
     private func watch(_ goals: [UnitGoal]) throws(CommandError) -> (
-        SchedulerState, [UnitGoal.Progress]
+        ClusterView, [UnitGoal.Progress]
     ) {
         let scope = try scope(of: goals.map(\.name))
         var wait = UnitWait(goals, timeout: globalOptions.timeout?.span, at: loop.now)
@@ -64,15 +64,15 @@ extension CommandContext {
         // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
         while true {
             let span = wait.deadline.since(loop.now)
-            let (book, _) = try watchUnits(for: span, in: scope, withProgress: true) { book in
-                wait.step(book, at: loop.now)
+            let (view, _) = try watchUnits(for: span, in: scope, withProgress: true) { view in
+                wait.step(view, at: loop.now)
                 if let bar = wait.summary, bar != shown {
                     terminal.show(bar: bar)
                     shown = bar
                 }
                 return wait.isOver(at: loop.now)
             }
-            if wait.isOver(at: loop.now) || loop.isStopping { return (book, wait.results) }
+            if wait.isOver(at: loop.now) || loop.isStopping { return (view, wait.results) }
         }
     }
 }
@@ -81,7 +81,7 @@ extension UnitGoal.Progress {
     fileprivate var isWaiting: Bool { if case .waiting = self { true } else { false } }
 }
 
-extension SchedulerState {
+extension ClusterView {
     /// What a command has not reached, although its goal is met.
     fileprivate func remarks(after goal: UnitGoal) -> [String] {
         var remarks: [String] = []

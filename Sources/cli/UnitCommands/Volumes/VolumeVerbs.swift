@@ -1,9 +1,10 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import Placement
 internal import Records
 internal import UnitFiles
@@ -38,8 +39,10 @@ package struct VolumeListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let state = try session.addingVolumes(
-            to: try session.clusterSnapshot(), of: session.namespace, required: true)
+        let state = try session.read(
+            ClusterReader(RecordKind.scheduling + [.volumes], in: session.namespace),
+            "read the volumes"
+        ).view
         let copies = VolumeList(state.volumes ?? [], machines: state.machines).copies
         var table = Table(["NAME", "MACHINE", "SIZE", "STATE", "UNITS"])
         for copy in copies {
@@ -132,11 +135,12 @@ package struct VolumeAbandonVerb: Verb {
 
     private func plan(
         _ request: Abandonment.Request, _ session: CommandContext
-    ) throws(CommandError) -> (Abandonment, SchedulerState) {
+    ) throws(CommandError) -> (Abandonment, ClusterView) {
         let scope = request.namespace.isEmpty ? nil : request.namespace
         let isLimited = try !session.mayRead(SystemKeys.volumes, "read the volumes")
-        let state = try session.addingVolumes(
-            to: try session.clusterSnapshot(of: scope), of: isLimited ? scope : nil, required: true)
+        var state = try session.clusterSnapshot(of: scope)
+        let volumes = ClusterReader([.volumes], in: isLimited ? scope : nil)
+        state.volumes = try session.read(volumes, "read the volumes").view.volumes
         do throws(Abandonment.Refusal) {
             let change = try Abandonment(
                 request, records: state.volumes ?? [], machines: state.machines,
@@ -163,13 +167,13 @@ package struct VolumeAbandonVerb: Verb {
     }
 
     /// The copies that the units get on the machine of --use.
-    private func replacements(_ change: Abandonment, _ state: SchedulerState) -> [VolumeList.Copy] {
+    private func replacements(_ change: Abandonment, _ state: ClusterView) -> [VolumeList.Copy] {
         VolumeList(change.puts.filter { !$0.abandoned }, machines: state.machines)
             .copies.filter { $0.machine == use }
     }
 
     /// What is given up, and what the units get instead.
-    private func describe(_ change: Abandonment, _ state: SchedulerState) -> (String, String) {
+    private func describe(_ change: Abandonment, _ state: ClusterView) -> (String, String) {
         let units = Formatting.names(change.units)
         let start =
             use.map { machine in
@@ -190,12 +194,12 @@ package struct VolumeAbandonVerb: Verb {
     }
 
     private func wait(
-        for change: Abandonment, _ before: SchedulerState, in namespace: String?,
+        for change: Abandonment, _ before: ClusterView, in namespace: String?,
         _ session: CommandContext
     ) throws(CommandError) {
         let wanted = Set(before.units)
         let units = change.units.filter { wanted.contains($0) && before.isStartedService($0) }
-        let place = { (unit: String, state: SchedulerState) in
+        let place = { (unit: String, state: ClusterView) in
             state.currentLocations(unit).map(\.machine).first { machine in
                 guard let id = state.machines[machine]?.id else { return false }
                 return !change.lost.contains { $0.machine == machine && $0.machineID == id }
@@ -205,16 +209,16 @@ package struct VolumeAbandonVerb: Verb {
         let scope = try session.mayRead(SystemKeys.assignments, "read the units") ? nil : namespace
         let (after, _) = try session.watchUnits(for: span, in: scope) { state in
             units.allSatisfy { unit in
-                let reason = state.pendingReasons[unit]
+                let reason = state.verdicts[unit]?.reason
                 let isStuck =
-                    reason != before.pendingReasons[unit]
+                    reason != before.verdicts[unit]?.reason
                     && Placement.rulesOutAllMachines(reason ?? "")
                 return place(unit, state) != nil || isStuck
             }
         }
         for unit in units {
             guard let machine = place(unit, after) else {
-                let reason = after.pendingReasons[unit] ?? "the scheduler has not answered yet"
+                let reason = after.verdicts[unit]?.reason ?? "the scheduler has not answered yet"
                 let undo = change.lost.first.map {
                     "; to take it back, run 'martlet volume abandon \(name) --use \($0.machine)'"
                 }
@@ -227,9 +231,9 @@ package struct VolumeAbandonVerb: Verb {
     }
 }
 
-extension SchedulerState {
+extension ClusterView {
     fileprivate func isStartedService(_ unit: String) -> Bool {
         var specs = SpecCache(self)
-        return specs[unit].map { $0.wish.target == .launched && !$0.spec.isJob } ?? false
+        return specs[unit].map { $0.desired.target == .launched && !$0.spec.isJob } ?? false
     }
 }

@@ -1,10 +1,10 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Records
-internal import UpdateEngine
 internal import Wire
 
 package struct UpdatePauseVerb: Verb {
@@ -53,7 +53,7 @@ package struct UpdateResumeVerb: Verb {
             if let name = skip.first(where: { !rollout.machines.map(\.name).contains($0) }) {
                 throw .usage("'\(name)' is not in the rollout")
             }
-            if let dead = cluster.lockHolders.first(where: { cluster.online[$0] == nil }),
+            if let dead = cluster.lockHolders.first(where: { cluster.machines[$0] == nil }),
                 rollout.phase == .halted
             {
                 throw .failed("cannot resume the rollout: \(cluster.describeLock(of: dead))")
@@ -98,7 +98,7 @@ package struct UpdateAbortVerb: Verb {
 
 extension CommandContext {
     func changeRollout(
-        _ what: String, to next: (UpdateCluster) throws(CommandError) -> ReleaseRollout
+        _ what: String, to next: (ClusterView) throws(CommandError) -> ReleaseRollout
     ) throws(CommandError) {
         try commit(what) { () throws(CommandError) in
             let cluster = try updateCluster()
@@ -112,16 +112,16 @@ extension CommandContext {
     }
 
     fileprivate func changeActiveRollout(
-        _ what: String, _ change: (inout ReleaseRollout, UpdateCluster) throws(CommandError) -> Void
+        _ what: String, _ change: (inout ReleaseRollout, ClusterView) throws(CommandError) -> Void
     ) throws(CommandError) {
-        var changed = UpdateCluster()
+        var changed = ClusterView()
         try changeRollout(what) { cluster throws(CommandError) in
             guard var rollout = cluster.activeRollout else {
                 throw .failed("cannot \(what): none is in progress")
             }
             try change(&rollout, cluster)
             changed = cluster
-            changed.rollout = rollout
+            changed.releaseRollout = rollout
             return rollout
         }
         print(changed.rolloutJSON, or: changed.rolloutLine!)

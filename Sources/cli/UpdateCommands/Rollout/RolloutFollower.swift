@@ -1,15 +1,16 @@
 internal import Base
 internal import Client
+internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
-internal import UpdateEngine
 internal import Wire
 
 /// Prints a line for each change of the rollout, until it stops.
 final class RolloutFollower {
     private let session: CommandContext
-    private var cluster = UpdateCluster()
+    private var cluster = ClusterView()
     /// The last line about the rollout, and about each machine.
     private var shown: [String: String] = [:]
 
@@ -17,7 +18,7 @@ final class RolloutFollower {
 
     func run(waits: Bool) throws(CommandError) {
         cluster = try session.updateCluster()
-        guard let rollout = cluster.rollout else {
+        guard let rollout = cluster.releaseRollout else {
             throw .failed("there has been no rollout. To start one, specify a release bundle")
         }
         guard waits, rollout.phase != .finished || rollout.rollingBack else {
@@ -31,19 +32,15 @@ final class RolloutFollower {
     }
 
     private func follow() throws(CommandError) {
-        let client = try session.client()
-        let replicas = UpdateCluster.prefixes.map { prefix in
-            client.replica(prefix, to: SystemKeys.end(of: prefix)) { [self] in
-                $0.replay(
-                    reset: { cluster.removeAll(under: prefix) }, apply: { cluster.apply($0, $1) })
-            }
+        let mirror = ClusterMirror(try session.client(), RecordKind.updating)
+        mirror.onNotice = { [self, unowned mirror] _ in if mirror.isLoaded { cluster = mirror.view }
         }
-        defer { for replica in replicas { replica.cancel() } }
+        defer { mirror.close() }
         let limit = session.globalOptions.timeout?.span
         repeat {
             let isOver = session.loop.run(for: limit ?? CommandBase.Limits.maximumTimeout) {
-                if cluster.rollout?.phase == .running, !session.isJSON { showChanges() }
-                return cluster.rollout?.phase != .running
+                if cluster.releaseRollout?.phase == .running, !session.isJSON { showChanges() }
+                return cluster.releaseRollout?.phase != .running
             }
             if isOver { return }
         } while limit == nil
@@ -51,10 +48,11 @@ final class RolloutFollower {
     }
 
     private func showChanges() {
-        guard let rollout = cluster.rollout, let line = cluster.rolloutLine else { return }
+        guard let rollout = cluster.releaseRollout, let line = cluster.rolloutLine else { return }
         if rollout.rollingBack { show(rollout.cause, about: " cause") }
         show(line, about: "")
-        guard let progress = cluster.records[rollout.current]?.progress, !progress.isEmpty else {
+        guard let progress = cluster.updateRecords[rollout.current]?.progress, !progress.isEmpty
+        else {
             return
         }
         show("  \(rollout.current): \(progress)", about: rollout.current)
@@ -68,7 +66,7 @@ final class RolloutFollower {
     }
 
     private func conclude() throws(CommandError) {
-        guard let rollout = cluster.rollout, let line = cluster.rolloutLine else {
+        guard let rollout = cluster.releaseRollout, let line = cluster.rolloutLine else {
             throw .failed("the rollout's record was deleted")
         }
         switch rollout.phase {

@@ -1,7 +1,7 @@
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
-internal import Fleet
 internal import Placement
 internal import Records
 internal import ReleaseBundle
@@ -34,16 +34,16 @@ struct RolloutPlan {
     private(set) var steps: [Step] = []
     private(set) var blockers: [String] = []
     private(set) var warnings: [String] = []
-    private let cluster: UpdateCluster
-    private let book: SchedulerState
+    private let cluster: ClusterView
+    private let view: ClusterView
     private var survey: RebootSurvey
 
     init(
-        _ request: Request, _ cluster: UpdateCluster, _ book: SchedulerState, _ survey: RebootSurvey
+        _ request: Request, _ cluster: ClusterView, _ view: ClusterView, _ survey: RebootSurvey
     ) {
         self.request = request
         self.cluster = cluster
-        self.book = book
+        self.view = view
         self.survey = survey
         if let rollout = cluster.activeRollout {
             blockers.append(
@@ -51,9 +51,9 @@ struct RolloutPlan {
             )
         }
         blockers += cluster.lockHolders.map(cluster.describeLock)
-        let placement = book.placement()
+        let placement = view.placement()
         for name in order() { add(name, placement) }
-        let isCached = cluster.records.values.contains {
+        let isCached = cluster.updateRecords.values.contains {
             $0.bundles.contains(where: Candidate(version: request.version).matches)
         }
         if request.signers.isEmpty, !isCached, !steps.isEmpty {
@@ -66,7 +66,7 @@ struct RolloutPlan {
         }
     }
 
-    private var machines: Set<String> { Set(book.machineNames).union(cluster.records.keys) }
+    private var machines: Set<String> { Set(view.machineNames).union(cluster.updateRecords.keys) }
 
     /// Workers first and the leader last, so that the canary matters least and leadership moves once.
     private func order() -> [String] {
@@ -74,7 +74,7 @@ struct RolloutPlan {
             survey.voters.first { $0.machine == name }.map { $0.isLeader ? 2 : 1 } ?? 0
         }
         return machines.subtracting(request.skipped).filter {
-            cluster.records[$0]?.version != request.version
+            cluster.updateRecords[$0]?.version != request.version
         }
         .sorted { (rank($0), $0) < (rank($1), $1) }
     }
@@ -82,17 +82,17 @@ struct RolloutPlan {
     private mutating func add(_ name: String, _ placement: Placement) {
         let voter = survey.voters.first { $0.machine == name }
         var step = Step(
-            machine: name, version: cluster.records[name]?.version ?? "",
+            machine: name, version: cluster.updateRecords[name]?.version ?? "",
             role: voter.map { $0.isLeader ? "leader" : "member" } ?? "worker")
         defer { steps.append(step) }
-        guard let machine = book.machines[name] else {
+        guard let machine = view.machines[name] else {
             return blockers.append(
                 "'\(name)' is offline. Start it, "
                     + (voter == nil
                         ? "leave it out with --skip, or use 'martlet machine remove'"
                         : "or replace its store member"))
         }
-        guard let record = cluster.records[name] else {
+        guard let record = cluster.updateRecords[name] else {
             return blockers.append(
                 "'\(name)' does not report a version: it does not run the Martlet image, or an older one that needs 'martlet update install'. Leave it out with --skip"
             )
@@ -101,7 +101,7 @@ struct RolloutPlan {
             blockers.append("'\(name)' does not answer: \(reason)")
         }
         check(record, of: name)
-        let moving = drain(Machine(machine, book.marks[name], name: name), placement, into: &step)
+        let moving = drain(Machine(machine, view.marks[name], name: name), placement, into: &step)
         for obstacle in [
             survey.quorumObstacle(for: name), survey.serviceObstacle(for: name, moving: moving),
         ] {
@@ -146,7 +146,7 @@ struct RolloutPlan {
     private mutating func drain(_ machine: Machine, _ placement: Placement, into step: inout Step)
         -> Set<String>
     {
-        var specs = SpecCache(book)
+        var specs = SpecCache(view)
         var moving: Set<String> = []
         for move in placement.rehearse(emptying: machine, at: .zero) {
             switch move {
@@ -161,7 +161,7 @@ struct RolloutPlan {
             case .stays(let unit, _) where request.hasDrainTimeout || machines.count == 1:
                 warnings.append("'\(unit)' is down while '\(machine.name)' reboots")
             case .stays(let unit, let reason):
-                let isPinned = book.pinnedUnits(on: machine.name).contains(unit)
+                let isPinned = view.pinnedUnits(on: machine.name).contains(unit)
                 blockers.append(
                     "'\(unit)' cannot leave '\(machine.name)': \(isPinned ? "MachineID= pins it there" : reason). To reboot anyway, add --drain-timeout"
                 )
@@ -174,8 +174,8 @@ struct RolloutPlan {
         survey.unitsWithData.insert(unit)
         warnings.append(
             "'\(unit)' is down while '\(machine)' reboots: it stays with the \(volume)")
-        let stalls = book.lacksVolumeRecord(unit) && !request.hasDrainTimeout && machines.count > 1
-        guard stalls || book.wouldLoseData(unit, on: machine) else { return }
+        let stalls = view.lacksVolumeRecord(unit) && !request.hasDrainTimeout && machines.count > 1
+        guard stalls || view.wouldLoseData(unit, on: machine) else { return }
         blockers.append(
             "the leading scheduler is of an earlier release, and does not keep '\(unit)' with its data on '\(machine)'. Cordon all machines for this rollout, and add --drain-timeout 1s"
         )

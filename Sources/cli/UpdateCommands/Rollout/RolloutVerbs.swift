@@ -1,12 +1,11 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Fleet
 internal import ReleaseBundle
-internal import UpdateEngine
 internal import Wire
 
 /// The flags that `plan` and `rollout` share.
@@ -50,11 +49,11 @@ package struct RolloutFlags: ParsableArguments {
     }
 
     /// A record outlives its daemon, so each is asked.
-    private func unreachable(_ cluster: UpdateCluster, _ session: CommandContext)
+    private func unreachable(_ cluster: ClusterView, _ session: CommandContext)
         throws(CommandError) -> [String: String]
     {
         let targets = cluster.machines { !$0.address.isEmpty }.map {
-            UpdateTarget($0, cluster.online[$0])
+            UpdateTarget($0, cluster.machines[$0])
         }
         var reasons: [String: String] = [:]
         for answer in try UpdateTargetFlags.ask(
@@ -69,17 +68,16 @@ package struct RolloutFlags: ParsableArguments {
     }
 
     func plan(
-        _ version: String, _ bundle: BundleFile?, _ cluster: UpdateCluster,
+        _ version: String, _ bundle: BundleFile?, _ cluster: ClusterView,
         _ session: CommandContext
     ) throws(CommandError) -> RolloutPlan {
-        let book = try session.addingVolumes(
-            to: try session.clusterSnapshot(allNamespaces: true), of: nil)
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
         let skipped = try skip.map { name throws(CommandError) in
-            try session.resolveMachineOrRecord(name, book)
+            try session.resolveMachineOrRecord(name, view)
         }
         var survey = RebootSurvey()
         survey.voters = RebootSurvey.voters(
-            try session.call("list the members") { $0.voters(then: $1) }, machines: book.machines)
+            try session.call("list the members") { $0.voters(then: $1) }, machines: view.machines)
         try session.scan(SystemKeys.services, "read the services") {
             if let instance = try? Instance(decoding: $0.value.span) {
                 survey.instances.append(instance)
@@ -90,7 +88,7 @@ package struct RolloutFlags: ParsableArguments {
             skipped: skipped, unreachable: try unreachable(cluster, session),
             allowsDowngrade: allowDowngrade, ignoresWindows: now,
             hasDrainTimeout: drainTimeout != nil)
-        return RolloutPlan(request, cluster, book, survey)
+        return RolloutPlan(request, cluster, view, survey)
     }
 }
 
@@ -185,10 +183,10 @@ package struct UpdateRolloutVerb: Verb {
         try RolloutFollower(session).run(waits: !noBlock)
     }
 
-    private func cachedContent(of version: String, in cluster: UpdateCluster) throws(CommandError)
+    private func cachedContent(of version: String, in cluster: ClusterView) throws(CommandError)
         -> String
     {
-        let bundles = cluster.records.values.flatMap(\.bundles).filter {
+        let bundles = cluster.updateRecords.values.flatMap(\.bundles).filter {
             $0.version == version && $0.baseVersion.isEmpty
         }
         let contents = Set(bundles.map(\.content))
@@ -203,10 +201,10 @@ package struct UpdateRolloutVerb: Verb {
     }
 
     private func upload(
-        _ files: [BundleFile], to machine: String, _ cluster: UpdateCluster,
+        _ files: [BundleFile], to machine: String, _ cluster: ClusterView,
         _ session: CommandContext
     ) throws(CommandError) {
-        let target = UpdateTarget(machine, cluster.online[machine])
+        let target = UpdateTarget(machine, cluster.machines[machine])
         // The deltas first, so that no machine takes the full bundle only because it hears of that sooner.
         for file in files.reversed() {
             do {

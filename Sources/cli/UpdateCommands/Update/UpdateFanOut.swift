@@ -1,10 +1,9 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
-internal import Fleet
-internal import UpdateEngine
 internal import Wire
 
 /// What one machine answered.
@@ -23,9 +22,9 @@ extension UpdateTargetFlags {
         guard machine == nil, address == nil else {
             throw .usage("--all cannot be combined with --machine or --address")
         }
-        let book = try session.clusterSnapshot(allNamespaces: true)
-        let known = (try? session.updateCluster())?.records.keys.sorted() ?? []
-        return Set(book.machineNames + known).sorted().map { UpdateTarget($0, book.machines[$0]) }
+        let view = try session.clusterSnapshot(of: nil)
+        let known = (try? session.updateCluster())?.updateRecords.keys.sorted() ?? []
+        return Set(view.machineNames + known).sorted().map { UpdateTarget($0, view.machines[$0]) }
     }
 
     /// Asks the machines at once.

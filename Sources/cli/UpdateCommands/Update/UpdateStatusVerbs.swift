@@ -1,9 +1,9 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import UpdateEngine
 internal import Wire
 
 package struct UpdateStatusVerb: Verb {

@@ -1,12 +1,11 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import Daemon
 internal import EventLoop
-internal import Fleet
-internal import UpdateEngine
 internal import Wire
 
 enum UpdateLimits {
@@ -64,9 +63,9 @@ package struct UpdateTargetFlags: ParsableArguments {
                 throw .usage("invalid --address '\(text)': \(error)")
             }
         case (let name?, nil):
-            let book = try session.clusterSnapshot(allNamespaces: true)
-            let known = try session.resolveMachineOrRecord(name, book)
-            guard let record = book.machines[known] else {
+            let view = try session.clusterSnapshot(of: nil)
+            let known = try session.resolveMachineOrRecord(name, view)
+            guard let record = view.machines[known] else {
                 throw .failed(
                     "machine '\(known)' is offline. To connect to it directly, use --address")
             }

@@ -1,7 +1,7 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 package import CommandBase
-internal import UpdateEngine
 internal import Wire
 
 extension OmahaGroup {

@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import Wire
 
 /// Admits this machine to the cluster unless another one has its name or its machine ID.

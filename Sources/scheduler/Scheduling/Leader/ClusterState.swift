@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import Placement
 internal import Records
 internal import UnitFiles
@@ -29,43 +30,46 @@ struct ClusterState {
         unread.remove(prefix)
         for pair in pairs {
             // After the snapshot only this leader writes these two, so their changes are not applied.
-            switch prefix {
-            case SystemKeys.rollouts:
-                guard let record = RolloutRecord(stored: pair.value) else { continue }
-                controller.remember(rollout: record.note, of: pair.name(after: prefix))
-            case SystemKeys.jobs:
-                guard let record = JobRecord(stored: pair.value) else { continue }
-                controller.remember(record.progress, of: pair.name(after: prefix))
-            default: apply(pair, pair.value, under: prefix, at: now, &effects)
+            switch ClusterRecord(key: pair.key, value: pair.value) {
+            case .rollingUpdate(let unit, let record?)?:
+                controller.remember(rollout: record.note, of: unit)
+            case .job(let unit, let record?)?: controller.remember(record.progress, of: unit)
+            case let record: apply(record, pair, isStored: true, at: now, &effects)
             }
         }
     }
 
     /// `value` is nil for a deleted key.
     mutating func apply(
-        _ pair: KeyValue, _ value: [UInt8]?, under prefix: [UInt8], at now: Instant,
+        _ pair: KeyValue, _ value: [UInt8]?, at now: Instant, _ effects: inout Effects
+    ) {
+        let record = ClusterRecord(key: pair.key, value: value)
+        apply(record, pair, isStored: value != nil, at: now, &effects)
+    }
+
+    private mutating func apply(
+        _ record: ClusterRecord?, _ pair: KeyValue, isStored: Bool, at now: Instant,
         _ effects: inout Effects
     ) {
-        let name = pair.name(after: prefix)
-        switch prefix {
-        case SystemKeys.units: setUnit(name, value, at: now, &effects)
-        case SystemKeys.pendingReasons:
+        switch record {
+        case .unit(let name, let desired)?:
+            setUnit(name, desired, isStored: isStored, at: now, &effects)
+        case .verdict(let name, let verdict)?:
             guard let unit = try? UnitName(name) else { return }
-            controller.set(verdict: Verdict(stored: value)?.reason, of: unit)
-        case SystemKeys.machines:
-            let record = MachineRecord(stored: value)
+            controller.set(verdict: verdict?.reason, of: unit)
+        case .machine(let name, let record)?:
             if monitor.update(name, record, at: now, &effects) { setMachine(name, record, at: now) }
-        case SystemKeys.machineMarks:
-            marks[name] = MachineMark(stored: value)
-            markRevisions[name] = value == nil ? nil : pair.modRevision
+        case .mark(let name, let mark)?:
+            marks[name] = mark
+            markRevisions[name] = isStored ? pair.modRevision : nil
             setMachine(name, records[name], at: now)
-        case SystemKeys.reboots:
-            controller.set(reboot: RebootRecord(stored: value)?.note, of: name, at: now)
-        case SystemKeys.assignments: setAssignment(pair.key, Assignment(stored: value))
-        case SystemKeys.reports: setReport(pair.key, UnitReport(stored: value))
-        case SystemKeys.volumes:
-            guard let binding = VolumeBinding(key: pair.key, value: value) else { return }
-            controller.set(binding, isStored: value != nil)
+        case .reboot(let name, let record)?: controller.set(reboot: record?.note, of: name, at: now)
+        case .assignment(let unit, let machine, let assignment)?:
+            setAssignment(assignment, of: unit, on: machine)
+        case .report(let unit, let machine, let report)?: setReport(report, of: unit, on: machine)
+        case .volume(let record, let isStored)?:
+            guard let binding = VolumeBinding(record) else { return }
+            controller.set(binding, isStored: isStored)
         default: break
         }
     }
@@ -77,30 +81,30 @@ struct ClusterState {
         controller.set(machine: name, machine, deadline: deadline, at: now)
     }
 
-    private mutating func setAssignment(_ key: [UInt8], _ assignment: Assignment?) {
-        guard let (machine, unit) = SystemKeys.pair(key, under: SystemKeys.assignments) else {
-            return
-        }
+    private mutating func setAssignment(
+        _ assignment: Assignment?, of name: String, on machine: String
+    ) {
+        guard let unit = UnitName(exactly: name) else { return }
         auditor.noteChange(on: machine)
         let target = assignment.flatMap { Placement.Target($0.target) }
         controller.set(unit, on: machine, assignment?.edition, target)
     }
 
-    private mutating func setReport(_ key: [UInt8], _ report: UnitReport?) {
-        guard let (machine, unit) = SystemKeys.pair(key, under: SystemKeys.reports) else { return }
+    private mutating func setReport(_ report: UnitReport?, of name: String, on machine: String) {
+        guard let unit = UnitName(exactly: name) else { return }
         controller.heard(
             unit, on: machine, report?.condition, version: report?.version ?? 0,
-            reason: report?.trouble ?? "")
+            reason: report?.cause ?? "")
     }
 
     private mutating func setUnit(
-        _ text: String, _ value: [UInt8]?, at now: Instant, _ effects: inout Effects
+        _ text: String, _ desired: UnitWish?, isStored: Bool, at now: Instant,
+        _ effects: inout Effects
     ) {
-        guard let name = try? UnitName(text), name.description == text else {
+        guard let name = UnitName(exactly: text) else {
             return effects.log(.warning, "ignoring unit '\(text)': invalid unit name")
         }
-        let desired = UnitWish(stored: value)
-        guard desired != nil || value == nil else {
+        guard desired != nil || !isStored else {
             effects.log(
                 .warning, "cannot decode the record of unit '\(text)'; leaving the unit unchanged")
             return controller.set(unclear: name)
@@ -115,8 +119,9 @@ struct ClusterState {
     /// Compares a machine's assignments with the cache. Returns whether any had to be corrected.
     mutating func audit(_ machine: String, _ pairs: [KeyValue], _ effects: inout Effects) -> Bool {
         let found = pairs.compactMap { pair -> Controller.Finding? in
-            guard let (_, unit) = SystemKeys.pair(pair.key, under: SystemKeys.assignments),
-                let assignment = Assignment(stored: pair.value)
+            let record = ClusterRecord(key: pair.key, value: pair.value)
+            guard case .assignment(let name, _, let assignment?)? = record,
+                let unit = UnitName(exactly: name)
             else { return nil }
             return .init(unit, assignment.edition, Placement.Target(assignment.target))
         }

@@ -219,7 +219,7 @@ package struct Dispatcher: Core {
             for event in events {
                 guard let pair = event.kv else { continue }
                 let value = event.type == .put ? pair.value : nil
-                state.apply(pair, value, under: prefix, at: now, &effects)
+                state.apply(pair, value, at: now, &effects)
             }
         case .interrupted: return
         }

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import EventLoop
 import Fleet
 import HTTP
@@ -22,7 +23,7 @@ final class FleetAPIServer {
     private var server: Server?
     private var timer: Timer?
     private var replicas: [Replica] = []
-    private var cluster = SchedulerState()
+    private var cluster = ClusterView()
     /// The modification revision of each key that this server may write.
     private var revisions: [[UInt8]: Int64] = [:]
     private var missing = 0
@@ -67,8 +68,9 @@ final class FleetAPIServer {
     }
 
     private func startWatching() {
-        missing = SchedulerState.prefixes.count
-        replicas = SchedulerState.prefixes.map { prefix in
+        missing = RecordKind.scheduling.count
+        replicas = RecordKind.scheduling.map { kind in
+            let prefix = kind.prefix
             var isMissing = true
             return client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] notice in
                 guard let self else { return }
@@ -76,24 +78,24 @@ final class FleetAPIServer {
                     isMissing = false
                     missing -= 1
                 }
-                handle(notice, prefix)
+                handle(notice, kind)
             }
         }
     }
 
-    private func handle(_ notice: Replica.Notice, _ prefix: [UInt8]) {
+    private func handle(_ notice: Replica.Notice, _ kind: RecordKind) {
         switch notice {
         case .whole(let pairs, let revision):
-            cluster.removeAll(prefix)
+            cluster.removeAll(kind)
             for pair in pairs { apply(pair.key, pair) }
             staleReason = nil
-            answerCachedWrites(prefix, revision)
+            answerCachedWrites(kind.prefix, revision)
         case .changed(let events, let revision):
             for event in events {
                 guard let pair = event.kv else { continue }
                 apply(pair.key, event.type == .put ? pair : nil)
             }
-            answerCachedWrites(prefix, revision)
+            answerCachedWrites(kind.prefix, revision)
         case .fresh: staleReason = nil
         case .stale(let why):
             staleReason = why
@@ -138,7 +140,7 @@ final class FleetAPIServer {
         for replica in replicas { replica.cancel() }
         answerWaiting("the fleet API was idle or is shutting down")
         replicas = []
-        cluster = SchedulerState()
+        cluster = ClusterView()
         revisions = [:]
         watchedRevisions = [:]
         staleReason = nil
@@ -175,7 +177,7 @@ final class FleetAPIServer {
             guard let self else { return }
             switch outcome {
             case .success(let done) where done.succeeded:
-                let prefix = SchedulerState.prefixes.first { changes[0].key.starts(with: $0) }!
+                let prefix = RecordKind(key: changes[0].key)!.prefix
                 committedWrites.append(
                     CommittedWrite(
                         prefix: prefix, revision: done.header?.revision ?? 0, exchange: exchange,

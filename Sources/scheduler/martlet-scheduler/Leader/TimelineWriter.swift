@@ -10,7 +10,6 @@ final class TimelineWriter {
     private let client: Client
     private let isLeading: () -> Bool
     private var recorder = TimelineRecorder()
-    private var replicas: [Replica] = []
     private var backlog = TimelineBacklog()
     private var timer: Timer?
 
@@ -20,13 +19,10 @@ final class TimelineWriter {
         self.client = client
         self.isLeading = isLeading
         timer = Timer(on: client.loop) { [weak self] _ in self?.write() }
-        replicas = TimelineRecorder.prefixes.map { prefix in
-            client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in self?.handle($0)
-            }
-        }
     }
 
-    private func handle(_ notice: Replica.Notice) {
+    /// Takes the notices of the cluster's records.
+    func handle(_ notice: Replica.Notice) {
         var isLoading = false
         var entries: [TimelineRecorder.Entry] = []
         notice.replay(
@@ -71,7 +67,6 @@ final class TimelineWriter {
     }
 
     func close() {
-        for replica in replicas { replica.cancel() }
         timer?.close()
         timer = nil
     }

@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Omaha
 internal import ReleaseBundle
 package import Wire
@@ -14,7 +15,9 @@ extension UpdateAgent {
             journal.reject(entry.release)
         }
         journal.floor = floor(view)
-        if let cluster = view.cluster, cluster.locks[view.name] == nil { journal.baseline = [] }
+        if let cluster = view.cluster, cluster.rebootLocks[view.name] == nil {
+            journal.baseline = []
+        }
         guard !journal.rebootedFrom.isEmpty, journal.rebootedFrom != view.boot else { return }
         journal.rebootedFrom = ""
         // Another reboot would end in the same way.

@@ -1,5 +1,6 @@
 package import Base
 package import BootSlots
+package import ClusterModel
 package import Wire
 
 /// All that an agent knows besides its journal.
@@ -11,7 +12,7 @@ package struct MachineView: Sendable {
     package var bootFailure: BootFailure?
     package var bundles: [CachedBundle] = []
     /// Nil while the store cannot be read.
-    package var cluster: UpdateCluster?
+    package var cluster: ClusterView?
     package var isWorker = false
     package var now: Instant
     /// Seconds since 1970: the clock, and when the running image was built.
@@ -36,7 +37,8 @@ package struct MachineView: Sendable {
     /// No other machine could take this one's units.
     var isAlone: Bool {
         guard let cluster, !isWorker else { return false }
-        return [Array(cluster.records.keys), Array(cluster.online.keys)].joined().allSatisfy {
+        return [Array(cluster.updateRecords.keys), Array(cluster.machines.keys)].joined().allSatisfy
+        {
             $0 == name
         }
     }

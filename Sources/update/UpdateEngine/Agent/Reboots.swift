@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Wire
 
 /// When to reboot, and the reboot lock.
@@ -52,7 +53,7 @@ extension UpdateAgent {
             progress = "waiting for the store, to take the reboot lock"
             return nil
         }
-        if let lock = cluster.locks[view.name], lock.granted == 0 {
+        if let lock = cluster.rebootLocks[view.name], lock.granted == 0 {
             progress =
                 lock.reason.isEmpty ? "waiting for the reboot lock" : "draining: \(lock.reason)"
             return nil
@@ -85,7 +86,7 @@ extension UpdateAgent {
     mutating func release(_ lock: RebootRecord, _ view: MachineView) -> Action? {
         guard lock.granted != 0 else { return .releaseLock }
         progress = retryReason(view) ?? "verifying its boot"
-        guard view.cluster?.records[view.name]?.failure == journal.failure else { return nil }
+        guard view.cluster?.updateRecords[view.name]?.failure == journal.failure else { return nil }
         return isHealthy ? .releaseLock : .checkHealth
     }
 }

@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Wire
 
 /// A machine's part in a rollout.

@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Omaha
 internal import ReleaseBundle
 internal import Wire

@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import Omaha
 internal import Wire
 
@@ -32,7 +33,9 @@ extension UpdateAgent {
             return nil
         }
         progress = "downloading version \(candidate.version)"
-        let peers = view.peers(with: candidate).compactMap { view.cluster?.records[$0]?.address }
+        let peers = view.peers(with: candidate).compactMap {
+            view.cluster?.updateRecords[$0]?.address
+        }
         return .download(candidate, peers: peers.shuffled(using: &generator))
     }
 

@@ -1,5 +1,6 @@
 package import Base
 internal import BootSlots
+package import ClusterModel
 package import Omaha
 package import Wire
 
@@ -88,7 +89,7 @@ package struct UpdateAgent: Sendable {
         }
         let reboot = rebootOrder(view)
         if let event = reports.first { return .report(event) }
-        if reboot == nil, let lock = view.cluster?.locks[view.name], lock.exclusive {
+        if reboot == nil, let lock = view.cluster?.rebootLocks[view.name], lock.exclusive {
             return release(lock, view)
         }
         return rolloutAction(view) ?? sourceAction(view) ?? reboot.flatMap { pursue($0, view) }

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Dashboard
 import EventLoop
 import HTTP
@@ -51,7 +52,7 @@ final class DashboardAPI {
         }
     }
 
-    private let mirror: ClusterMirror
+    private let mirror: DashboardMirror
     private let sessions: Sessions
     private let commands: CommandRunner
     private let uploads: Uploads
@@ -60,7 +61,7 @@ final class DashboardAPI {
     private var timer: Timer?
 
     init(
-        _ mirror: ClusterMirror, _ sessions: Sessions, _ commands: CommandRunner,
+        _ mirror: DashboardMirror, _ sessions: Sessions, _ commands: CommandRunner,
         _ uploads: Uploads, on loop: Loop
     ) {
         (self.mirror, self.sessions, self.commands, self.uploads) = (

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import Daemon
 import DaemonMain
 import Dashboard

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Daemon
 import Dashboard
 import Glibc

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import Daemon
 import EventLoop
 import UpdateEngine
@@ -15,9 +16,9 @@ final class ClusterLink {
     let workerName: String?
     var onChange: () -> Void = {}
     private let log: Log
-    private var mirror = UpdateCluster()
+    private var mirror = ClusterView()
     private var replicas: [Replica] = []
-    private var stale = Set(UpdateCluster.prefixes)
+    private var stale = Set(RecordKind.updating)
     /// The keys that are being written, or were a moment ago.
     private var busyKeys: Set<[UInt8]> = []
 
@@ -25,45 +26,49 @@ final class ClusterLink {
         self.client = client
         self.workerName = workerName
         self.log = log
-        replicas = UpdateCluster.prefixes.map { prefix in
+        replicas = RecordKind.updating.map { kind in
+            let prefix = kind.prefix
             let own =
-                prefix == SystemKeys.updates ? nil : workerName.map { prefix + Array($0.utf8) }
+                kind == .updates ? nil : workerName.map { prefix + Array($0.utf8) }
             return client.replica(own ?? prefix, to: own == nil ? SystemKeys.end(of: prefix) : []) {
-                [unowned self] in receive($0, under: prefix)
+                [unowned self] in receive($0, of: kind)
             }
         }
     }
 
     /// Nil while the copy may be out of date.
-    var cluster: UpdateCluster? { stale.isEmpty ? mirror : nil }
+    var cluster: ClusterView? { stale.isEmpty ? mirror : nil }
 
     /// As the scheduler has registered it.
     var machine: String {
         let (host, id) = (ThisMachine.name, ThisMachine.id)
         if let workerName { return workerName }
-        return mirror.online[host] == nil
-            ? mirror.online.first { $0.value.id == id }?.key ?? host : host
+        return mirror.machines[host] == nil
+            ? mirror.machines.first { $0.value.id == id }?.key ?? host : host
     }
 
-    private func receive(_ notice: Replica.Notice, under prefix: [UInt8]) {
-        if case .stale = notice { stale.insert(prefix) } else { stale.remove(prefix) }
-        notice.replay(reset: { mirror.removeAll(under: prefix) }, apply: { mirror.apply($0, $1) })
+    private func receive(_ notice: Replica.Notice, of kind: RecordKind) {
+        if case .stale = notice { stale.insert(kind) } else { stale.remove(kind) }
+        notice.replay(reset: { mirror.removeAll(kind) }, apply: { mirror.apply($0, $1) })
         onChange()
     }
 
     /// A machine's first record waits for its registration, which settles its name and address.
     func publish(_ record: UpdateRecord, port: UInt16?) {
         let name = machine
-        guard let cluster, cluster.online[name] != nil || cluster.records[name] != nil else {
+        guard let cluster, cluster.machines[name] != nil || cluster.updateRecords[name] != nil
+        else {
             return
         }
         var record = record
         record.address =
             port.flatMap { port in
-                cluster.online[name].map { Address.host($0.reachableHost, port: port).description }
+                cluster.machines[name].map {
+                    Address.host($0.reachableHost, port: port).description
+                }
             }
-            ?? cluster.records[name]?.address ?? ""
-        guard record != cluster.records[name] else { return }
+            ?? cluster.updateRecords[name]?.address ?? ""
+        guard record != cluster.updateRecords[name] else { return }
         let put = PutRequest(
             key: SystemKeys.updateRecords + Array(name.utf8), value: record.encoded)
         write(put.key, TxnRequest(success: [Operation(operation: .put(put))]))

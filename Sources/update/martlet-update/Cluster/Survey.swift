@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import EventLoop
 import UnitFiles
 import UpdateEngine
@@ -43,11 +44,11 @@ extension ClusterLink {
             open += 1
             client.voters { [self] result in
                 survey.voters = RebootSurvey.voters(
-                    (try? result.get()) ?? [], machines: cluster?.online ?? [:])
+                    (try? result.get()) ?? [], machines: cluster?.machines ?? [:])
                 finish(result.outcome("list the store's members"))
             }
         }
-        let peers = (cluster?.records ?? [:]).filter { $0.key != machine }.compactMap {
+        let peers = (cluster?.updateRecords ?? [:]).filter { $0.key != machine }.compactMap {
             try? Address($0.value.address)
         }
         askForProbe(peers.shuffled().prefix(Limits.peerAttempts)) { services in
@@ -90,7 +91,7 @@ extension ClusterLink {
                 }
                 let daemon = (
                     ProbedService(service: "martlet-update"),
-                    try? Address(cluster?.records[machine]?.address ?? "")
+                    try? Address(cluster?.updateRecords[machine]?.address ?? "")
                 )
                 connect(to: [daemon] + instances.prefix(Limits.probedInstances).map(\.probeTarget))
                 {

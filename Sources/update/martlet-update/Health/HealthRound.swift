@@ -1,3 +1,4 @@
+import ClusterModel
 import Daemon
 import EventLoop
 import Fetch

@@ -1,40 +1,65 @@
-internal import Base
-internal import ClusterQueries
-internal import CommandBase
-internal import Fleet
+package import Base
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 /// How and where a job, or one of its instances, has finished.
-struct JobResult {
-    let unit: String
-    let machine: String
+package struct JobResult {
+    package let unit: String
+    package let machine: String
     /// Either `succeeded` or `failed`.
-    let state: SchedulerState.JobState
+    package let state: ClusterView.JobState
     /// Empty if it succeeded, or if the machine gave no reason.
-    let reason: String
+    package let reason: String
 
     /// Such as "failed on 'm1': a dependency failed".
-    var summary: String {
+    package var summary: String {
         "\(state.rawValue) on '\(machine)'" + (reason.isEmpty ? "" : ": \(reason)")
     }
 
-    var json: JSON {
-        Rendering.object([
-            ("unit", .string(unit)), ("machine", .string(machine)),
-            ("result", .string(state.rawValue)), ("reason", .string(reason)),
+    package var json: JSON {
+        JSON([
+            "unit": .string(unit), "machine": .string(machine),
+            "result": .string(state.rawValue), "reason": .string(reason),
         ])
     }
 
-    static func retryAdvice(_ job: String) -> String {
+    package static func retryAdvice(_ job: String) -> String {
         "To run it again, use 'martlet unit restart \(job)'"
     }
 }
 
-extension SchedulerState {
+extension ClusterView {
+    /// A job that is not running. The raw value is shown to users.
+    package enum JobState: String {
+        /// It waits for its first run.
+        case scheduled
+        case succeeded
+        case failed
+    }
+
+    /// The record of a started job, unless it is about an earlier file or restart.
+    package func currentRun(of unit: String) -> (record: JobRecord, isScheduled: Bool)? {
+        guard let record = jobs[unit], let desired = desiredStates[unit],
+            desired.target == .launched
+        else { return nil }
+        // The version of a job with Schedule= does not depend on its file.
+        let isScheduled = record.version == UnitReport.version(0, desired.restarts)
+        let version = UnitReport.version(desired.hash, desired.restarts)
+        return isScheduled || record.version == version ? (record, isScheduled) : nil
+    }
+
+    /// Nil unless the unit is a job whose latest run, with its current file, is over.
+    package func jobState(of unit: String) -> JobState? {
+        guard let (record, isScheduled) = currentRun(of: unit), record.ended != 0 else {
+            return nil
+        }
+        if !record.failed.isEmpty { return .failed }
+        return isScheduled && record.through == 0 ? .scheduled : .succeeded
+    }
+
     /// The recorded results of a job, of a template's instances, or of one instance; failures
     /// first. An older scheduler records none.
-    func jobResults(of unit: String) -> [JobResult] {
+    package func jobResults(of unit: String) -> [JobResult] {
         guard !jobs.isEmpty, let name = try? UnitName(unit) else { return [] }
         let job = desiredStates[unit] == nil ? name.template ?? name : name
         guard let record = currentRun(of: job.description)?.record else { return [] }
@@ -50,7 +75,7 @@ extension SchedulerState {
 
     /// One sentence on how a job or an instance has finished, such as "failed on 'm1': …". For a
     /// template it names the first instance that failed. Nil if it has not finished.
-    func jobSummary(of unit: String) -> String? {
+    package func jobSummary(of unit: String) -> String? {
         let result = jobResults(of: unit).first
         if let result, result.unit == unit { return result.summary }
         guard let state = jobState(of: unit) else { return nil }
@@ -60,7 +85,7 @@ extension SchedulerState {
 
     /// The lines of `unit status` and `unit why` that follow the summary: the other instances that
     /// failed, and how to run the job again.
-    func jobDetails(of unit: String) -> [String] {
+    package func jobDetails(of unit: String) -> [String] {
         guard jobState(of: unit) == .failed else { return [] }
         let others = jobResults(of: unit).dropFirst().filter { $0.state == .failed }
         return others.map { "  '\($0.unit)' \($0.summary)" } + ["  " + JobResult.retryAdvice(unit)]

@@ -28,20 +28,14 @@ package struct RebootSurvey: Equatable, Sendable {
 
     package init() {}
 
-    /// A member belongs to the machine that has its address, or else to the one of its name.
     package static func voters(
         _ members: [(member: MemberInfo, status: StatusResponse?)],
         machines: [String: MachineRecord]
     ) -> [Voter] {
         let commit = members.compactMap { $0.status?.commitIndex }.max() ?? 0
         return members.map { member, status in
-            let host = machines.keys.sorted().first { name in
-                let address = machines[name]!.address
-                return ["\(address):", "[\(address)]:"].contains(
-                    where: member.peerAddress.hasPrefix)
-            }
             return Voter(
-                machine: machines[member.name] == nil ? host ?? member.name : member.name,
+                machine: machines.machine(ofMember: member.name, at: member.peerAddress),
                 isHealthy: status.map {
                     $0.leaderID != 0 && $0.appliedIndex + Limits.voterLag >= commit
                 } == true,

@@ -2,8 +2,26 @@ package import Base
 package import Wire
 
 extension ReleaseRollout {
+    package func isDone(_ record: UpdateRecord) -> Bool {
+        rollingBack ? record.version != version : record.version == version && record.confirmed
+    }
+
+    /// After a halt, the machine that failed tries again. `time` counts from 1970.
+    package mutating func resume(skipping skipped: [String], at time: Instant) {
+        if phase == .halted { attempt = max(attempt + 1, time.nanoseconds) }
+        (phase, halt, since) = (.running, "", time.nanoseconds / 1_000_000_000)
+        machines.removeAll { skipped.contains($0.name) }
+        if skipped.contains(current) { current = "" }
+    }
+
+    /// The machines that have yet to reboot, in their order.
+    package func remaining(in cluster: ClusterView) -> [String] {
+        let names = machines.map(\.name).filter { cluster.updateRecords[$0].map(isDone) == false }
+        return rollingBack ? names.reversed() : names
+    }
+
     /// One line for people, to follow "rollout of version V: ".
-    package func summary(in cluster: UpdateCluster) -> String {
+    package func summary(in cluster: ClusterView) -> String {
         let left = remaining(in: cluster)
         let count =
             rollingBack
@@ -15,7 +33,8 @@ extension ReleaseRollout {
         case .halted: return "halted: \(halt)"
         case .paused: return "paused; \(count)"
         case .running, .unrecognized:
-            let awaited = current.isEmpty ? left : cluster.locks[current] == nil ? [current] : []
+            let awaited =
+                current.isEmpty ? left : cluster.rebootLocks[current] == nil ? [current] : []
             let waits = !awaited.isEmpty && !awaited.contains(where: cluster.isAvailable)
             return (rollingBack ? "rolling back; " : "") + count
                 + (waits
@@ -29,16 +48,5 @@ extension Instant.Span {
     /// Rounded up, for the fields of the records.
     package var wholeSeconds: UInt32 {
         UInt32(clamping: nanoseconds / 1_000_000_000 + (nanoseconds % 1_000_000_000 == 0 ? 0 : 1))
-    }
-}
-
-extension MachineRecord {
-    /// The host at which other machines reach its daemons: that of its scheduler's port, if it has one.
-    package var reachableHost: String {
-        let host = listen[..<(listen.lastIndex(of: ":") ?? listen.startIndex)].filter {
-            !"[]".contains($0)
-        }
-        return host.isEmpty || host.hasPrefix("127.") || host == "::1" || host == "localhost"
-            ? address : String(host)
     }
 }

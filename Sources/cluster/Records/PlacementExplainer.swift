@@ -1,15 +1,15 @@
 internal import Base
-internal import ClusterQueries
-internal import CommandBase
-internal import Fleet
+package import ClusterModel
 internal import Placement
-internal import Records
 internal import UnitFiles
 internal import Wire
 
 /// Explains scheduling decisions by running the placement rules against one machine at a time.
-struct PlacementExplainer {
-    private let snapshot: SchedulerState
+package struct PlacementExplainer {
+    /// What it needs beyond `RecordKind.scheduling`.
+    package static let kinds = RecordKind.progress + [.volumes, .health]
+
+    private let snapshot: ClusterView
     /// The units assigned to each machine.
     private var unitsByMachine: [String: [String]] = [:]
     /// Each unit's desired state as if it had been started, if its file is valid.
@@ -17,21 +17,21 @@ struct PlacementExplainer {
     private let placement: Placement
     private let bindings: [VolumeBinding]
 
-    init(_ book: SchedulerState) {
-        self.snapshot = book
-        placement = book.placement()
-        bindings = (book.volumes ?? []).compactMap(VolumeBinding.init)
-        var (cache, inherited) = (SpecCache(book), [String: Placement.DesiredState]())
-        for unit in Set(book.units).union(book.desiredStates.keys) {
+    package init(_ view: ClusterView) {
+        self.snapshot = view
+        placement = view.placement()
+        bindings = (view.volumes ?? []).compactMap(VolumeBinding.init)
+        var (cache, inherited) = (SpecCache(view), [String: Placement.DesiredState]())
+        for unit in Set(view.units).union(view.desiredStates.keys) {
             guard var entry = cache[unit], entry.isValid else { continue }
-            entry.wish.target = .launched
-            let template = book.desiredStates[unit] == nil ? (try? UnitName(unit))?.template : nil
+            entry.desired.target = .launched
+            let template = view.desiredStates[unit] == nil ? (try? UnitName(unit))?.template : nil
             let owner = template?.description ?? unit
-            inherited[owner] = inherited[owner] ?? entry.wish.placementState(entry.spec)
+            inherited[owner] = inherited[owner] ?? entry.desired.placementState(entry.spec)
             specs[unit] = inherited[owner]
         }
-        for unit in book.locations.keys.sorted() {
-            for place in book.currentLocations(unit) {
+        for unit in view.locations.keys.sorted() {
+            for place in view.currentLocations(unit) {
                 unitsByMachine[place.machine, default: []].append(unit)
             }
         }
@@ -40,27 +40,28 @@ struct PlacementExplainer {
     /// Why the unit cannot run on the machine, such as "cordoned"; nil if it can.
     private func obstacle(on machine: String, for unit: String) -> String? {
         guard let record = snapshot.machines[machine] else { return "offline" }
-        guard let name = try? UnitName(unit), let wish = specs[unit] else {
+        if snapshot.bans[unit]?.machines.contains(machine) == true { return "banned" }
+        guard let name = try? UnitName(unit), let desired = specs[unit] else {
             return "invalid unit file"
         }
         var placement = Placement(seed: 0)
         placement.set(
             machine: machine, Machine(record, snapshot.marks[machine], name: machine), at: .zero)
-        let volumes = wish.unitSpec.volumes.map { $0.resolved(for: name) }
+        let volumes = desired.unitSpec.volumes.map { $0.resolved(for: name) }
         for binding in bindings where binding.unit == name || volumes.contains(binding.volume) {
             placement.set(binding, isStored: true)
         }
         for other in unitsByMachine[machine] ?? [] {
-            guard let name = try? UnitName(other), let wish = specs[other] else {
+            guard let name = try? UnitName(other), let desired = specs[other] else {
                 continue
             }
-            placement.set(unit: name, wish)
+            placement.set(unit: name, desired)
             placement.set(
                 name, on: machine,
-                Placement.Assigned(target: .running, revision: wish.revision))
-            placement.heard(name, on: machine, .up, version: wish.version)
+                Placement.Assigned(target: .running, revision: desired.revision))
+            placement.heard(name, on: machine, .up, version: desired.version)
         }
-        placement.set(unit: name, wish)
+        placement.set(unit: name, desired)
         let decisions = placement.plan(at: .zero)
         if decisions.contains(.assign(unit, to: machine)) { return nil }
         for case .explain(unit, let reason?) in decisions {
@@ -78,7 +79,7 @@ struct PlacementExplainer {
             let amount = percent(penalties.forFailures)
             phrases.append(
                 (amount == 0 ? "no penalty" : "penalty of \(amount)% load")
-                    + " for \(Formatting.count(penalties.failingUnits, "failing unit"))")
+                    + " for \(counted(penalties.failingUnits, "failing unit"))")
         }
         if percent(penalties.forPressure) > 0 {
             phrases.append(
@@ -97,7 +98,7 @@ struct PlacementExplainer {
     /// Counts equal results, and lists the most frequent first.
     private static func counts(_ answers: [String]) -> String {
         Set(answers).sorted().map { answer in (answer, answers.count { $0 == answer }) }
-            .sorted { $0.1 > $1.1 }.map { "\(Formatting.count($0.1)) \($0.0)" }
+            .sorted { $0.1 > $1.1 }.map { "\($0.1) \($0.0)" }
             .joined(separator: ", ")
     }
 
@@ -112,7 +113,7 @@ struct PlacementExplainer {
             homes.contains(machine) ? "assigned" : obstacle(on: machine, for: unit) ?? "eligible"
         }
         return [
-            "  \(Formatting.count(answers.count, "machine")): \(PlacementExplainer.counts(answers))"
+            "  \(counted(answers.count, "machine")): \(PlacementExplainer.counts(answers))"
         ]
             + zip(machines, answers).prefix(Limits.shownReasons).map { machine, answer in
                 (["    \(machine): \(answer)"] + penalties(of: machine)).joined(separator: "; ")
@@ -120,7 +121,7 @@ struct PlacementExplainer {
     }
 
     /// The lines of `machine why`: why the other units are not on this machine.
-    func lines(machine: String) -> [String] {
+    package func lines(machine: String) -> [String] {
         penalties(of: machine).map { "  \($0)" } + absentUnits(machine)
     }
 

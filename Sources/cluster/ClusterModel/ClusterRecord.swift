@@ -1,0 +1,124 @@
+internal import Base
+internal import Volumes
+package import Wire
+
+/// One system key, decoded. The payload is nil if the key was deleted or cannot be decoded.
+package enum ClusterRecord: Equatable, Sendable {
+    case unit(String, UnitWish?)
+    case assignment(of: String, on: String, Assignment?)
+    case report(of: String, on: String, UnitReport?)
+    case verdict(of: String, Verdict?)
+    case job(String, JobRecord?)
+    case rollingUpdate(of: String, RolloutRecord?)
+    case volume(VolumeRecord, isStored: Bool)
+    case machine(String, MachineRecord?)
+    case mark(of: String, MachineMark?)
+    case reboot(of: String, RebootRecord?)
+    case update(of: String, UpdateRecord?)
+    case releaseRollout(ReleaseRollout?)
+    case provisioning(of: String, ProvisioningStatus?)
+    case instance(InstanceID, Instance?)
+    case node(String, NodeRecord?)
+    case nameConflict(String, NameConflict?)
+    case ban(of: String, BanRecord?)
+    case problem(String, ProblemRecord?)
+    case webhookStatus(WebhookStatus?)
+
+    /// `value` is nil for a deleted key. Fails for a key that this version does not know.
+    package init?(key: [UInt8], value: [UInt8]?) {
+        guard let kind = RecordKind(key: key),
+            let record = ClusterRecord.decode(key, value, as: kind)
+        else { return nil }
+        self = record
+    }
+
+    private static func decode(_ key: [UInt8], _ value: [UInt8]?, as kind: RecordKind) -> Self? {
+        let rest = key.dropFirst(kind.prefix.count)
+        var name: String { String(decoding: rest, as: UTF8.self) }
+        switch kind {
+        case .units: return .unit(name, UnitWish(stored: value))
+        case .assignments:
+            return halves(rest).map { .assignment(of: $1, on: $0, Assignment(stored: value)) }
+        case .reports:
+            return halves(rest).map { .report(of: $0, on: $1, UnitReport(stored: value)) }
+        case .verdicts: return .verdict(of: name, Verdict(stored: value))
+        case .jobs: return .job(name, JobRecord(stored: value))
+        case .rollingUpdates: return .rollingUpdate(of: name, RolloutRecord(stored: value))
+        case .volumes:
+            return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
+        case .machines: return .machine(name, MachineRecord(stored: value))
+        case .marks: return .mark(of: name, MachineMark(stored: value))
+        case .reboots: return .reboot(of: name, RebootRecord(stored: value))
+        case .provisioning: return .provisioning(of: name, ProvisioningStatus(stored: value))
+        case .services: return InstanceID(rest).map { .instance($0, Instance(stored: value)) }
+        case .nodes: return .node(name, NodeRecord(stored: value))
+        case .updates, .health: return decodeNested(key, value)
+        }
+    }
+
+    private static func decodeNested(_ key: [UInt8], _ value: [UInt8]?) -> Self? {
+        if key == SystemKeys.releaseRollout { return .releaseRollout(.init(stored: value)) }
+        if key == SystemKeys.webhookStatus { return .webhookStatus(.init(stored: value)) }
+        let name = { (prefix: [UInt8]) in
+            key.starts(with: prefix)
+                ? String(decoding: key.dropFirst(prefix.count), as: UTF8.self) : nil
+        }
+        return name(SystemKeys.updateRecords).map { .update(of: $0, .init(stored: value)) }
+            ?? name(SystemKeys.problems).map { .problem($0, .init(stored: value)) }
+            ?? name(SystemKeys.bans).map { .ban(of: $0, .init(stored: value)) }
+            ?? name(SystemKeys.nameConflicts).map { .nameConflict($0, .init(stored: value)) }
+    }
+
+    private static func halves(_ name: ArraySlice<UInt8>) -> (String, String)? {
+        guard let slash = name.firstIndex(of: UInt8(ascii: "/")) else { return nil }
+        let halves = (name[..<slash], name[(slash + 1)...])
+        guard !halves.0.isEmpty, !halves.1.isEmpty else { return nil }
+        return (
+            String(decoding: halves.0, as: UTF8.self), String(decoding: halves.1, as: UTF8.self)
+        )
+    }
+}
+
+/// The key of a service's instance: "SERVICE/MACHINE/UNIT/PORT".
+package struct InstanceID: Hashable, Comparable, Sendable {
+    package var service: String
+    package var machine: String
+    package var unit: String
+    package var port: String
+
+    fileprivate init?(_ name: ArraySlice<UInt8>) {
+        let parts = name.split(separator: UInt8(ascii: "/")).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard parts.count == 4 else { return nil }
+        (service, machine, unit, port) = (parts[0], parts[1], parts[2], parts[3])
+    }
+
+    package static func < (left: InstanceID, right: InstanceID) -> Bool {
+        (left.service, left.machine, left.unit, left.port)
+            < (right.service, right.machine, right.unit, right.port)
+    }
+}
+
+/// The parts of `martlet provision status --json` that concern the cluster; see proto/join.proto.
+package struct ProvisioningStatus: Equatable, Sendable {
+    package var generation: Int64?
+    /// The first error of the last cloud-config, if it could not be applied.
+    package var failure: String?
+
+    init?(stored value: [UInt8]?) {
+        guard let value, let json = try? JSON(parsing: value) else { return nil }
+        generation = json["generation"]?.integer
+        guard json["result"]?.text == "failed" else { return }
+        let error = json["messages"]?.items?.first { $0["kind"]?.text == "error" }
+        failure = error?["message"]?.text ?? "no error was recorded"
+    }
+}
+
+extension WireMessage {
+    /// Nil if there is no value, or if it cannot be decoded.
+    package init?(stored value: [UInt8]?) {
+        guard let value, let message = try? Self(decoding: value.span) else { return nil }
+        self = message
+    }
+}

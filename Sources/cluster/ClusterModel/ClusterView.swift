@@ -1,0 +1,149 @@
+internal import Volumes
+package import Wire
+
+/// The records of the cluster that a program has read, by unit or machine.
+package struct ClusterView: Equatable, Sendable {
+    package struct UnitLocation: Equatable, Sendable {
+        package var machine: String
+        package var assignment: Assignment?
+        package var report: UnitReport?
+    }
+
+    package private(set) var desiredStates: [String: UnitWish] = [:]
+    /// Each unit's locations are sorted by machine.
+    package private(set) var locations: [String: [UnitLocation]] = [:]
+    package private(set) var verdicts: [String: Verdict] = [:]
+    package var jobs: [String: JobRecord] = [:]
+    package var rollingUpdates: [String: RolloutRecord] = [:]
+    package var bans: [String: BanRecord] = [:]
+    /// Sorted by key; nil until they have been read.
+    package var volumes: [VolumeRecord]?
+    package var instances: [InstanceID: Instance] = [:]
+
+    /// The machines that are online. A worker sees only itself here and in `rebootLocks`.
+    package var machines: [String: MachineRecord] = [:]
+    package private(set) var marks: [String: MachineMark] = [:]
+    package var nodes: [String: NodeRecord] = [:]
+    package var provisioning: [String: ProvisioningStatus] = [:]
+    package var nameConflicts: [String: NameConflict] = [:]
+    package var rebootLocks: [String: RebootRecord] = [:]
+    package var updateRecords: [String: UpdateRecord] = [:]
+    package var releaseRollout: ReleaseRollout?
+    /// The mod revision of `releaseRollout`; 0 if there is none.
+    package var rolloutRevision: Int64 = 0
+
+    package var problemRecords: [String: ProblemRecord] = [:]
+    package var webhookStatus: WebhookStatus?
+    /// Nil unless the members have been asked.
+    package var store: StoreReport?
+
+    package init() {}
+
+    /// `value` is nil for a deleted key.
+    package mutating func apply(_ pair: KeyValue, _ value: [UInt8]?) {
+        if pair.key == SystemKeys.releaseRollout {
+            rolloutRevision = value == nil ? 0 : pair.modRevision
+        }
+        apply(pair.key, value)
+    }
+
+    package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
+        if let record = ClusterRecord(key: key, value: value) { apply(record) }
+    }
+
+    package mutating func apply(_ record: ClusterRecord) {
+        switch record {
+        case .unit(let unit, let desired): desiredStates[unit] = desired
+        case .assignment(let unit, let machine, let assignment):
+            ClusterView.change(&locations[unit], on: machine) { $0.assignment = assignment }
+        case .report(let unit, let machine, let report):
+            ClusterView.change(&locations[unit], on: machine) { $0.report = report }
+        case .verdict(let unit, let verdict): verdicts[unit] = verdict
+        case .job(let unit, let record): jobs[unit] = record
+        case .rollingUpdate(let unit, let record): rollingUpdates[unit] = record
+        case .volume(let record, let isStored): set(record, isStored: isStored)
+        case .machine(let name, let record): machines[name] = record
+        case .mark(let name, let mark): marks[name] = mark
+        case .reboot(let name, let record): rebootLocks[name] = record
+        case .update(let name, let record): updateRecords[name] = record
+        case .releaseRollout(let rollout): releaseRollout = rollout
+        case .provisioning(let name, let status): provisioning[name] = status
+        case .instance(let id, let instance): instances[id] = instance
+        case .node(let name, let record): nodes[name] = record
+        case .nameConflict(let name, let conflict): nameConflicts[name] = conflict
+        case .ban(let unit, let record): bans[unit] = record
+        case .problem(let id, let record): problemRecords[id] = record
+        case .webhookStatus(let status): webhookStatus = status
+        }
+    }
+
+    /// Drops the records of a kind, before they are read again.
+    package mutating func removeAll(_ kind: RecordKind) {
+        switch kind {
+        case .units: desiredStates = [:]
+        case .assignments: changeAllLocations { $0.assignment = nil }
+        case .reports: changeAllLocations { $0.report = nil }
+        case .verdicts: verdicts = [:]
+        case .jobs: jobs = [:]
+        case .rollingUpdates: rollingUpdates = [:]
+        case .volumes: volumes = []
+        case .services: instances = [:]
+        case .machines: machines = [:]
+        case .marks: marks = [:]
+        case .nodes: nodes = [:]
+        case .provisioning: provisioning = [:]
+        case .reboots: rebootLocks = [:]
+        case .updates: (updateRecords, releaseRollout, rolloutRevision) = ([:], nil, 0)
+        case .health: (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
+        }
+    }
+
+    private static func change(
+        _ locations: inout [UnitLocation]?, on machine: String, _ body: (inout UnitLocation) -> Void
+    ) {
+        var all = locations.take() ?? []
+        let index = all.insertionIndex { $0.machine < machine }
+        if index == all.count || all[index].machine != machine {
+            all.insert(UnitLocation(machine: machine), at: index)
+        }
+        body(&all[index])
+        if all[index].isEmpty { all.remove(at: index) }
+        locations = all.isEmpty ? nil : all
+    }
+
+    private mutating func changeAllLocations(_ body: (inout UnitLocation) -> Void) {
+        locations = locations.compactMapValues { locations in
+            var all = locations
+            for index in all.indices { body(&all[index]) }
+            all.removeAll(where: \.isEmpty)
+            return all.isEmpty ? nil : all
+        }
+    }
+
+    private mutating func set(_ record: VolumeRecord, isStored: Bool) {
+        var all = volumes.take() ?? []
+        let key = record.key
+        let index = all.insertionIndex { $0.key.lexicographicallyPrecedes(key) }
+        if index < all.count, all[index].key == key { all.remove(at: index) }
+        if isStored { all.insert(record, at: index) }
+        volumes = all
+    }
+}
+
+extension ClusterView.UnitLocation {
+    fileprivate var isEmpty: Bool { assignment == nil && report == nil }
+}
+
+extension Array {
+    /// The index of the first element that does not come before the wanted one. Keys are read in
+    /// order, so that is usually the end.
+    fileprivate func insertionIndex(_ isBefore: (Element) -> Bool) -> Int {
+        guard let last, !isBefore(last) else { return count }
+        var (low, high) = (0, count - 1)
+        while low < high {
+            let middle = (low + high) / 2
+            if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}

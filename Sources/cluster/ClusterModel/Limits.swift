@@ -1,0 +1,7 @@
+/// Limits of the cluster's records.
+package enum Limits {
+    /// Labels that an operator may set on one machine.
+    package static let labels = 256
+    /// A voter that lags by more log entries cannot be counted on for the quorum.
+    static let voterLag: UInt64 = 5_000
+}

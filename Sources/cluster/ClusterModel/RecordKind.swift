@@ -1,0 +1,64 @@
+internal import Wire
+
+/// A range of system keys that is read, watched and permitted as a whole; see proto/.
+package enum RecordKind: CaseIterable, Sendable {
+    case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
+    case volumes, reboots, updates, provisioning, nodes, health
+
+    /// What every question about units and machines needs.
+    package static let scheduling: [RecordKind] = [
+        .units, .machines, .marks, .assignments, .reports, .verdicts,
+    ]
+    /// What the leading scheduler records about its own work. A role may lack the permission.
+    package static let progress: [RecordKind] = [.jobs, .rollingUpdates]
+    /// What updates of the operating system depend on.
+    package static let updating: [RecordKind] = [.updates, .reboots, .machines]
+
+    package var prefix: [UInt8] {
+        switch self {
+        case .reports: SystemKeys.reports
+        case .assignments: SystemKeys.assignments
+        case .units: SystemKeys.units
+        case .services: SystemKeys.services
+        case .verdicts: SystemKeys.pendingReasons
+        case .machines: SystemKeys.machines
+        case .marks: SystemKeys.machineMarks
+        case .jobs: SystemKeys.jobs
+        case .rollingUpdates: SystemKeys.rollouts
+        case .volumes: SystemKeys.volumes
+        case .reboots: SystemKeys.reboots
+        case .updates: SystemKeys.updates
+        case .provisioning: SystemKeys.provisioning
+        case .nodes: SystemKeys.nodes
+        case .health: SystemKeys.health
+        }
+    }
+
+    /// The part that concerns one namespace, or all if that is nil. Assignments have no such part,
+    /// because their keys begin with the machine.
+    package func prefix(of namespace: String?) -> [UInt8]? {
+        guard let namespace else { return prefix }
+        switch self {
+        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .volumes:
+            return prefix + Array("\(namespace):".utf8)
+        case .assignments: return nil
+        case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health:
+            return prefix
+        }
+    }
+
+    private static let byPrefix = allCases.map { (kind: $0, prefix: $0.prefix) }
+
+    package init?(key: [UInt8]) {
+        guard let match = RecordKind.byPrefix.first(where: { key.starts(with: $0.prefix) }) else {
+            return nil
+        }
+        self = match.kind
+    }
+}
+
+extension [RecordKind] {
+    package func prefixes(of namespace: String?) -> [[UInt8]] {
+        compactMap { $0.prefix(of: namespace) }
+    }
+}

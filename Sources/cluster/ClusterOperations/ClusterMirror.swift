@@ -1,0 +1,52 @@
+package import Client
+package import ClusterModel
+internal import Wire
+
+/// Keeps a `ClusterView` current, until it is closed.
+package final class ClusterMirror {
+    package var view = ClusterView()
+    /// Called after each notice has been applied.
+    package var onNotice: (Replica.Notice) -> Void = { _ in }
+    /// The kinds that have not been read yet.
+    private var unread: Set<RecordKind> = []
+    /// The kinds that cannot be followed at present, with the reason.
+    private var interruptions: [RecordKind: String] = [:]
+    private var replicas: [Replica] = []
+
+    /// The view does not wait for `optional` kinds that cannot be read. A nil `namespace` stands
+    /// for all.
+    package init(
+        _ client: Client, _ required: [RecordKind], optional: [RecordKind] = [],
+        in namespace: String? = nil
+    ) {
+        for kind in required + optional.filter({ !required.contains($0) }) {
+            guard let prefix = kind.prefix(of: namespace) else { continue }
+            unread.insert(kind)
+            replicas.append(
+                client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
+                    self?.handle($0, kind, isRequired: required.contains(kind))
+                })
+        }
+    }
+
+    /// Whether every kind has been read once.
+    package var isLoaded: Bool { unread.isEmpty }
+
+    /// Why the view may be out of date; nil if it is current.
+    package var staleness: String? {
+        interruptions.values.min() ?? (isLoaded ? nil : "the store has not been read yet")
+    }
+
+    private func handle(_ notice: Replica.Notice, _ kind: RecordKind, isRequired: Bool) {
+        if case .stale(let reason) = notice, isRequired {
+            interruptions[kind] = reason
+        } else {
+            interruptions[kind] = nil
+            unread.remove(kind)
+        }
+        notice.replay(reset: { view.removeAll(kind) }, apply: { view.apply($0, $1) })
+        onNotice(notice)
+    }
+
+    package func close() { for replica in replicas { replica.cancel() } }
+}

@@ -1,0 +1,92 @@
+internal import Base
+package import ClusterModel
+internal import Placement
+internal import UnitFiles
+internal import Wire
+
+/// The answer to `martlet unit why`.
+extension ClusterView {
+    /// Several lines, with control characters escaped.
+    package func explanation(of unit: String) -> String {
+        let lines =
+            [stateSummary(of: unit)] + jobDetails(of: unit) + rolloutDetails(of: unit)
+            + banDetails(of: unit) + PlacementExplainer(self).lines(unit: unit)
+        return lines.map { TerminalText.escape($0) }.joined(separator: "\n")
+    }
+
+    /// The first line.
+    package func stateSummary(of unit: String) -> String {
+        let places = currentLocations(unit)
+        if let reason = verdicts[unit]?.reason {
+            let active = places.first { $0.report?.active == "active" }?.machine
+            let state = active.map { "runs on '\($0)', and waits for another machine" }
+            return "'\(unit)' \(state ?? "is pending"): \(reason)"
+        }
+        guard let desired = desiredState(of: unit) else {
+            return places.isEmpty
+                ? "'\(unit)' has no unit file in the cluster"
+                : "'\(unit)' runs on '\(places[0].machine)' but has no unit file in the cluster. "
+                    + "To stop it, run 'martlet unit destroy \(unit)'"
+        }
+        if desired.target == .inactive { return "'\(unit)' is submitted but not started" }
+        guard let first = places.first else { return stateWithoutMachine(of: unit) }
+        let machines = places.count == 1 ? "'\(first.machine)'" : counted(places.count, "machine")
+        return places.lazy.compactMap { obstacle(of: unit, $0) }.first
+            ?? "'\(unit)' is assigned to \(machines)"
+    }
+
+    private func stateWithoutMachine(of unit: String) -> String {
+        if let summary = jobSummary(of: unit) {
+            let verb = jobState(of: unit) == .scheduled ? "is" : "has"
+            return "'\(unit)' is a job that \(verb) \(summary)"
+        }
+        if let name = try? UnitName(unit), name.isTemplate { return name.adviceToNameInstance }
+        return "'\(unit)' is not scheduled yet. Check that martlet-scheduler is running"
+    }
+
+    /// What keeps the unit from running well on its machine.
+    private func obstacle(of unit: String, _ place: UnitLocation) -> String? {
+        guard let report = place.report else { return nil }
+        let machine = "'\(place.machine)'"
+        if !report.pulling.isEmpty {
+            return "'\(unit)' is assigned to \(machine), which is pulling \(report.pulling)"
+        }
+        if report.crashLoopSince != 0, let restarts = report.restartSummary {
+            return "'\(unit)' is in a crash loop on \(machine), and is retried: \(restarts)"
+                + (report.trouble.isEmpty ? "" : "; \(report.trouble)")
+                + ". See 'martlet unit journal \(unit)'"
+        }
+        if !report.trouble.isEmpty {
+            return report.active == "active"
+                ? "'\(unit)' still runs on \(machine), despite an error: \(report.trouble)"
+                : "'\(unit)' is assigned to \(machine) but is not running: \(report.trouble)"
+        }
+        guard report.hopeless else { return nil }
+        return "'\(unit)' keeps failing on \(machine), and is retried there. "
+            + "See 'martlet unit status \(unit)'"
+    }
+
+    private func banDetails(of unit: String) -> [String] {
+        (bans[unit]?.machines ?? []).map {
+            "  banned from '\($0)' for up to \(Placement::Limits.forgiven.words), because it failed "
+                + "there repeatedly. A restart or a new unit file lifts the ban"
+        }
+    }
+
+    /// The line of `unit why` about an unfinished rolling update of the unit or its template.
+    private func rolloutDetails(of unit: String) -> [String] {
+        guard let own = try? UnitName(unit), let desired = desiredState(of: unit) else { return [] }
+        let name = desiredStates[unit] == nil ? own.template ?? own : own
+        guard let record = rollingUpdates[name.description],
+            ![.done, .reverted].contains(record.phase),
+            record.hash == desired.hash
+        else { return [] }
+        var state = record.note.summary
+        if record.phase == .spreading,
+            let unhealthy = RolloutProgress(of: name, record.hash, self).unhealthy
+        {
+            state = "waiting for '\(unhealthy)' to pass its health check"
+        }
+        return ["  rolling update of '\(name)': \(state)"]
+    }
+}
