@@ -26,7 +26,6 @@ package final class FileUpdater {
     private var lastError: String?
 
     private struct Failure: Error { var message: String }
-    private typealias FileError = TargetFile.Fault
 
     /// - Parameter lookups: the thread on which names are resolved.
     package init(_ client: Client, _ order: TemplateResource, lookups: Worker<Void>, _ log: Log) {
@@ -173,7 +172,7 @@ package final class FileUpdater {
         }
     }
 
-    private func withTargetFile(_ body: () throws(FileError) -> Void) throws(Failure) {
+    private func withTargetFile(_ body: () throws(TargetFile.Fault) -> Void) throws(Failure) {
         do {
             try body()
         } catch {

@@ -47,9 +47,9 @@ struct TargetFile {
     let path: String
     private let resource: TemplateResource
 
-    init(_ order: TemplateResource) {
-        self.resource = order
-        path = order.resolvedTarget
+    init(_ resource: TemplateResource) {
+        self.resource = resource
+        path = resource.resolvedTarget
     }
 
     private func siblingPath(_ ending: String) -> String {
@@ -63,7 +63,15 @@ struct TargetFile {
     private var reloadMarker: String { siblingPath("untold") }
 
     var isReloadPending: Bool { System.exists(reloadMarker) }
-    func markReloadPending() throws(Fault) { try write([], to: reloadMarker, mode: 0o600) }
+
+    func markReloadPending() throws(Fault) {
+        do throws(FileError) {
+            try SmallFile.replace(reloadMarker, [], mode: 0o600)
+        } catch {
+            throw Fault(message: "cannot write '\(reloadMarker)': \(error)")
+        }
+    }
+
     func clearReloadPending() { unsafe _ = unlink(reloadMarker) }
     func removeTemporary() { unsafe _ = unlink(temporaryPath) }
 
@@ -107,74 +115,52 @@ struct TargetFile {
     /// Writes the temporary file next to the target, with its owner and mode.
     func prepare(_ bytes: [UInt8]) throws(Fault) {
         var facts = stat()
-        let isThere = unsafe stat(path, &facts) == 0
-        let mode = resource.mode ?? (isThere ? facts.st_mode & 0o7777 : 0o644)
+        let exists = unsafe stat(path, &facts) == 0
+        let mode = resource.mode ?? (exists ? facts.st_mode & 0o7777 : 0o644)
         let (user, group) = try owner()
-        try write(
-            bytes, to: temporaryPath, mode: mode, user: user ?? (isThere ? facts.st_uid : nil),
-            group: group ?? (isThere ? facts.st_gid : nil))
-    }
-
-    private func write(
-        _ bytes: [UInt8], to path: String, mode: mode_t, user: uid_t? = nil, group: gid_t? = nil
-    ) throws(Fault) {
-        unsafe _ = unlink(path)
-        let file = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard file >= 0 else { throw Fault(message: "cannot write '\(path)': \(System.reason())") }
-        defer { close(file) }
-        let ownerIsRight =
-            user == nil && group == nil
-            || fchown(file, user ?? uid_t.max, group ?? gid_t.max) == 0
-        guard ownerIsRight else {
-            let reason = System.reason()
-            unsafe _ = unlink(path)
-            throw Fault(message: "cannot set the owner of '\(path)': \(reason)")
+        let permissions = AtomicFile.Permissions.exact(
+            mode, user: user ?? (exists ? facts.st_uid : nil),
+            group: group ?? (exists ? facts.st_gid : nil))
+        do throws(FileError) {
+            try AtomicFile(path: path, temporary: temporaryPath).stage(bytes, permissions).sync()
+        } catch {
+            removeTemporary()
+            throw Fault(message: "cannot write '\(temporaryPath)': \(error)")
         }
-        guard fchmod(file, mode) == 0, TargetFile.writeAndSync(bytes, to: file) else {
-            let reason = System.reason()
-            unsafe _ = unlink(path)
-            throw Fault(message: "cannot write '\(path)': \(reason)")
-        }
-    }
-
-    private static func writeAndSync(_ bytes: [UInt8], to file: Int32) -> Bool {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes {
-                unsafe Glibc.write(file, $0.baseAddress, $0.count)
-            }
-            guard count > 0 else { return false }
-            rest = rest.dropFirst(count)
-        }
-        return fsync(file) == 0
     }
 
     /// Renames the temporary file over the target.
     func replace() throws(Fault) {
-        guard unsafe rename(temporaryPath, path) != 0 else { return }
-        guard errno == EBUSY else {
-            throw Fault(message: "cannot replace '\(path)': \(System.reason())")
+        do throws(FileError) {
+            return try AtomicFile(path: path, temporary: temporaryPath).commit()
+        } catch {
+            guard error == .system(EBUSY) else {
+                throw Fault(message: "cannot replace '\(path)': \(error)")
+            }
         }
-        try overwriteMountPoint()
+        let bytes = try TargetFile.content(of: temporaryPath) ?? []
+        do throws(FileError) {
+            try overwriteMountPoint(with: bytes)
+        } catch {
+            throw Fault(message: "cannot write '\(path)': \(error)")
+        }
         removeTemporary()
     }
 
     /// A bind-mounted file cannot be renamed over, so it is written in place, as confd does. The
     /// space is reserved first, so that a full disk leaves the old content.
-    private func overwriteMountPoint() throws(Fault) {
-        let bytes = try TargetFile.content(of: temporaryPath) ?? []
-        var status = stat()
-        let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
-        defer { if file >= 0 { close(file) } }
-        if file >= 0, !bytes.isEmpty, case let code = posix_fallocate(file, 0, bytes.count),
+    private func overwriteMountPoint(with bytes: [UInt8]) throws(FileError) {
+        let file = try FileDescriptor(opening: path, O_WRONLY)
+        if !bytes.isEmpty, case let code = posix_fallocate(file.raw, 0, bytes.count),
             code == ENOSPC || code == EDQUOT
         {
-            throw Fault(message: "cannot write '\(path)': \(SmallFile.Fault.system(code))")
+            throw .system(code)
         }
-        guard file >= 0, unsafe stat(temporaryPath, &status) == 0,
-            fchown(file, status.st_uid, status.st_gid) == 0,
-            fchmod(file, status.st_mode & 0o7777) == 0, ftruncate(file, bytes.count) == 0,
-            TargetFile.writeAndSync(bytes, to: file)
-        else { throw Fault(message: "cannot write '\(path)': \(System.reason())") }
+        var status = stat()
+        try FileError.check(unsafe stat(temporaryPath, &status))
+        try file.set(mode: status.st_mode & 0o7777, user: status.st_uid, group: status.st_gid)
+        try FileError.check(ftruncate(file.raw, bytes.count))
+        try file.writeAll(bytes)
+        try file.sync()
     }
 }

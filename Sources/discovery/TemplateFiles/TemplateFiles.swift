@@ -5,7 +5,7 @@
 /// - `TemplateDataSource`: watches the keys and services of a resource.
 /// - `HostReader`: the environment, the time, and the lookups that a template asks for.
 /// - `FileUpdater`: renders one file, checks it, installs it and runs the reload command.
-/// - `TargetFile`: replaces a file atomically.
+/// - `TargetFile`: the rendered file, with its owner, its mode and its reload marker.
 ///
 /// Invariants:
 /// - If rendering, writing or the check fails, the old file stays, and the error is logged once.

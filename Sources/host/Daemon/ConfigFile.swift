@@ -87,6 +87,7 @@ package struct ConfigFile: Equatable, Sendable {
             let why =
                 switch error {
                 case .tooLarge: "the file is larger than \(Limits.configFile) bytes"
+                case .other(let reason): reason
                 case .system(let code):
                     unsafe "cannot read the file: \(String(cString: strerror(code)))"
                 }

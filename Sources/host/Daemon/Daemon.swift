@@ -4,7 +4,8 @@
 /// Entry points: `Activation` (socket activation), `Notify` and `Watchdog` (sd_notify), `Log`
 /// (the journal), `ConfigFile`, `CertificateReloader` and `ShutdownSignals`. `DaemonMain` combines
 /// them into a daemon. `Subprocess` and `Systemctl` run other programs. `ProcessExit` ends a
-/// program that has worker threads.
+/// program that has worker threads. `FileDescriptor` is an open file or directory, `AtomicFile`
+/// replaces a file, and `SmallFile` does both by path.
 ///
 /// Invariants:
 /// - systemd is optional. Without it, notifications are no-ops and logs are plain lines.

@@ -14,6 +14,8 @@ package enum Limits {
     /// How long a subprocess may take by default, and the bytes of its output that are kept.
     package static let command = Instant.Span.seconds(120)
     package static let commandOutput = 16 << 20
+    /// Bytes that are read from a file at a time.
+    package static let readBlock = 16 << 10
     /// Descriptors that are taken over.
     package static let activated = 64
     /// Descriptors that are handed over at a time.

@@ -1,58 +1,21 @@
 internal import Glibc
 
-/// A file that is read at once, when a program starts.
+/// Reads and writes whole files by their paths.
 package enum SmallFile {
-    package enum Fault: Error {
-        case system(Int32)
-        case tooLarge
-
-        package var isMissing: Bool { if case .system(ENOENT) = self { true } else { false } }
-
-        /// Whether the same read may succeed later without a change to the file.
-        package var isTransient: Bool {
-            guard case .system(let code) = self else { return false }
-            return [EMFILE, ENFILE, ENOMEM, EINTR, EAGAIN].contains(code)
-        }
-    }
+    package typealias Fault = FileError
 
     package static func read(_ path: String, limit: Int) throws(Fault) -> [UInt8] {
-        let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw .system(errno) }
-        defer { close(file) }
-        var bytes: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = unsafe Glibc.read(file, &piece, piece.count)
-            guard count >= 0 else { throw .system(errno) }
-            if count == 0 { return bytes }
-            bytes += piece[..<count]
-            if bytes.count > limit { throw .tooLarge }
-        }
+        try FileDescriptor(opening: path, O_RDONLY).readAll(limit: limit)
     }
 
-    /// Puts `bytes` in the place of whatever is at `path`: after a crash there is the old or the new.
+    /// Replaces the file atomically and durably; see `AtomicFile`. The umask applies to `mode`.
     package static func replace(
         _ path: String, _ bytes: [UInt8], mode: UInt32 = 0o644
     ) throws(Fault) {
-        let draft = path + ".new"
-        let file = unsafe open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
-        guard file >= 0 else { throw .system(errno) }
-        var rest = bytes[...]
-        var failure: Int32 = 0
-        while !rest.isEmpty, failure == 0 {
-            let count = unsafe rest.withUnsafeBytes { unsafe write(file, $0.baseAddress, $0.count) }
-            if count < 0 { failure = errno } else { rest = rest.dropFirst(count) }
-        }
-        if failure == 0, fdatasync(file) != 0 { failure = errno }
-        close(file)
-        if failure == 0, unsafe rename(draft, path) != 0 { failure = errno }
-        guard failure == 0 else {
-            unsafe _ = unlink(draft)
-            throw .system(failure)
-        }
+        try AtomicFile(path: path, temporary: path + ".new").replace(with: bytes, .masked(mode))
     }
 
-    /// One that is not there is no fault.
+    /// A missing file is not an error.
     package static func remove(_ path: String) throws(Fault) {
         guard unsafe unlink(path) == 0 || errno == ENOENT else { throw .system(errno) }
     }
@@ -75,16 +38,8 @@ package enum SmallFile {
 
     /// Every entry of a folder, sorted, including "." and "..".
     package static func allNames(in folder: String) throws(Fault) -> [String] {
-        guard let stream = unsafe opendir(folder) else { throw .system(errno) }
-        defer { unsafe _ = closedir(stream) }
-        var names: [String] = []
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe String(cString: UnsafeRawPointer($0).assumingMemoryBound(to: CChar.self))
-            }
-            names.append(name)
-        }
-        return names.sorted()
+        let names = try FileDescriptor(opening: folder, O_RDONLY | O_DIRECTORY).names()
+        return (names + [".", ".."]).sorted()
     }
 
     /// Makes a folder and those above it.
@@ -95,16 +50,5 @@ package enum SmallFile {
         }
         try makeFolder(String(path[..<slash]), mode: mode)
         guard unsafe mkdir(path, mode) == 0 || errno == EEXIST else { throw .system(errno) }
-    }
-}
-
-extension SmallFile.Fault: CustomStringConvertible {
-    package var description: String {
-        switch self {
-        case .system(let code):
-            let words = unsafe String(cString: strerror(code))
-            return words.prefix(1).lowercased() + words.dropFirst()
-        case .tooLarge: return "the file is too large"
-        }
     }
 }

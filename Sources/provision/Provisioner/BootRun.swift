@@ -64,10 +64,8 @@ package enum BootRun {
 
     /// Never blocks: a serial console may have nobody at its other end.
     private static func console(_ lines: [String]) {
-        let raw = unsafe open(
-            "/dev/console", O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
-        guard raw >= 0 else { return }
+        let flags = O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK
         let text = lines.map { "martlet-provision: \(TerminalText.escape($0))\n" }.joined()
-        try? Descriptor(raw).writeAll(Array(text.utf8))
+        try? FileDescriptor(opening: "/dev/console", flags).writeAll(Array(text.utf8))
     }
 }

@@ -112,7 +112,7 @@ extension Provisioner {
 
     private func setHostName(_ name: String) throws(Diagnostic) {
         guard unsafe sethostname(name, name.utf8.count) == 0 else {
-            throw SystemError().diagnostic("set the host name to", name)
+            throw FileError.system(errno).diagnostic("set the host name to", name)
         }
         outcome.changes.append("hostname \(name)")
     }

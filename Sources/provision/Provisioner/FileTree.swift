@@ -1,5 +1,6 @@
 internal import Base
 internal import CloudConfig
+internal import Daemon
 internal import Glibc
 
 /// The files below one directory. Paths are resolved as if that directory were `/`: neither `..` nor
@@ -9,17 +10,17 @@ final class FileTree {
     let path: String
     /// Without root, files keep the caller as their owner.
     let setsOwners = geteuid() == 0
-    private let root: Descriptor
+    private let root: FileDescriptor
     /// The owners whose symbolic links are followed. Another user's link could redirect a write.
     private var trustedUsers = [0, geteuid()]
     private static let temporary = ".martlet-provision."
 
     init(_ directory: String) throws(Diagnostic) {
-        let descriptor = unsafe open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            throw SystemError().diagnostic("open the directory", directory)
+        do throws(FileError) {
+            root = try FileDescriptor(opening: directory, O_RDONLY | O_DIRECTORY)
+        } catch {
+            throw error.diagnostic("open the directory", directory)
         }
-        root = Descriptor(descriptor)
         path = FileTree.canonical(directory) ?? directory
         if let info = try? root.info(".") { trustedUsers.append(info.st_uid) }
     }
@@ -37,7 +38,7 @@ final class FileTree {
 
     private struct Location {
         /// The parent, or the nearest ancestor that exists.
-        var directory: Descriptor
+        var directory: FileDescriptor
         var name: String
         /// Nil when the file does not exist.
         var info: stat?
@@ -45,7 +46,7 @@ final class FileTree {
 
     private func locate(
         _ path: String, followsLast: Bool = false, createsParents: Bool = false
-    ) throws(SystemError) -> Location {
+    ) throws(FileError) -> Location {
         var stack = [root]
         var rest = Array(Names.components(ofPath: path).reversed())
         var links = 0
@@ -56,9 +57,9 @@ final class FileTree {
             let info = try directory.info(name)
             if let info, info.type == S_IFLNK, followsLast || !rest.isEmpty {
                 links += 1
-                guard links <= Limits.links else { throw SystemError(ELOOP) }
+                guard links <= Limits.links else { throw .system(ELOOP) }
                 guard trustedUsers.contains(info.st_uid) else {
-                    throw SystemError(reason: "'\(name)' is a symbolic link of another user")
+                    throw .other("'\(name)' is a symbolic link of another user")
                 }
                 let target = try directory.target(name)
                 if target.utf8.first == UInt8(ascii: "/") { stack = [root] }
@@ -79,7 +80,7 @@ final class FileTree {
 
     /// Nil when there is no regular file.
     func read(_ path: String, followsLink: Bool = true) throws(Diagnostic) -> [UInt8]? {
-        do throws(SystemError) {
+        do throws(FileError) {
             let place = try locate(path, followsLast: followsLink)
             guard place.info?.type == S_IFREG else { return nil }
             return try place.directory.file(place.name, O_RDONLY).readAll(limit: Limits.file)
@@ -94,7 +95,7 @@ final class FileTree {
 
     /// What is at `path`, without following a link there; nil for nothing and for a special file.
     func entry(at path: String) throws(Diagnostic) -> Plan.Entry? {
-        do throws(SystemError) {
+        do throws(FileError) {
             let place = try locate(path)
             guard let info = place.info else { return nil }
             let content: Plan.Entry.Content
@@ -116,7 +117,7 @@ final class FileTree {
 
     /// Sorted; empty when the directory does not exist.
     func names(in path: String) throws(Diagnostic) -> [String] {
-        do throws(SystemError) {
+        do throws(FileError) {
             let place = try locate(path, followsLast: true)
             guard place.info != nil else { return [] }
             return try place.directory.subdirectory(place.name).names()
@@ -127,25 +128,25 @@ final class FileTree {
 
     /// Whether `entry` has to be written. Throws if it has to be and cannot.
     func differs(_ entry: Plan.Entry) throws(Diagnostic) -> Bool {
-        do throws(SystemError) {
+        do throws(FileError) {
             let place = try locate(entry.path, followsLast: entry.isDirectory)
             guard try !matches(entry, place) else { return false }
             if let type = place.info?.type {
                 guard entry.isDirectory ? type == S_IFDIR : type == S_IFREG || type == S_IFLNK
                 else {
-                    throw SystemError(
-                        reason: "it exists and is not a \(entry.isDirectory ? "directory" : "file")"
+                    throw .other(
+                        "it exists and is not a \(entry.isDirectory ? "directory" : "file")"
                     )
                 }
             }
-            try SystemError.check(unsafe faccessat(place.directory.raw, ".", W_OK, 0))
+            try FileError.check(unsafe faccessat(place.directory.raw, ".", W_OK, 0))
             return true
         } catch {
             throw error.diagnostic("write", outside(entry.path), line: entry.line)
         }
     }
 
-    private func matches(_ entry: Plan.Entry, _ place: Location) throws(SystemError) -> Bool {
+    private func matches(_ entry: Plan.Entry, _ place: Location) throws(FileError) -> Bool {
         guard let info = place.info else { return [.noMask, .absent].contains(entry.content) }
         let isOwned =
             !setsOwners || (info.st_uid, info.st_gid) == (entry.owner.user, entry.owner.group)
@@ -176,41 +177,39 @@ final class FileTree {
     private struct Staged {
         var entry: Plan.Entry
         var place: Location
-        var temporary: String
-        var file: Descriptor?
+        var replacement: AtomicFile
+        var file: FileDescriptor?
     }
 
     /// Writes in batches, whose syncs share one commit of the file system's journal.
     func write(_ entries: [Plan.Entry], didWrite: (Plan.Entry) -> Void) throws(Diagnostic) {
         for start in stride(from: 0, to: entries.count, by: Limits.writeBatch) {
             var batch: [Staged] = []
-            defer {
-                for item in batch { unsafe unlinkat(item.place.directory.raw, item.temporary, 0) }
-            }
+            defer { for item in batch { item.replacement.discard() } }
             for entry in entries.dropFirst(start).prefix(Limits.writeBatch) {
-                try writing(entry) { () throws(SystemError) in
+                try writing(entry) { () throws(FileError) in
                     batch += try stage(entry).map { [$0] } ?? []
                 }
             }
             for item in batch {
-                try writing(item.entry) { () throws(SystemError) in
-                    if let file = item.file { try SystemError.check(fsync(file.raw)) }
+                try writing(item.entry) { () throws(FileError) in
+                    try item.file?.sync()
                 }
             }
             for item in batch {
-                try writing(item.entry) { () throws(SystemError) in try commit(item) }
+                try writing(item.entry) { () throws(FileError) in try commit(item) }
                 didWrite(item.entry)
             }
             for item in batch {
-                try writing(item.entry) { () throws(SystemError) in
-                    try SystemError.check(fsync(item.place.directory.raw))
+                try writing(item.entry) { () throws(FileError) in
+                    try item.place.directory.sync()
                 }
             }
             batch = []
         }
     }
 
-    private func writing(_ entry: Plan.Entry, _ body: () throws(SystemError) -> Void)
+    private func writing(_ entry: Plan.Entry, _ body: () throws(FileError) -> Void)
         throws(Diagnostic)
     {
         do {
@@ -221,45 +220,37 @@ final class FileTree {
     }
 
     /// Nil when nothing differs. A directory is made at once: later entries may be inside it.
-    private func stage(_ entry: Plan.Entry) throws(SystemError) -> Staged? {
+    private func stage(_ entry: Plan.Entry) throws(FileError) -> Staged? {
         let isRemoval = [.noMask, .absent].contains(entry.content)
         let place = try locate(
             entry.path, followsLast: entry.isDirectory, createsParents: !isRemoval)
         guard try !matches(entry, place) else { return nil }
         // The next run finds the leftover of a killed one under the same name.
         let temporary = FileTree.temporary + String(Hash64.of(Array(entry.path.utf8)), radix: 16)
-        var item = Staged(entry: entry, place: place, temporary: temporary)
-        let directory = place.directory
-        unsafe unlinkat(directory.raw, temporary, 0)
+        let replacement = AtomicFile(place.name, in: place.directory, temporary: temporary)
+        var item = Staged(entry: entry, place: place, replacement: replacement)
+        let owner = setsOwners ? entry.owner : nil
         switch entry.content {
         case .directory(let mode):
-            let made = try directory.subdirectory(place.name, creating: mode)
-            try made.set(mode: mode, owner: setsOwners ? entry.owner : nil)
+            replacement.discard()
+            try place.directory.subdirectory(place.name, creating: mode)
+                .set(mode: mode, user: owner?.user, group: owner?.group)
         case .file(let bytes, let mode):
-            let file = try directory.file(temporary, O_WRONLY | O_CREAT | O_EXCL)
-            do throws(SystemError) {
-                try file.writeAll(bytes)
-                try file.set(mode: mode, owner: setsOwners ? entry.owner : nil)
-            } catch {
-                unsafe unlinkat(directory.raw, temporary, 0)
-                throw error
-            }
-            item.file = file
-        case .mask: try SystemError.check(unsafe symlinkat("/dev/null", directory.raw, temporary))
-        case .link(let target):
-            try SystemError.check(unsafe symlinkat(target, directory.raw, temporary))
-        case .noMask, .absent: break
+            item.file = try replacement.stage(
+                bytes, .exact(mode, user: owner?.user, group: owner?.group))
+        case .mask: try replacement.stageLink(to: "/dev/null")
+        case .link(let target): try replacement.stageLink(to: target)
+        case .noMask, .absent: replacement.discard()
         }
         return item
     }
 
-    private func commit(_ item: Staged) throws(SystemError) {
-        let (directory, name) = (item.place.directory.raw, item.place.name)
+    private func commit(_ item: Staged) throws(FileError) {
         switch item.entry.content {
         case .directory: break
-        case .noMask, .absent: try SystemError.check(unsafe unlinkat(directory, name, 0))
-        case .file, .mask, .link:
-            try SystemError.check(unsafe renameat(directory, item.temporary, directory, name))
+        case .noMask, .absent:
+            try FileError.check(unsafe unlinkat(item.place.directory.raw, item.place.name, 0))
+        case .file, .mask, .link: try item.replacement.rename()
         }
     }
 
@@ -267,21 +258,27 @@ final class FileTree {
 
     /// Held until it is released or dropped.
     struct Lock {
-        fileprivate let directory: Descriptor
+        fileprivate let directory: FileDescriptor
 
         func release() { flock(directory.raw, LOCK_UN) }
     }
 
     /// Waits for other runs, which hold the lock only while they write.
     func lock(directory path: String) throws(Diagnostic) -> Lock {
-        do throws(SystemError) {
+        do throws(FileError) {
             let place = try locate(path, followsLast: true)
             let directory = try place.directory.subdirectory(place.name)
-            try SystemError.check(flock(directory.raw, LOCK_EX))
+            try FileError.check(flock(directory.raw, LOCK_EX))
             return Lock(directory: directory)
         } catch {
             throw error.diagnostic("lock", outside(path))
         }
+    }
+}
+
+extension FileError {
+    func diagnostic(_ verb: String, _ object: String, line: Int = 0) -> Diagnostic {
+        Diagnostic(.error, line: line, "cannot \(verb) '\(object)': \(self)")
     }
 }
 

@@ -133,7 +133,6 @@ enum MachineFiles {
         } catch {
             throw .transient("cannot write '\(path)': \(error)")
         }
-        try sync(folder(of: path))
         return true
     }
 
@@ -150,14 +149,6 @@ enum MachineFiles {
 
     private static func folder(of path: String) -> String {
         String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-    }
-
-    private static func sync(_ folder: String) throws(JoinFailure) {
-        let descriptor = unsafe open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        defer { if descriptor >= 0 { close(descriptor) } }
-        guard descriptor >= 0, fsync(descriptor) == 0 else {
-            throw .transient("cannot sync '\(folder)': \(SmallFile.Fault.system(errno))")
-        }
     }
 }
 

@@ -1,3 +1,4 @@
+import Daemon
 import Glibc
 import ReleaseBundle
 import Wire
@@ -29,9 +30,8 @@ struct UpdateError: Error, CustomStringConvertible {
 
     /// Of the system call that has just failed.
     static func system(_ verb: String, _ path: String) -> UpdateError {
-        let reason = unsafe String(cString: strerror(errno))
-        return failed(
-            "cannot \(verb) '\(path)': \(reason.prefix(1).lowercased() + reason.dropFirst())")
+        let reason = FileError.system(errno)
+        return failed("cannot \(verb) '\(path)': \(reason)")
     }
 }
 

@@ -51,12 +51,7 @@ struct CADirectory {
         } catch {
             throw .failed("cannot add the certificate to '\(crlPath)': \(error)")
         }
-        let descriptor = try Descriptor.create(crlPath + ".partial", mode: 0o644)
-        if let failure = Descriptor.write(made.pem, to: descriptor) {
-            Descriptor.close(descriptor)
-            throw .failed("cannot write '\(crlPath)': \(failure)")
-        }
-        try Descriptor.finish(descriptor, crlPath + ".partial", as: crlPath)
+        try Descriptor.replace(crlPath, made.pem, mode: 0o644)
     }
 
     private func validity(

@@ -1,36 +1,26 @@
 internal import Daemon
 internal import Glibc
 
-/// Blocking system calls on files, pipes and terminals.
+/// The commands' files, pipes and terminals. Failures are `CommandError`s that name the file.
 @safe package enum Descriptor {
     /// Writes all of it; the reason, if that fails. A reader that has gone is the reason "".
     package static func write(_ bytes: [UInt8], to descriptor: Int32) -> String? {
-        var written = 0
-        while written < bytes.count {
-            let count = unsafe bytes.withUnsafeBytes {
-                unsafe Glibc.write(descriptor, $0.baseAddress! + written, $0.count - written)
-            }
-            if count < 0 {
-                if errno == EINTR { continue }
-                return errno == EPIPE ? "" : reason()
-            }
-            written += count
+        do throws(FileError) {
+            try FileDescriptor(borrowing: descriptor).writeAll(bytes)
+            return nil
+        } catch {
+            return error == .system(EPIPE) ? "" : error.description
         }
-        return nil
     }
 
     /// At most `limit` bytes; none at the end.
     package static func read(
         from descriptor: Int32, limit: Int
     ) -> Result<[UInt8], CommandError> {
-        while true {
-            var count = 0
-            let bytes = unsafe [UInt8](unsafeUninitializedCapacity: limit) { buffer, used in
-                unsafe count = Glibc.read(descriptor, buffer.baseAddress!, limit)
-                used = max(0, count)
-            }
-            if count >= 0 { return .success(bytes) }
-            if errno != EINTR { return .failure(.failed(reason())) }
+        do throws(FileError) {
+            return .success(try FileDescriptor(borrowing: descriptor).read(limit: limit))
+        } catch {
+            return .failure(.failed(error.description))
         }
     }
 
@@ -38,19 +28,11 @@ internal import Glibc
     package static func readAll(
         from descriptor: Int32, name: String, limit: Int = Limits.inputDocument
     ) throws(CommandError) -> [UInt8] {
-        var all: [UInt8] = []
-        while true {
-            switch read(from: descriptor, limit: Limits.inputBlock) {
-            case .failure(let complaint):
-                throw .failed("cannot read \(name): \(complaint.message)")
-            case .success(let block):
-                if block.isEmpty { return all }
-                all += block
-            }
-            guard all.count <= limit else {
-                throw .failed(
-                    "cannot read \(name): it is longer than \(Formatting.count(limit)) bytes")
-            }
+        do throws(FileError) {
+            return try FileDescriptor(borrowing: descriptor).readAll(limit: limit)
+        } catch {
+            guard error == .tooLarge else { throw .failed("cannot read \(name): \(error)") }
+            throw .failed("cannot read \(name): it is longer than \(Formatting.count(limit)) bytes")
         }
     }
 
@@ -134,14 +116,27 @@ internal import Glibc
 
     package static func removeFolder(_ path: String) { unsafe _ = rmdir(path) }
 
-    /// Makes what was written to `descriptor` last, and gives it its name.
+    /// Replaces a file atomically and durably.
+    package static func replace(_ path: String, _ bytes: [UInt8], mode: UInt32) throws(CommandError)
+    {
+        do throws(FileError) {
+            try AtomicFile(path: path, temporary: path + ".partial")
+                .replace(with: bytes, .masked(mode))
+        } catch {
+            throw .failed("cannot write '\(path)': \(error)")
+        }
+    }
+
+    /// Syncs and closes a temporary file that was written in parts, and commits it as `path`.
     package static func finish(
         _ descriptor: Int32, _ temporary: String, as path: String
     ) throws(CommandError) {
         guard fsync(descriptor) == 0 else { throw .failed("cannot write '\(path)': \(reason())") }
         close(descriptor)
-        guard unsafe rename(temporary, path) == 0 else {
-            throw .failed("cannot rename '\(temporary)' to '\(path)': \(reason())")
+        do throws(FileError) {
+            try AtomicFile(path: path, temporary: temporary).commit()
+        } catch {
+            throw .failed("cannot rename '\(temporary)' to '\(path)': \(error)")
         }
     }
 
@@ -208,8 +203,5 @@ internal import Glibc
         return unsafe String(cString: value)
     }
 
-    private static func reason() -> String {
-        let text = unsafe String(cString: strerror(errno))
-        return text.prefix(1).lowercased() + text.dropFirst()
-    }
+    private static func reason() -> String { FileError.system(errno).description }
 }

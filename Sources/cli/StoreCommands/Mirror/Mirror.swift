@@ -155,23 +155,12 @@ final class Mirror {
     func reached(_ revision: Int64, now isLast: Bool = false) {
         self.revision = max(self.revision, revision)
         let now = session.loop.now
-        guard state != nil, isLast || now.since(lastSaved) >= Limits.mirrorSaveEvery else { return }
+        guard let state, isLast || now.since(lastSaved) >= Limits.mirrorSaveEvery else { return }
         lastSaved = now
-        if let why = save() { session.note("cannot write '\(state!)': \(why)") }
-    }
-
-    private func save() -> String? {
-        guard let state else { return nil }
         do throws(CommandError) {
-            let descriptor = try Descriptor.create(state + ".partial")
-            if let why = Descriptor.write(Array("\(revision)\n".utf8), to: descriptor) {
-                Descriptor.close(descriptor)
-                return why
-            }
-            try Descriptor.finish(descriptor, state + ".partial", as: state)
-            return nil
+            try Descriptor.replace(state, Array("\(revision)\n".utf8), mode: 0o600)
         } catch {
-            return error.message
+            session.note(error.message)
         }
     }
 

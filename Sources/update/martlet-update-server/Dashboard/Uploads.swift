@@ -36,22 +36,21 @@ struct Uploads {
                 "a file has 1 byte to \(Limits.upload >> 20) MiB, and no part lies beyond its size")
         }
         guard !names.contains(name) else { throw Refusal(409, "'\(name)' exists; delete it first") }
-        let draft = folder + "/.upload"
+        let temporary = folder + "/.upload"
         if offset == 0 {
             try admit(total)
             current = name
         }
-        guard current == name, offset == 0 || offset == size(of: draft) else {
+        guard current == name, offset == 0 || offset == size(of: temporary) else {
             throw Refusal(409, "another upload has begun, or a part is missing; start again")
         }
-        let file = unsafe open(
-            draft, O_WRONLY | O_CREAT | O_CLOEXEC | (offset == 0 ? O_TRUNC : O_APPEND), 0o644)
-        defer { if file >= 0 { close(file) } }
-        let isLast = offset + bytes.count == total
-        guard file >= 0, unsafe write(file, bytes, bytes.count) == bytes.count,
-            fdatasync(file) == 0,
-            unsafe !isLast || rename(draft, "\(folder)/\(name)") == 0
-        else { throw Refusal(507, "cannot write to '\(folder)': \(SmallFile.Fault.system(errno))") }
+        do throws(FileError) {
+            let file = try AtomicFile(path: "\(folder)/\(name)", temporary: temporary)
+            try (offset == 0 ? file.stage(bytes, .masked(0o644)) : file.append(bytes)).sync()
+            if offset + bytes.count == total { try file.commit() }
+        } catch {
+            throw Refusal(507, "cannot write to '\(folder)': \(error)")
+        }
     }
 
     /// The store may be on the same disk, and must keep its room.

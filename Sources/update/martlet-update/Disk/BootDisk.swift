@@ -170,9 +170,9 @@ struct BootDisk: Sendable {
             case .writeTemporaryEntry(let text):
                 try DiskFile(path(DiskStep.temporaryEntry), O_WRONLY | O_CREAT | O_TRUNC)
                     .write(Array(text.utf8), at: 0)
-            case .renameEntry(let old, let new): try DiskFile.rename(path(old), to: path(new))
+            case .renameEntry(let old, let new): try rename(path(old), to: path(new))
             case .replaceLoader:
-                try DiskFile.rename(Paths.newLoader, to: Paths.loader)
+                try rename(Paths.newLoader, to: Paths.loader)
                 try sync(try DiskFile(Paths.loader, O_RDONLY), of: .newLoader)
             case .saveProgress(let progress): try? save(progress)
             case .syncEntries:
@@ -181,6 +181,15 @@ struct BootDisk: Sendable {
                 try DiskFile(Paths.entries, O_RDONLY | O_DIRECTORY).sync()
             case .write, .sync, .verify: preconditionFailure("only an installation has content")
             }
+        }
+    }
+
+    /// The syncs are steps of their own, because FAT needs them in another order.
+    private func rename(_ old: String, to new: String) throws(UpdateError) {
+        do throws(FileError) {
+            try AtomicFile(path: new, temporary: old).rename()
+        } catch {
+            throw .failed("cannot rename '\(old)': \(error)")
         }
     }
 }

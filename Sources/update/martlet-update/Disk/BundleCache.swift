@@ -106,8 +106,11 @@ final class CacheWriter: BundleSink {
         let bundle = CachedBundle(header!)
         let sameName = Candidate(version: bundle.version, baseVersion: bundle.baseVersion)
         BundleCache.remove(BundleCache.bundles.filter(sameName.matches))
-        try DiskFile.rename(path, to: BundleCache.path(of: bundle))
-        try DiskFile.syncDirectory(of: path)
+        do throws(FileError) {
+            try AtomicFile(path: BundleCache.path(of: bundle), temporary: path).commit()
+        } catch {
+            throw .failed("cannot rename '\(path)': \(error)")
+        }
     }
 
     private func flush() throws(UpdateError) {

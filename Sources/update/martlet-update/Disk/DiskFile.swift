@@ -1,20 +1,22 @@
 import CLinux
+import Daemon
 import Glibc
 import ReleaseBundle
 
-/// An open file, directory or block device.
+/// A bundle, a slot or a file of the ESP, which is read and written past the page cache.
 final class DiskFile {
     private let path: String
-    private let descriptor: Int32
+    private let file: FileDescriptor
+    private var descriptor: Int32 { file.raw }
 
     init(_ path: String, _ flags: Int32) throws(UpdateError) {
-        let descriptor = unsafe open(path, flags | O_CLOEXEC, 0o644)
-        guard descriptor >= 0 else { throw .system("open", path) }
         self.path = path
-        self.descriptor = descriptor
+        do throws(FileError) {
+            file = try FileDescriptor(opening: path, flags)
+        } catch {
+            throw .failed("cannot open '\(path)': \(error)")
+        }
     }
-
-    deinit { close(descriptor) }
 
     /// Also of a block device.
     func size() throws(UpdateError) -> Int {
@@ -60,15 +62,15 @@ final class DiskFile {
     }
 
     func sync() throws(UpdateError) {
-        guard fsync(descriptor) == 0 else { throw .system("sync", path) }
+        do throws(FileError) {
+            try file.sync()
+        } catch {
+            throw .failed("cannot sync '\(path)': \(error)")
+        }
     }
 
     static func syncDirectory(of path: String) throws(UpdateError) {
         try DiskFile(String(path[..<path.lastIndex(of: "/")!]), O_RDONLY | O_DIRECTORY).sync()
-    }
-
-    static func rename(_ old: String, to new: String) throws(UpdateError) {
-        guard unsafe Glibc.rename(old, new) == 0 else { throw .system("rename", old) }
     }
 
     static func freeSpace(in directory: String) throws(UpdateError) -> Int {

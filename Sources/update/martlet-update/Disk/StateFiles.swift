@@ -40,6 +40,6 @@ extension BootDisk {
         } catch {
             throw .failed("cannot write '\(path)': \(error)")
         }
-        try DiskFile.syncDirectory(of: path)
+        if bytes == nil { try DiskFile.syncDirectory(of: path) }
     }
 }
