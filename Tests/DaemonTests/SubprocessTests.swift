@@ -1,9 +1,13 @@
 import Base
 import Daemon
 import EventLoop
+import Glibc
 import Testing
 
 struct SubprocessTests {
+    /// `foreground` restores this setting, which the loops of parallel tests depend on.
+    init() { signal(SIGPIPE, SIG_IGN) }
+
     @Test func statusOutputAndErrorsAreReported() throws {
         try withLoop { loop in
             let done = Subprocess(
@@ -19,6 +23,24 @@ struct SubprocessTests {
             let missing = Subprocess(["/no/such/program"], on: loop)
             #expect(missing.exit == nil && missing.errors.contains("/no/such/program"))
         }
+    }
+
+    @Test func aForegroundProgramHasOurEnvironmentAndAShellsExitCode() {
+        let done = Subprocess.foreground(["sh", "-c", "echo \"$PATH\"; exit 3"], output: .piped)
+        #expect(done.exitCode == 3 && done.output == String(cString: getenv("PATH")) + "\n")
+        let missing = Subprocess.foreground(["/no/such/program"])
+        #expect(missing.exitCode == nil && missing.errors.contains("/no/such/program"))
+    }
+
+    @Test func aForegroundProgramCanBeKilledWhileItsCallerBlocksSignals() {
+        var (blocked, before, after) = (sigset_t(), sigset_t(), sigset_t())
+        sigaddset(&blocked, SIGCHLD)
+        sigaddset(&blocked, SIGTERM)
+        pthread_sigmask(SIG_BLOCK, &blocked, &before)
+        let done = Subprocess.foreground(["sleep", "600"]) { $0.kill(SIGTERM) }
+        pthread_sigmask(SIG_SETMASK, &before, &after)
+        #expect(done.exitCode == 128 + SIGTERM)
+        #expect(sigismember(&after, SIGCHLD) == 1)
     }
 
     @Test func aStateThatSystemctlCannotReadIsAnError() throws {

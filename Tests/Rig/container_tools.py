@@ -174,5 +174,17 @@ def test_collection_keeps_the_images_that_units_name():
     assert out("docker", "images", "--format", "{{.Tag}}", f"{REGISTRY}/kept") == "2"
 
 
+@slow
+def test_a_pull_from_a_silent_registry_ends():
+    silent = "127.0.0.1:5009"
+    entry = f'[[registry]]\nlocation = "{silent}"\ninsecure = true\n'
+    write("n1", "/etc/containers/registries.conf.d/silent.conf", entry)
+    install("n1", "silent.service", "[Service]\nExecStart=sleep infinity\n")
+    install("n1", "silent.socket", f"[Socket]\nListenStream={silent}\n")
+    run("systemctl", "start", "silent.socket")
+    done = run("timeout", "180", "/usr/lib/martlet/bin/martlet-container", "pull", f"{silent}/web:1", check=False)
+    assert done.returncode == 1 and "no progress for 60 s" in done.stderr, done
+
+
 if __name__ == "__main__":
     main(__doc__, globals(), setup=setup)

@@ -32,28 +32,28 @@ struct AppImages {
         let isWanted = options.has("no-store") || options["pull-policy"] == "update"
         if !isWanted, try Podman.inspect("image", image) != nil { return image }
         let insecure = options.skips("http") || options.skips("tls") ? ["--tls-verify=false"] : []
-        try Process.output(of: Podman.command(["pull"] + insecure + ["--", image]))
+        try Subprocess.output(of: Podman.command(["pull"] + insecure + ["--", image]))
         return image
     }
 
     private func withFolder<Value>(_ body: (String) throws(Failure) -> Value) throws(Failure)
         -> Value
     {
-        let folder = try Process.temporaryFolder(in: "/var/tmp")
-        defer { _ = try? Process.run(["rm", "-rf", folder]) }
+        let folder = try ThisProcess.temporaryFolder(in: "/var/tmp")
+        defer { _ = try? Subprocess.run(["rm", "-rf", folder]) }
         return try body(folder)
     }
 
     private func copy(_ source: String, to path: String) throws(Failure) {
         guard source.contains("://") else {
-            try Process.output(of: ["cp", "--", source, path])
+            try Subprocess.output(of: ["cp", "--", source, path])
             return
         }
         let allowsHTTP = options.skips("http") || options.has("insecure-allow-http")
         let checks =
             ["--proto", allowsHTTP ? "=http,https" : "=https"]
             + (options.skips("tls") ? ["-k"] : [])
-        try Process.output(of: ["curl", "-fsSL", "-o", path] + checks + ["--", source])
+        try Subprocess.output(of: ["curl", "-fsSL", "-o", path] + checks + ["--", source])
     }
 
     // MARK: ACI files
@@ -62,22 +62,22 @@ struct AppImages {
     private func load(_ source: String, in folder: String) throws(Failure) -> String {
         let file = folder + "/image.aci"
         try copy(source, to: file)
-        let manifest = try Process.output(of: [
+        let manifest = try Subprocess.output(of: [
             "tar", "-xOf", file, "--occurrence=1", "--no-anchored", "manifest",
         ])
         let image = try AppImage(manifest: Array(manifest.utf8))
         if !options.skips("image") { try verify(file, from: source, image, in: folder) }
         let tree = folder + "/tree"
-        try Process.files("create '\(tree)'") { try SmallFile.makeFolder(tree) }
+        try ThisProcess.files("create '\(tree)'") { try SmallFile.makeFolder(tree) }
         let exact = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
-        try Process.output(of: ["tar", "-xpf", file, "-C", tree] + exact)
+        try Subprocess.output(of: ["tar", "-xpf", file, "-C", tree] + exact)
         var root = stat()
         guard unsafe lstat(tree + "/rootfs", &root) == 0, root.st_mode & S_IFMT == S_IFDIR else {
             throw Failure("'\(source)' has no directory 'rootfs'")
         }
-        try Process.output(of: ["tar", "-cf", file, "-C", tree + "/rootfs"] + exact + ["."])
+        try Subprocess.output(of: ["tar", "-cf", file, "-C", tree + "/rootfs"] + exact + ["."])
         let changes = image.changes.map { "--change=" + $0 }
-        try Process.output(
+        try Subprocess.output(
             of: Podman.command(["import", "--quiet"] + changes + [file, image.localName]))
         return image.localName
     }
@@ -92,18 +92,18 @@ struct AppImages {
         }
         let keys = image.keyFolders.map { "\(AppImages.keyStore)/\($0)" }.flatMap { path in
             ((try? SmallFile.names(in: path)) ?? []).map { "\(path)/\($0)" }
-        }.filter { Process.text(at: $0)?.isEmpty == false }
+        }.filter { ThisProcess.text(at: $0)?.isEmpty == false }
         guard !keys.isEmpty else {
             throw Failure("no key is trusted for '\(image.name)'; see 'rkt trust'. \(hint)")
         }
         var keyrings: [String] = []
         for (index, key) in keys.enumerated() {
             let keyring = "\(folder)/\(index).gpg"
-            try Process.output(of: gpg(in: folder) + ["--output", keyring, "--dearmor", key])
+            try Subprocess.output(of: gpg(in: folder) + ["--output", keyring, "--dearmor", key])
             keyrings += ["--keyring", keyring]
         }
         let check = ["gpgv", "--homedir", folder] + keyrings + [file + ".asc", file]
-        guard try Process.capture(check, isQuiet: true).code == 0 else {
+        guard try Subprocess.capture(check, isQuiet: true).code == 0 else {
             throw Failure(
                 "the signature of '\(source)' is not valid for a key trusted for '\(image.name)'")
         }
@@ -129,25 +129,25 @@ struct AppImages {
                 try copy(source, to: key)
                 let fingerprint = try review(key, in: folder)
                 let path = "\(target)/\(fingerprint.lowercased())"
-                try Process.files("write '\(path)'") {
+                try ThisProcess.files("write '\(path)'") {
                     try SmallFile.makeFolder(target)
                     try SmallFile.replace(path, SmallFile.read(key, limit: 1 << 20))
                 }
-                Process.print(
+                ThisProcess.print(
                     "Added key for \(prefix.map { "prefix \"\($0)\"" } ?? "root") at \"\(path)\"")
             }
         }
     }
 
     private func review(_ key: String, in folder: String) throws(Failure) -> String {
-        let listing = try Process.output(
+        let listing = try Subprocess.output(
             of: gpg(in: folder) + ["--with-colons", "--show-keys", key])
         let rows = listing.split(separator: "\n").map { $0.split(separator: ":") }
         guard rows.count(where: { $0.first == "pub" }) == 1,
             let fingerprint = rows.first(where: { $0.first == "fpr" })?.last
         else { throw Failure("the file must hold exactly one public key") }
         if !options.has("skip-fingerprint-review") {
-            Process.printError("Key fingerprint: \(fingerprint)\nTrust this key (yes/no)?")
+            ThisProcess.printError("Key fingerprint: \(fingerprint)\nTrust this key (yes/no)?")
             guard readLine() == "yes" else { throw Failure("the key was not added") }
         }
         return String(fingerprint)

@@ -25,7 +25,7 @@ enum ContainerRunner {
     private static var writesToJournal: Bool {
         var output = stat()
         return unsafe fstat(1, &output) == 0
-            && Process.variable("JOURNAL_STREAM") == "\(output.st_dev):\(output.st_ino)"
+            && ThisProcess.variable("JOURNAL_STREAM") == "\(output.st_dev):\(output.st_ino)"
     }
 
     private static let ownDNS = "/usr/lib/martlet/containers-own-dns.conf"
@@ -36,26 +36,26 @@ enum ContainerRunner {
         var run = run
         try prepareVolumes(run.hostPaths)
         if run.options["dns"] != nil, FileStamp(of: ownDNS) != nil {
-            Process.set("CONTAINERS_CONF_OVERRIDE", ownDNS)
+            ThisProcess.set("CONTAINERS_CONF_OVERRIDE", ownDNS)
         }
         let isDetached = run.options.has("detach")
         let outlivesUnit = isDetached ? try !remainsAfterExit(unit) : false
         if let unit, !run.needsOwnCgroup, !outlivesUnit {
             let properties = run.takeUnitProperties()
             if !properties.isEmpty {
-                try Process.output(
+                try Subprocess.output(
                     of: ["systemctl", "set-property", "--runtime", unit] + properties)
             }
             run.options.add("cgroups", "disabled")
         } else {
             // With this variable podman leaves the monitor in the caller's cgroup.
-            Process.set("INVOCATION_ID", nil)
+            ThisProcess.set("INVOCATION_ID", nil)
         }
         let isPlain = !["interactive", "help"].contains(where: run.options.has)
         guard verb == "run", !isDetached, isPlain, writesToJournal, run.options["attach"] == nil,
             run.options["cgroups"] == "disabled"
         else {
-            try Process.exec(Podman.command([verb] + run.options.flags + run.options.operands))
+            try ThisProcess.exec(Podman.command([verb] + run.options.flags + run.options.operands))
         }
         for name in ["detach", "sig-proxy"] { run.options.take(name) }
         if run.options["log-driver"] == nil { run.options.add("log-driver", "journald") }
@@ -65,7 +65,7 @@ enum ContainerRunner {
     /// A detached container of any other unit is meant to outlive it.
     private static func remainsAfterExit(_ unit: String?) throws(Failure) -> Bool {
         guard let unit else { return false }
-        return try Process.output(of: [
+        return try Subprocess.output(of: [
             "systemctl", "show", "--value", "-p", "RemainAfterExit", unit,
         ])
             == "yes"
@@ -74,9 +74,9 @@ enum ContainerRunner {
     private static func prepareVolumes(_ paths: [String]) throws(Failure) {
         for path in paths where FileStamp(of: path) == nil {
             if path.hasSuffix("/run/docker.sock") {
-                try Process.output(of: ["systemctl", "start", "docker.socket"])
+                try Subprocess.output(of: ["systemctl", "start", "docker.socket"])
             } else {
-                try Process.files("create '\(path)'") { try SmallFile.makeFolder(path) }
+                try ThisProcess.files("create '\(path)'") { try SmallFile.makeFolder(path) }
             }
         }
     }
@@ -88,17 +88,17 @@ enum ContainerRunner {
         unsafe _ = sigprocmask(SIG_BLOCK, &signals, nil)
         _ = martlet_become_subreaper()
         let stem = "/run/martlet-containers/\(getpid())"
-        try Process.files("create '\(stem)'") {
+        try ThisProcess.files("create '\(stem)'") {
             try SmallFile.makeFolder("/run/martlet-containers")
         }
         let own = ["run", "--detach", "--conmon-pidfile=\(stem).monitor", "--pidfile=\(stem).pid"]
         let command = Podman.command(own + options.flags + options.operands)
-        var started = try Process.capture(command)
+        var started = try Subprocess.capture(command)
         if started.code == 125, try removeLeftover(options) {
-            started = try Process.capture(command)
+            started = try Subprocess.capture(command)
         }
         let pids = ["monitor", "pid"].map {
-            Process.firstLine(of: "\(stem).\($0)").flatMap { pid_t($0) }
+            ThisProcess.firstLine(of: "\(stem).\($0)").flatMap { pid_t($0) }
         }
         for suffix in ["monitor", "pid"] { try? SmallFile.remove("\(stem).\(suffix)") }
         guard started.code == 0 else { return started.code }
@@ -109,7 +109,7 @@ enum ContainerRunner {
         if wasSignalled {
             // The signal may have ended podman's own cleanup too.
             let removal = options.has("rm") ? ["--rm"] : []
-            _ = try Process.capture(
+            _ = try Subprocess.capture(
                 Podman.command(["container", "cleanup"] + removal + [started.output]), isQuiet: true
             )
         }
@@ -122,7 +122,7 @@ enum ContainerRunner {
             old["HostConfig"]?["AutoRemove"]?.isTrue == true,
             old["State"]?["Running"]?.isTrue != true
         else { return false }
-        return try Process.capture(Podman.command(["rm", "--force", name])).code == 0
+        return try Subprocess.capture(Podman.command(["rm", "--force", name])).code == 0
     }
 
     private static func wait(for monitor: pid_t, forwarding signals: sigset_t, to container: pid_t)
@@ -132,7 +132,7 @@ enum ContainerRunner {
         while true {
             var status: Int32 = 0
             let child = unsafe waitpid(-1, &status, WNOHANG)
-            if child == monitor { return (Process.exitCode(of: status), wasSignalled) }
+            if child == monitor { return (exitCode(of: status), wasSignalled) }
             if child < 0 { return (125, wasSignalled) }
             guard child == 0 else { continue }
             martlet_give_back()
@@ -143,15 +143,21 @@ enum ContainerRunner {
         }
     }
 
+    /// Converts a wait status as a shell does.
+    private static func exitCode(of status: Int32) -> Int32 {
+        status & 0x7F == 0 ? (status >> 8) & 0xFF : 128 + status & 0x7F
+    }
+
     /// Moves this process to the cgroup of a container that has none of its own, so that what it starts
     /// there is under the unit's limits.
     static func joinCgroup(of container: JSON?) throws(Failure) {
         guard container?["HostConfig"]?["Cgroups"]?.text == "disabled",
             let process = container?["State"]?["Pid"]?.integer, process > 0,
-            let lines = Process.text(at: "/proc/\(process)/cgroup"),
+            let lines = ThisProcess.text(at: "/proc/\(process)/cgroup"),
             let line = lines.split(separator: "\n").first(where: { $0.hasPrefix("0::") })
         else { return }
-        guard Process.write(line: "0", toFile: "/sys/fs/cgroup\(line.dropFirst(3))/cgroup.procs")
+        guard
+            ThisProcess.write(line: "0", toFile: "/sys/fs/cgroup\(line.dropFirst(3))/cgroup.procs")
         else {
             throw Failure("cannot join the container's cgroup", exitCode: 125)
         }

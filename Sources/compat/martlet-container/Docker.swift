@@ -7,7 +7,7 @@ import Glibc
 enum Docker {
     static func run(_ words: [String]) throws(Failure) -> Int32 {
         let command = try DockerCommand(words)
-        if command.verb.hasPrefix("--") { try Process.exec(Podman.command([command.verb])) }
+        if command.verb.hasPrefix("--") { try ThisProcess.exec(Podman.command([command.verb])) }
         try becomeRoot(words)
         switch command.verb {
         case "run", "create":
@@ -23,7 +23,7 @@ enum Docker {
         case "exec":
             let name = try command.parsed().operands.first ?? ""
             try ContainerRunner.joinCgroup(of: Podman.inspect("container", name))
-            try Process.exec(Podman.command(["exec"] + command.arguments))
+            try ThisProcess.exec(Podman.command(["exec"] + command.arguments))
         case "stop", "kill": return try stop(command)
         case "rm":
             for name in command.arguments where !name.hasPrefix("-") {
@@ -33,8 +33,9 @@ enum Docker {
         case "start", "restart": return try start(command)
         case "login", "logout":
             // podman's own file would be gone after a reboot.
-            Process.set(
-                "REGISTRY_AUTH_FILE", "\(Process.variable("HOME") ?? rootHome)/.docker/config.json")
+            ThisProcess.set(
+                "REGISTRY_AUTH_FILE",
+                "\(ThisProcess.variable("HOME") ?? rootHome)/.docker/config.json")
             return try perform(Podman.command(command.podmanArguments))
         default: return try perform(Podman.command(command.podmanArguments))
         }
@@ -54,17 +55,17 @@ enum Docker {
             guard
                 (groups.prefix(max(0, Int(count))) + [getegid()]).contains(where: { $0 == docker })
             else { throw Failure("permission denied: docker needs root or the group 'docker'") }
-            try Process.exec(
+            try ThisProcess.exec(
                 ["sudo", "--non-interactive", "--preserve-env", "/usr/bin/docker"] + words)
         }
         // Every caller sees the machine's containers and registry credentials.
-        Process.set("XDG_RUNTIME_DIR", nil)
-        Process.set("XDG_CONFIG_HOME", rootHome + "/.config")
+        ThisProcess.set("XDG_RUNTIME_DIR", nil)
+        ThisProcess.set("XDG_CONFIG_HOME", rootHome + "/.config")
     }
 
     /// Docker exits with 1 where podman exits with 125.
     private static func perform(_ words: [String]) throws(Failure) -> Int32 {
-        let code = try Process.run(words)
+        let code = try Subprocess.run(words)
         return code == 125 ? 1 : code
     }
 
@@ -83,7 +84,7 @@ enum Docker {
     /// Without `--attach` the container outlives the caller, so it gets a scope of its own.
     private static func start(_ command: DockerCommand) throws(Failure) -> Int32 {
         let words = Podman.command(command.podmanArguments)
-        if try command.parsed().has("attach") { try Process.exec(words) }
+        if try command.parsed().has("attach") { try ThisProcess.exec(words) }
         return try perform(["systemd-run", "--scope", "--quiet", "--collect"] + words)
     }
 }

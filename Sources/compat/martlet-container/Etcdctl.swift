@@ -17,12 +17,12 @@ struct Etcdctl {
 
     static func run(_ words: [String]) throws(Failure) -> Int32 {
         let command = try EtcdCommand(words)
-        guard Process.variable("ETCDCTL_API") != "3" else {
+        guard ThisProcess.variable("ETCDCTL_API") != "3" else {
             throw Failure("only API version 2 is supported; for v3 keys use 'martlet store'")
         }
         switch command.verb {
-        case "help": Process.print(EtcdCommand.usage)
-        case "version": Process.print("etcdctl version: 2.3.8 (Martlet)\nAPI version: 2")
+        case "help": ThisProcess.print(EtcdCommand.usage)
+        case "version": ThisProcess.print("etcdctl version: 2.3.8 (Martlet)\nAPI version: 2")
         case "cluster-health": return try Etcdctl(command).health()
         case "member" where command.operands == ["list"]: try Etcdctl(command).listMembers()
         case "watch", "exec-watch": try Etcdctl(command).watch()
@@ -33,12 +33,14 @@ struct Etcdctl {
 
     private init(_ command: EtcdCommand) throws(Failure) {
         func setting(_ option: String, _ variables: String...) -> String? {
-            ([command.options[option]] + variables.map { Process.variable("ETCDCTL_" + $0) })
+            ([command.options[option]] + variables.map { ThisProcess.variable("ETCDCTL_" + $0) })
                 .compactMap { $0 }.first { !$0.isEmpty }
         }
         func pem(_ path: String?) throws(Failure) -> [UInt8]? {
             guard let path else { return nil }
-            return try Process.files("read '\(path)'") { try SmallFile.read(path, limit: 1 << 20) }
+            return try ThisProcess.files("read '\(path)'") {
+                try SmallFile.read(path, limit: 1 << 20)
+            }
         }
         self.command = command
         let listed = setting("endpoints", "ENDPOINTS", "ENDPOINT", "PEERS")
@@ -101,7 +103,7 @@ struct Etcdctl {
         let index = {
             (try? send("GET", "/v2/keys/_etcdctl/missing"))?.json?["index"]?.integer ?? 0
         }
-        try command.lines(response, index: index).forEach(Process.print)
+        try command.lines(response, index: index).forEach(ThisProcess.print)
     }
 
     private func perform() throws(Failure) -> Int32 {
@@ -109,7 +111,7 @@ struct Etcdctl {
         var body: String?
         if command.takesValue {
             let given = command.operands.dropFirst().first.map { Array($0.utf8) }
-            let value = given ?? Process.readAll(0)
+            let value = given ?? ThisProcess.readStandardInput()
             guard given != nil || !value.isEmpty else { throw Failure("value required") }
             body = "value=" + EtcdCommand.escape(value)
         }
@@ -117,7 +119,7 @@ struct Etcdctl {
         do throws(Failure) {
             try print(response)
         } catch {
-            Process.printError(error.message)
+            ThisProcess.printError(error.message)
             return error.exitCode
         }
         return 0
@@ -142,8 +144,8 @@ struct Etcdctl {
                 "ACTION": event["action"]?.text, "KEY": node?["key"]?.text,
                 "VALUE": node?["value"]?.text, "MODIFIED_INDEX": index.map(String.init),
             ]
-            for (name, value) in variables { Process.set("ETCD_WATCH_" + name, value ?? "") }
-            _ = try Process.run(program)
+            for (name, value) in variables { ThisProcess.set("ETCD_WATCH_" + name, value ?? "") }
+            _ = try Subprocess.run(program)
         }
     }
 
@@ -157,7 +159,7 @@ struct Etcdctl {
             let urls = ["peerURLs", "clientURLs"].map { name in
                 "\(name)=" + (member[name]?.items ?? []).compactMap(\.text).joined(separator: ",")
             }
-            Process.print(
+            ThisProcess.print(
                 "\(member["id"]?.text ?? ""): name=\(member["name"]?.text ?? "") "
                     + "\(urls.joined(separator: " ")) isLeader=\(member["id"] == leader)")
         }
@@ -167,7 +169,7 @@ struct Etcdctl {
     private func health() throws(Failure) -> Int32 {
         let health = try send("GET", "/health").json?["health"]
         let isHealthy = health?.text == "true" || health?.isTrue == true
-        Process.print(isHealthy ? "cluster is healthy" : "cluster is unavailable")
+        ThisProcess.print(isHealthy ? "cluster is healthy" : "cluster is unavailable")
         return isHealthy ? 0 : 5
     }
 }

@@ -1,23 +1,24 @@
 import Base
 import Compat
+import Daemon
 
 /// `fleetctl`, performed by `martlet`.
 enum Fleetctl {
     static func run(_ words: [String]) throws(Failure) -> Int32 {
         let command = try FleetCommand(words)
         switch command.options.has("help") ? "help" : command.verb {
-        case "help": Process.print(FleetCommand.usage)
-        case "version": try Process.exec(["martlet", "--version"])
+        case "help": ThisProcess.print(FleetCommand.usage)
+        case "version": try ThisProcess.exec(["martlet", "--version"])
         case "list-machines", "list-units", "list-unit-files":
-            try command.table(query).forEach(Process.print)
+            try command.table(query).forEach(ThisProcess.print)
         case "ssh": try shell(command)
-        default: try Process.exec(["martlet"] + command.arguments())
+        default: try ThisProcess.exec(["martlet"] + command.arguments())
         }
         return 0
     }
 
     private static func query(_ words: [String]) throws(Failure) -> [JSON] {
-        let output = try Process.output(of: ["martlet", "--json"] + words)
+        let output = try Subprocess.output(of: ["martlet", "--json"] + words)
         guard let rows = (try? JSON(parsing: Array(output.utf8)))?.items else {
             throw Failure("cannot read the output of martlet")
         }
@@ -36,6 +37,6 @@ enum Fleetctl {
         }
         let machine = unit?["machines"]?.items?.first?["machine"]?.text ?? target
         let line = rest.isEmpty ? [] : ["--", "/bin/sh", "-c", rest.joined(separator: " ")]
-        try Process.exec(["martlet", "machine", "shell", machine] + line)
+        try ThisProcess.exec(["martlet", "machine", "shell", machine] + line)
     }
 }

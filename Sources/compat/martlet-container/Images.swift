@@ -2,6 +2,7 @@ import Base
 import Compat
 import Containers
 import Daemon
+import EventLoop
 import Glibc
 
 /// Pulls images for the scheduler, and deletes unused ones.
@@ -24,12 +25,30 @@ enum Images {
         if local != nil, reference.digest != nil || isOwn { return }
         // A failure here must not hide the pull's own.
         try? collect(isForced: false)
-        let pulled = try Process.capture(Podman.command(["pull", "--quiet", "--", image]))
-        guard pulled.code == 0 else {
-            if local == nil { throw Failure("") }
+        do throws(Failure) {
+            try download(image)
+        } catch {
+            if local == nil { throw error }
             return
         }
-        Process.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
+        ThisProcess.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
+    }
+
+    /// Runs `podman pull`, and stops it when it stalls.
+    private static func download(_ image: String) throws(Failure) {
+        var progress: PullProgress?
+        var hasStalled = false
+        let pulled = try Subprocess.capture(Podman.command(["pull", "--quiet", "--", image])) {
+            podman in
+            guard !hasStalled else { return podman.kill(SIGKILL) }
+            progress = progress ?? PullProgress(of: podman.process, at: Loop.clock)
+            let io = ThisProcess.text(at: "/proc/\(podman.process)/io") ?? ""
+            let locks = ThisProcess.text(at: "/proc/locks") ?? ""
+            hasStalled = progress?.isStalled(io: io, locks: locks, at: Loop.clock) == true
+            if hasStalled { podman.kill(SIGTERM) }
+        }
+        guard !hasStalled else { throw PullProgress.failure(pulling: image) }
+        guard pulled.code == 0 else { throw Failure("") }
     }
 
     private static var usedPercent: Int {
@@ -50,8 +69,8 @@ enum Images {
             let names =
                 images.first { $0["Id"]?.text == id }?["Names"]?.items?.compactMap(\.text) ?? []
             let words = Podman.command(["rmi", "--"] + (names.count > 1 ? names : [id]))
-            if try Process.capture(words).code == 0 {
-                Process.printError("deleted the unused image \(names.first ?? id)")
+            if try Subprocess.capture(words).code == 0 {
+                ThisProcess.printError("deleted the unused image \(names.first ?? id)")
             }
         }
     }
@@ -60,12 +79,12 @@ enum Images {
         for name in (try? SmallFile.names(in: folder)) ?? [] {
             let path = "\(folder)/\(name)"
             if name.hasSuffix(".d") { keepImages(namedBelow: path, &collection) }
-            guard let text = Process.text(at: path) else { continue }
+            guard let text = ThisProcess.text(at: path) else { continue }
             collection.keepImages(namedIn: text)
             for line in text.split(whereSeparator: \.isNewline)
             where line.hasPrefix("EnvironmentFile=") {
                 let file = String(line.drop { $0 != "/" })
-                collection.keepImages(namedIn: Process.text(at: file) ?? "")
+                collection.keepImages(namedIn: ThisProcess.text(at: file) ?? "")
             }
         }
     }

@@ -26,7 +26,7 @@ enum MartletContainer {
             }
         } catch {
             let prefix = name == "etcdctl" ? "Error:  " : "Error: "
-            if !error.message.isEmpty { Process.printError(prefix + error.message) }
+            if !error.message.isEmpty { ThisProcess.printError(prefix + error.message) }
             ProcessExit.now(error.exitCode)
         }
     }
@@ -39,9 +39,9 @@ enum MartletContainer {
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
-        case ("--help", 0): Process.print(usage)
+        case ("--help", 0): ThisProcess.print(usage)
         default:
-            Process.printError(usage)
+            ThisProcess.printError(usage)
             throw Failure("", exitCode: 2)
         }
     }

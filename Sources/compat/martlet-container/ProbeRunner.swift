@@ -33,7 +33,7 @@ final class ProbeRunner {
     }
 
     func run() throws(Failure) {
-        try Process.files("create '\(ContainerPaths.readiness)'") {
+        try ThisProcess.files("create '\(ContainerPaths.readiness)'") {
             try SmallFile.makeFolder(ContainerPaths.readiness)
         }
         if let startup = probes.firstIndex(where: { $0.kind == .startup }) {
@@ -100,16 +100,16 @@ final class ProbeRunner {
     private func setReady(_ isReady: Bool, _ reason: String) {
         guard isReady != (FileStamp(of: readyFile) != nil) else { return }
         guard !isReady else {
-            Process.write(line: id, toFile: readyFile)
+            ThisProcess.write(line: id, toFile: readyFile)
             return
         }
-        Process.printError("the readiness probe failed: \(reason)")
+        ThisProcess.printError("the readiness probe failed: \(reason)")
         try? SmallFile.remove(readyFile)
     }
 
     private func stopContainer(_ reason: String) {
-        Process.printError("\(reason); stopping the container")
+        ThisProcess.printError("\(reason); stopping the container")
         try? SmallFile.remove(readyFile)
-        try? Process.exec(Podman.command(["stop", id]))
+        try? ThisProcess.exec(Podman.command(["stop", id]))
     }
 }

@@ -19,7 +19,7 @@ enum Rkt {
         let own = words.prefix { $0 != "--" }.filter { $0 != "--net" }
         let options = try Options(own, RktRun.syntax, interspersed: true)
         guard let verb = options.operands.first, verb != "help", !options.has("help") else {
-            Process.print(usage)
+            ThisProcess.print(usage)
             return 0
         }
         guard geteuid() == 0 else { throw Failure("rkt needs root; use sudo") }
@@ -27,7 +27,7 @@ enum Rkt {
         switch verb {
         case "run": return try start(try RktRun(words))
         case "fetch":
-            for image in operands { Process.print(try AppImages(options).fetch(image)) }
+            for image in operands { ThisProcess.print(try AppImages(options).fetch(image)) }
         case "trust": try AppImages(options).trust(operands)
         case "list": try list(options)
         case "stop", "rm": try end(verb, operands, options)
@@ -42,9 +42,11 @@ enum Rkt {
         let uuid = newUUID()
         let options = try run.podmanOptions(
             image: image, uuid: uuid, labels: Podman.inspect("image", image)?["Labels"],
-            environment: Process.variableNames)
+            environment: ThisProcess.variableNames)
         if let path = run.options["uuid-file-save"] {
-            try Process.files("write '\(path)'") { try SmallFile.replace(path, Array(uuid.utf8)) }
+            try ThisProcess.files("write '\(path)'") {
+                try SmallFile.replace(path, Array(uuid.utf8))
+            }
         }
         return try ContainerRunner.run("run", DockerRun(options.flags + ["--"] + options.operands))
     }
@@ -63,13 +65,14 @@ enum Rkt {
     }
 
     private static func list(_ options: Options) throws(Failure) {
-        if !options.has("no-legend") { Process.print("UUID\tAPP\tIMAGE NAME\tSTATE") }
+        if !options.has("no-legend") { ThisProcess.print("UUID\tAPP\tIMAGE NAME\tSTATE") }
         for (uuid, pod) in try pods() {
             let cells = [pod["Labels"]?["rkt.app"], pod["Image"], pod["State"]].map {
                 $0?.text ?? ""
             }
             let id = options.has("full") ? uuid : String(uuid.prefix(8))
-            Process.print(([id] + cells).map { TerminalText.escape($0) }.joined(separator: "\t"))
+            ThisProcess.print(
+                ([id] + cells).map { TerminalText.escape($0) }.joined(separator: "\t"))
         }
     }
 
@@ -83,8 +86,8 @@ enum Rkt {
             - Int64(grace.nanoseconds / 1_000_000_000)
         for (uuid, pod) in try pods()
         where pod["Exited"]?.isTrue == true && pod["ExitedAt"]?.integer ?? 0 <= latest {
-            try Process.output(of: Podman.command(["rm", "--volumes", "rkt-\(uuid)"]))
-            Process.print("Garbage collecting pod \"\(uuid)\"")
+            try Subprocess.output(of: Podman.command(["rm", "--volumes", "rkt-\(uuid)"]))
+            ThisProcess.print("Garbage collecting pod \"\(uuid)\"")
         }
     }
 
@@ -93,7 +96,7 @@ enum Rkt {
     {
         var wanted = operands
         if let path = options["uuid-file"] {
-            guard let uuid = Process.firstLine(of: path) else {
+            guard let uuid = ThisProcess.firstLine(of: path) else {
                 throw Failure("cannot read '\(path)'")
             }
             wanted.append(uuid)
@@ -108,9 +111,9 @@ enum Rkt {
             let name = "rkt-\(matches[0])"
             let container = try Podman.refresh(name)
             let force = verb == "stop" && options.has("force") ? ["--time=0"] : []
-            try Process.output(of: Podman.command([verb] + force + [name]))
+            try Subprocess.output(of: Podman.command([verb] + force + [name]))
             Podman.awaitCleanup(of: container)
-            Process.print("\"\(matches[0])\"")
+            ThisProcess.print("\"\(matches[0])\"")
         }
     }
 }

@@ -5,9 +5,9 @@ import Daemon
 /// Turns the ConfigMaps and Secrets among a unit's credentials into variables and volumes.
 enum SecretFiles {
     private static func secret(_ name: String) throws(Failure) -> KeyedSecret {
-        let path = "\(Process.variable("CREDENTIALS_DIRECTORY") ?? "")/\(name)"
+        let path = "\(ThisProcess.variable("CREDENTIALS_DIRECTORY") ?? "")/\(name)"
         return KeyedSecret(
-            parsing: try Process.files("read the secret '\(name)'") {
+            parsing: try ThisProcess.files("read the secret '\(name)'") {
                 try SmallFile.read(path, limit: 1 << 20)
             })
     }
@@ -33,7 +33,7 @@ enum SecretFiles {
             }
             text += Array("\(variable)=\"".utf8) + quoted + Array("\"\n".utf8)
         }
-        try Process.files("write '\(path)'") { try SmallFile.replace(path, text, mode: 0o600) }
+        try ThisProcess.files("write '\(path)'") { try SmallFile.replace(path, text, mode: 0o600) }
     }
 
     /// An item is `KEY=PATH`, `KEY=PATH:MODE`, or `:MODE` for all that follow. Without a key, every key
@@ -42,7 +42,7 @@ enum SecretFiles {
         let secret = try secret(name)
         var usual: UInt32 = 0o644
         let hasKeys = items.contains { !$0.hasPrefix(":") }
-        try Process.files("create '\(folder)'") { try SmallFile.makeFolder(folder) }
+        try ThisProcess.files("create '\(folder)'") { try SmallFile.makeFolder(folder) }
         for item in items + (hasKeys ? [] : secret.keys.map { "\($0)=\($0)" }) {
             let (assignment, digits) = item.halves(at: ":")
             let mode = digits.flatMap { UInt32($0, radix: 8) } ?? usual
@@ -52,7 +52,7 @@ enum SecretFiles {
                 continue
             }
             let (path, bytes) = ("\(folder)/\(relative)", try value(key, in: secret, name))
-            try Process.files("write '\(path)'") {
+            try ThisProcess.files("write '\(path)'") {
                 try SmallFile.makeFolder(String(path[..<path.lastIndex(of: "/")!]))
                 try SmallFile.replace(path, bytes, mode: mode & 0o777)
             }

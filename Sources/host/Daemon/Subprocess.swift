@@ -14,6 +14,15 @@ package struct Subprocess {
     /// Nil unless it exited by itself.
     package var status: Int32? { if case .status(let code)? = exit { code } else { nil } }
 
+    /// The exit code as a shell reports it, which is 128 plus the signal that ended the program.
+    package var exitCode: Int32? {
+        switch exit {
+        case .status(let code)?: code
+        case .signal(let number)?: 128 + number
+        case nil: nil
+        }
+    }
+
     /// Runs the program, and the loop until it has ended.
     package init(
         _ words: [String], input: [UInt8]? = nil, timeout: Instant.Span = Limits.command,
@@ -35,18 +44,64 @@ package struct Subprocess {
         on loop: Loop,
         then: @escaping (Subprocess) -> Void
     ) {
-        let run = Run(words[0], timeout, then)
         let program = Child.Program(
             words[0], Array(words.dropFirst()), environment: environment,
             input: input == nil ? .nothing : .piped, output: .piped,
             errors: .piped)
+        let child = start(program, timeout: timeout, on: loop, then: then)
+        child?.input?.send { $0 += input ?? [] }
+        child?.input?.finish()
+    }
+
+    /// Runs a program as a shell does: with this process's environment and standard input, and
+    /// without a timeout. It is for callers that have no loop, and leaves their signals as they were.
+    ///
+    /// `everySecond` is called while the program runs, and may kill it.
+    package static func foreground(
+        _ words: [String], output: Child.Channel = .ours, errors: Child.Channel = .ours,
+        everySecond: ((Child) -> Void)? = nil
+    ) -> Subprocess {
+        // libuv aborts if one of its own descriptors takes the number of a closed standard stream.
+        for number in Int32(0)...2 where fcntl(number, F_GETFD) < 0 {
+            unsafe _ = open("/dev/null", O_RDWR)
+        }
+        // A loop ignores SIGPIPE, and notices the child's exit only by SIGCHLD.
+        var (needed, mask) = (sigset_t(), sigset_t())
+        unsafe sigemptyset(&needed)
+        unsafe sigaddset(&needed, SIGCHLD)
+        unsafe pthread_sigmask(SIG_UNBLOCK, &needed, &mask)
+        let onBrokenPipe = signal(SIGPIPE, SIG_IGN)
+        defer {
+            signal(SIGPIPE, onBrokenPipe)
+            unsafe pthread_sigmask(SIG_SETMASK, &mask, nil)
+        }
+        let loop = Loop()
+        let program = Child.Program(
+            words[0], Array(words.dropFirst()), input: .ours, output: output, errors: errors)
+        var result: Subprocess?
+        let child = start(program, timeout: nil, on: loop) { result = $0 }
+        if let child, let everySecond {
+            Timer(on: loop) { _ in everySecond(child) }.start(every: .seconds(1))
+        }
+        while !loop.run(for: Limits.command, until: { result != nil }) {}
+        loop.stop()
+        loop.run()
+        return result!
+    }
+
+    /// Returns nil if the program could not start; `then` is called in either case.
+    private static func start(
+        _ program: Child.Program, timeout: Instant.Span?, on loop: Loop,
+        then: @escaping (Subprocess) -> Void
+    ) -> Child? {
+        let run = Run(program.path, timeout, then)
         do throws(LoopFailure) {
             let child = try Child.start(on: loop, program) { run.exited($0) }
             run.watch(child)
-            child.input?.send { $0 += input ?? [] }
-            child.input?.finish()
+            return child
         } catch {
             loop.nextTurn { then(Subprocess(errors: error.description)) }
+            return nil
         }
     }
 
@@ -62,13 +117,13 @@ package struct Subprocess {
     /// A running program. It is finished when it has exited and closed its output, or has timed out.
     private final class Run {
         private let name: String
-        private let timeout: Instant.Span
+        private let timeout: Instant.Span?
         private var then: ((Subprocess) -> Void)?
         private var result = Subprocess(errors: "")
         private var captures: [Capture] = []
         private var timer: Timer?
 
-        init(_ name: String, _ timeout: Instant.Span, _ then: @escaping (Subprocess) -> Void) {
+        init(_ name: String, _ timeout: Instant.Span?, _ then: @escaping (Subprocess) -> Void) {
             self.name = name
             self.timeout = timeout
             self.then = then
@@ -83,7 +138,7 @@ package struct Subprocess {
                 if self.result.exit == nil { child.kill(SIGKILL) }
                 self.finishIfDone()
             }
-            timer?.start(after: timeout)
+            if let timeout { timer?.start(after: timeout) }
         }
 
         func exited(_ exit: Child.Exit) {
@@ -98,7 +153,7 @@ package struct Subprocess {
             timer?.close()
             result.output = captures[0].finish()
             result.errors = captures[1].finish().split(separator: "\n").joined(separator: " ")
-            if result.hasTimedOut {
+            if result.hasTimedOut, let timeout {
                 result.exit = nil
                 result.errors =
                     "'\(name)' did not finish in \(timeout.nanoseconds / 1_000_000_000) s"
@@ -119,6 +174,7 @@ private final class Capture {
 
     init(_ stream: Stream?, onEnd: @escaping () -> Void) {
         self.stream = stream
+        hasEnded = stream == nil
         stream?.onRead = { [weak self] piece in
             if let self, bytes.count < Limits.commandOutput { bytes += piece.array }
             return piece.count

@@ -1,0 +1,33 @@
+import Compat
+import Daemon
+import EventLoop
+
+/// Runs programs in the foreground. One that cannot start is a `Failure` with docker's exit code.
+extension Subprocess {
+    static func run(_ words: [String]) throws(Failure) -> Int32 {
+        try foreground(words).requireExitCode()
+    }
+
+    /// Runs a program, and returns its standard output. With `isQuiet`, its errors are discarded.
+    static func capture(
+        _ words: [String], isQuiet: Bool = false, everySecond: ((Child) -> Void)? = nil
+    ) throws(Failure) -> (code: Int32, output: String) {
+        let done = foreground(
+            words, output: .piped, errors: isQuiet ? .nothing : .ours, everySecond: everySecond)
+        let output = done.output.hasSuffix("\n") ? String(done.output.dropLast()) : done.output
+        return (try done.requireExitCode(), output)
+    }
+
+    /// Returns the output of a program that must succeed; it has printed its own error if not.
+    @discardableResult
+    static func output(of words: [String]) throws(Failure) -> String {
+        let done = try capture(words)
+        guard done.code == 0 else { throw Failure("") }
+        return done.output
+    }
+
+    private func requireExitCode() throws(Failure) -> Int32 {
+        guard let exitCode else { throw Failure(errors, exitCode: 125) }
+        return exitCode
+    }
+}
