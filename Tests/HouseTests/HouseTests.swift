@@ -50,6 +50,10 @@ import Testing
         expectNone(AssertionRule.violations(Tree.sources))
     }
 
+    @Test func theLargestTypesDoNotGrow() {
+        expectNone(MethodCountRule.violations(Tree.sources))
+    }
+
     @Test(.enabled(if: !Manifest(Tree.package).programs.isEmpty, "there are no programs yet"))
     func servicesAreThePrograms() {
         let programs = Manifest(Tree.package).programs

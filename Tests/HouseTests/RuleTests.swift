@@ -153,6 +153,31 @@ import Testing
         #expect(ServiceRule.violations(units: [wrong], programs: ["martlet-store"]).count == 1)
     }
 
+    @Test func methodCounts() {
+        let type = """
+            package final class A: B {
+                // func comment() {}
+                private static func one() {
+                    func local() {}
+                }
+
+                struct Nested {
+                    func other() {}
+                }
+            }
+            func free() {
+                func local() {}
+            }
+            """
+        let more =
+            "extension A {\n    func two() {}\n}\nextension A.Nested {\n    func other() {}\n}"
+        let files = [file("Sources/base/A/A.swift", type), file("Sources/cli/C/C.swift", more)]
+        #expect(MethodCountRule.violations(files, limits: ["A": 2]).isEmpty)
+        let found = MethodCountRule.violations(files, limits: ["A": 1])
+        #expect(found.count == 1 && found[0].hasPrefix("'A' has 2 methods"))
+        #expect(MethodCountRule.violations(files, limits: ["Renamed": 1]).count == 1)
+    }
+
     @Test func topLevel() {
         let ignored = TopLevelRule.ignored(file(".gitignore", ".build/\n/.martlet/\n"))
         let names = ["Sources", ".build", ".martlet", "Makefile"]
