@@ -136,14 +136,13 @@ import Wire
 
     @Test func aCallToOneMemberStaysThere() {
         let bench = Bench()
-        bench.members[1].onRequest = {
-            $0.answer(StatusResponse(name: "b"))
-        }
+        bench.members[1].name = "b"
         let address = bench.members[1].address
         let outcome: Result<StatusResponse, ClientFailure> = bench.client.wait {
             bench.client.status(of: address, then: $0)
         }
         #expect((try? outcome.get())?.name == "b")
+        #expect(bench.members[0].statusRequests == 0)
         #expect(bench.members[0].requests.isEmpty)
     }
 

@@ -20,7 +20,6 @@ extension FakeMember {
             case .treeWatch: request.part(TreeResponse(index: UInt64(revision), created: true))
             case .leaseGrant: request.answer(LeaseGrantResponse(id: Int64(value), ttl: 600))
             case .txn: request.answer(TxnResponse(header: header))
-            case .status: request.answer(StatusResponse())
             case .campaign: break
             default: request.serve()
             }

@@ -49,6 +49,10 @@ final class FakeMember {
     let address: Address
     private(set) var requests: [Request] = []
     var onRequest: (Request) -> Void = { _ in }
+    /// Status requests are answered with this leader, and are counted apart from `requests`.
+    var leaderID: UInt64 = 1
+    var name = ""
+    private(set) var statusRequests = 0
 
     init(on loop: Loop, cluster: UInt64 = 0, at place: Address = .host("127.0.0.1", port: 0)) {
         server = Server(on: loop, Settings(software: "fake/1", clusterID: cluster))
@@ -65,6 +69,12 @@ final class FakeMember {
             connection.onFrame = { [unowned self] connection, header, body in
                 let request = Request(
                     connection: connection, header: header, body: body.array, turn: loop.turns)
+                if header.method == .status {
+                    statusRequests += 1
+                    let header = ResponseHeader(clusterID: cluster)
+                    return request.answer(
+                        StatusResponse(header: header, name: name, leaderID: leaderID))
+                }
                 requests.append(request)
                 onRequest(request)
             }
@@ -113,12 +123,12 @@ final class Bench {
         #expect(held, "it did not happen within a minute")
     }
 
-    func put(_ patience: CallPolicy = .init()) -> Result<PutResponse, ClientFailure> {
-        client.wait { self.client.put(PutRequest(key: [1], value: [2]), patience, then: $0) }
+    func put(_ policy: CallPolicy = .init()) -> Result<PutResponse, ClientFailure> {
+        client.wait { self.client.put(PutRequest(key: [1], value: [2]), policy, then: $0) }
     }
 
-    func range(_ patience: CallPolicy = .init()) -> Result<RangeResponse, ClientFailure> {
-        client.wait { self.client.range(RangeRequest(key: [1]), patience, then: $0) }
+    func range(_ policy: CallPolicy = .init()) -> Result<RangeResponse, ClientFailure> {
+        client.wait { self.client.range(RangeRequest(key: [1]), policy, then: $0) }
     }
 
     func keepAlive() -> Result<LeaseKeepAliveResponse, ClientFailure> {

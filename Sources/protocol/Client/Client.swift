@@ -6,6 +6,7 @@
 ///   values.
 /// - `RetriedCall` is one call with all its attempts. `Client` runs them over one `Channel` per
 ///   address.
+/// - `LeaderCheck` leaves a member that has no leader for one that has.
 /// - `WriteSession` makes writes exactly-once, so that they can be retried.
 /// - `EndpointSync` updates the endpoints when the membership changes.
 ///   `LocalFailover` adds the other members to a client that knows only its machine's.
@@ -32,12 +33,13 @@ internal import Wire
 package final class Client {
     package let loop: Loop
     let settings: RPC.Settings
-    private var endpoints: Endpoints
+    var endpoints: Endpoints
     private var generator: SeededGenerator
-    private var channels: [Address: Channel] = [:]
+    private(set) var channels: [Address: Channel] = [:]
     /// The cluster that the member at each address named when it was last connected.
     private var clusters: [Address: UInt64] = [:]
     let changes = ClusterChanges()
+    private lazy var leaderCheck = LeaderCheck(self)
     private var parked: [RetriedCall] = []
     private var timer: Timer?
     private var armed = Instant.never
@@ -86,6 +88,7 @@ package final class Client {
         timer = nil
         for operation in parked { operation.cancel() }
         parked = []
+        leaderCheck.close()
         let old = channels
         channels = [:]
         for address in old.keys.sorted(by: { $0.description < $1.description }) {
@@ -123,12 +126,14 @@ package final class Client {
         if let address = operation.only ?? operation.target { return send(operation, to: address) }
         let choice = endpoints.choice(at: now)
         guard choice.at <= now else { return park(operation, until: choice.at) }
+        guard leaderCheck.admit(operation, to: choice.address) else { return }
         send(operation, to: choice.address)
     }
 
     private func send(_ operation: RetriedCall, to address: Address) {
         let channel = channel(to: address)
         operation.channel = channel
+        leaderCheck.sent(operation, on: channel)
         operation.call = channel.call(
             operation.method, timeout: operation.limit(at: loop.now), encode: operation.encode,
             onPart: { body in
@@ -144,6 +149,7 @@ package final class Client {
 
     private func answered(_ operation: RetriedCall, _ address: Address, _ body: [UInt8]) {
         endpoints.served(address)
+        leaderCheck.succeeded(operation, at: address)
         noteCluster(of: address, operation)
         operation.end(.success(body), address)
     }
@@ -154,45 +160,46 @@ package final class Client {
         changes.served(by: id, at: address)
     }
 
-    func failed(_ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure) {
+    func failed(_ operation: RetriedCall, _ address: Address, _ failure: AttemptFailure) {
         leave(operation)
-        operation.lastFailure = trouble.message
-        if trouble.isLostSession, let onSessionLost = operation.onSessionLost,
+        leaderCheck.failed(operation, at: address, failure)
+        operation.lastFailure = failure.message
+        if failure.isLostSession, let onSessionLost = operation.onSessionLost,
             onSessionLost(address)
         {
             return endpoints.served(address)
         }
-        if trouble.isDenial, operation.only == nil, endpoints.isFallback(address) {
+        if failure.isDenial, operation.only == nil, endpoints.isFallback(address) {
             // The local member may know this client by its unix socket, which the others cannot.
-            let reason = "cannot connect to \(address): \(trouble.message)"
+            let reason = "cannot connect to \(address): \(failure.message)"
             return tryElsewhere(operation, address, .notSent(reason), nil)
         }
-        switch RetryDecision(to: trouble, of: operation.kind) {
+        switch RetryDecision(to: failure, of: operation.kind) {
         case .giveUp(let mayHaveHappened):
-            if trouble.isStoreResponse {
+            if failure.isStoreResponse {
                 endpoints.served(address)
                 noteCluster(of: address, operation)
             }
-            giveUp(operation, address, trouble, mayHaveHappened)
+            giveUp(operation, address, failure, mayHaveHappened)
         case .tryElsewhere(let pause):
-            tryElsewhere(operation, address, trouble, pause)
+            tryElsewhere(operation, address, failure, pause)
         case .follow(let text):
             guard operation.only == nil, operation.hops < Limits.hops,
                 let leader = try? Address(text),
                 leader != address
-            else { return tryElsewhere(operation, address, trouble, nil) }
+            else { return tryElsewhere(operation, address, failure, nil) }
             operation.hops += 1
             operation.target = leader
-            operation.onRetry?(trouble)
+            operation.onRetry?(failure)
             attempt(operation)
         }
     }
 
     private func giveUp(
-        _ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure,
+        _ operation: RetriedCall, _ address: Address, _ failure: AttemptFailure,
         _ mayHaveHappened: Bool
     ) {
-        switch trouble {
+        switch failure {
         case .refused(let error): operation.end(.failure(.refused(error, by: address)), address)
         case .badAnswer(let why): operation.end(.failure(.badAnswer(address, why)), address)
         case .expired:
@@ -204,12 +211,12 @@ package final class Client {
     }
 
     private func tryElsewhere(
-        _ operation: RetriedCall, _ address: Address, _ trouble: AttemptFailure,
+        _ operation: RetriedCall, _ address: Address, _ failure: AttemptFailure,
         _ pause: Instant.Span?
     ) {
         let now = loop.now
-        endpoints.failed(address, trouble.message, pause: pause, at: now)
-        operation.isInDoubt = operation.isInDoubt || trouble.mayHaveExecuted
+        endpoints.failed(address, failure.message, pause: pause, at: now)
+        operation.isInDoubt = operation.isInDoubt || failure.mayHaveExecuted
         operation.hops = 0
         if operation.only != nil || operation.target != nil {
             operation.notBefore =
@@ -217,8 +224,8 @@ package final class Client {
             operation.pauses += 1
             operation.target = nil
         }
-        if case .notSent(let why) = trouble, isUnreachable(operation, address, why) { return }
-        operation.onRetry?(trouble)
+        if case .notSent(let why) = failure, isUnreachable(operation, address, why) { return }
+        operation.onRetry?(failure)
         attempt(operation)
     }
 
@@ -294,7 +301,7 @@ package final class Client {
 
     // MARK: Connections
 
-    private func channel(to address: Address) -> Channel {
+    func channel(to address: Address) -> Channel {
         if let channel = channels[address] { return channel }
         let seed = generator.next()
         let channel = Channel(
@@ -310,7 +317,7 @@ package final class Client {
 
     /// The channel is out of use: new calls get a new one, when `endpoints` says so. What was sent
     /// on it may still be answered, after a goodbye.
-    private func down(_ channel: Channel, _ why: String) {
+    func down(_ channel: Channel, _ why: String) {
         guard channels[channel.address] === channel else { return }
         channels[channel.address] = nil
         endpoints.failed(channel.address, why, at: loop.now)
@@ -320,10 +327,11 @@ package final class Client {
     private func leave(_ operation: RetriedCall) {
         guard let channel = operation.channel else { return }
         operation.channel = nil
+        leaderCheck.ended(operation, on: channel)
         if channels[channel.address] !== channel { closeWhenEmpty(channel) }
     }
 
-    private func closeWhenEmpty(_ channel: Channel) {
+    func closeWhenEmpty(_ channel: Channel) {
         loop.nextTurn { if channel.openCalls == 0 { channel.close() } }
     }
 }

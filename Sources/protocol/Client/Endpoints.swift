@@ -41,6 +41,8 @@ package struct Endpoints: Equatable, Sendable {
 
     package var addresses: [Address] { entries.map(\.address) }
 
+    var count: Int { entries.count }
+
     /// Replaces the endpoints that were learnt before.
     package mutating func learn(_ addresses: [Address], fallbacks: [Address] = []) {
         let all = addresses + fallbacks

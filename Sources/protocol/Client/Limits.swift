@@ -35,6 +35,12 @@ package enum Limits {
     static let localProbe = Instant.Span.seconds(1)
     /// The longest pause between attempts to use the local member's TCP address.
     static let longestLocalProbe = Instant.Span.seconds(60)
+    /// How often a member is asked whether it has a leader while only streams are open on it.
+    static let idleLeaderCheck = Instant.Span.seconds(5)
+    /// That check is left out for a member that has shown within this time that it has a leader.
+    static let recentLeader = Instant.Span.seconds(4)
+    /// How long the other members have to report a leader before the client stays where it is.
+    static let leaderSearch = Instant.Span.milliseconds(1_500)
     /// Own records that go out in one transaction.
     static let records = 100
     /// Seconds for which the records of a program that is gone stay, unless it says otherwise.
