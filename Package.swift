@@ -202,7 +202,7 @@ let package = Package(
             [
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Base", "Balance",
-                "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", argumentParser,
+                "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
             ]),
         // scheduler
         library("cluster/Placement", ["UnitFiles", "Base"]),

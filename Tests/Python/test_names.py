@@ -21,6 +21,7 @@ from names_house import House, free_port
 
 binaries = sys.argv[1]
 LIMIT = 60
+METRICS = f"127.0.0.1:{free_port()}"
 
 
 def question(name, number=7, type=1):
@@ -43,6 +44,9 @@ class Upstream:
             message, sender = self.socket.recvfrom(4096)
             self.heard += 1
             end = message.index(b"\0", 12) + 5
+            if b"broken" in message.lower():
+                self.socket.sendto(message[:2] + struct.pack(">5H", 0x8182, 1, 0, 0, 0) + message[12:end], sender)
+                continue
             head = message[:2] + struct.pack(">5H", 0x8180, 1, 1, 0, 0)
             record = struct.pack(">3HIH", 0xC00C, 1, 1, 60, 4) + bytes([192, 0, 2, 1])
             self.socket.sendto(head + message[12:end] + record, sender)
@@ -82,6 +86,30 @@ def others_are_asked_once(house, upstream):
     assert upstream.heard == 1, upstream.heard
 
 
+def queries_have_metrics(house, upstream):
+    def counters():
+        with urllib.request.urlopen(f"http://{METRICS}/metrics", timeout=LIMIT) as page:
+            lines = page.read().decode().splitlines()
+        return {name: int(value) for name, value in (
+            line.removeprefix("martlet_dns_").split() for line in lines if line.startswith("martlet_dns_"))}
+
+    web = question("web.service.martlet")
+    edns_version_1 = web[:11] + b"\1" + web[12:] + struct.pack(">BHHBBHH", 0, 41, 1232, 0, 1, 0, 0)
+    before = counters()
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+        client.settimeout(LIMIT)
+        client.connect(("127.0.0.1", house.port))
+        for query in [web, web, question("nobody.service.martlet"), question("example.org"),
+                      question("broken.example.org"), edns_version_1]:
+            client.send(query)
+            client.recv(4096)
+    added = {name: count - before[name] for name, count in counters().items() if count != before[name]}
+    assert added == {
+        'queries_total{rcode="NOERROR"}': 3, 'queries_total{rcode="NXDOMAIN"}': 1,
+        'queries_total{rcode="SERVFAIL"}': 1, 'queries_total{rcode="BADVERS"}': 1,
+        "forwarded_queries_total": 2, "forward_failures_total": 1}, added
+
+
 def letters_are_kept_and_nonsense_is_survived(house, upstream):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asker:
         asker.settimeout(LIMIT)
@@ -117,11 +145,11 @@ def a_taken_port_stops_nothing_else(house, upstream):
 def main():
     upstream = Upstream()
     with tempfile.TemporaryDirectory() as folder:
-        house = House(binaries, folder, "--dns-upstream", upstream.address)
+        house = House(binaries, folder, "--dns-upstream", upstream.address, "--metrics-address", METRICS)
         try:
             sys.exit(run_tests([services_have_names, many_come_by_tcp, skydns_clients_are_heard,
-                                others_are_asked_once, letters_are_kept_and_nonsense_is_survived,
-                                a_taken_port_stops_nothing_else], house, upstream))
+                                others_are_asked_once, queries_have_metrics,
+                                letters_are_kept_and_nonsense_is_survived, a_taken_port_stops_nothing_else], house, upstream))
         finally:
             house.stop()
 

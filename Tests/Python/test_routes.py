@@ -60,6 +60,7 @@ class House:
         self.folder = folder
         self.store_port, self.keys_port = free_port(), free_port()
         self.route, self.wish = free_port(), free_port()
+        self.metrics, self.odd_route = free_port(), free_port()
         self.attach = os.path.join(folder, "attach.sock")
         # A name server that never answers.
         self.silence = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -81,6 +82,8 @@ class House:
         daemon = self.start("martlet-discovery", "--store", f"127.0.0.1:{self.store_port}",
                             "--listen", f"127.0.0.1:{self.keys_port}",
                             "--attach-socket", self.attach,
+                            "--metrics-address", f"127.0.0.1:{self.metrics}",
+                            "--route", f'a"b\\c=127.0.0.1:{self.odd_route}',
                             "--dns-upstream", f"127.0.0.1:{self.silence.getsockname()[1]}",
                             "--route", f"web=127.0.0.1:{self.route},connect=1s")
         until("the keys API answers", lambda: self.keys("GET", "/health")[0] == 200, retry_on=UNREACHABLE)
@@ -155,6 +158,38 @@ def callers_reach_who_is_there(house):
     assert all(house.reached() == other.name for _ in range(10)), "a refusal is not the caller's"
     for instance in (one, two):
         house.withdraw(instance)
+
+
+def routes_have_metrics(house):
+    def page():
+        return request(f"http://127.0.0.1:{house.metrics}/metrics", "GET")[1].decode()
+
+    def metric(name):
+        series = f'martlet_route_{name}{{service="web",address="127.0.0.1:{house.route}",protocol="tcp"}} '
+        return int(page().split(series)[1].split()[0])
+
+    def counters():
+        return [metric(name) for name in ("connections_total", "failed_connections_total")]
+
+    until("the route is empty", lambda: metric("instances") == metric("open_connections") == 0)
+    total, failed = counters()
+    assert house.reached() is None
+    assert counters() == [total + 1, failed + 1]
+    instance = Instance("counted")
+    house.offer(instance)
+    until("the instance is routable", lambda: metric("instances") == 1)
+    with socket.create_connection(("127.0.0.1", house.route), timeout=LIMIT) as call:
+        assert call.recv(100) == b"counted"
+        assert metric("open_connections") == metric("listening") == 1
+    until("the connection is closed", lambda: metric("open_connections") == 0)
+    assert counters() == [total + 2, failed + 1]
+    refusals = metric("instance_failures_total")
+    instance.stop()
+    assert house.reached() is None
+    assert counters() == [total + 3, failed + 2]
+    assert metric("instance_failures_total") > refusals
+    assert r'martlet_route_instances{service="a\"b\\c",' in page()
+    house.withdraw(instance)
 
 
 def a_service_gets_the_address_it_asks_for(house):
@@ -372,8 +407,8 @@ def label_routes_can_be_switched_off(house):
     house.daemon = house.discover()
 
 
-TESTS = [callers_reach_who_is_there, a_service_gets_the_address_it_asks_for, label_routes_can_be_switched_off,
-         a_route_opens_when_its_port_becomes_free,
+TESTS = [callers_reach_who_is_there, routes_have_metrics, a_service_gets_the_address_it_asks_for,
+         label_routes_can_be_switched_off, a_route_opens_when_its_port_becomes_free,
          a_container_has_it_on_its_own_loopback, a_container_cannot_take_all_nor_stay_when_it_is_let_go]
 
 

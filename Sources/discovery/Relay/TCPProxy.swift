@@ -6,17 +6,17 @@ package struct ProxyTarget {
     package var backendID: Int
     package var address: SocketAddress
 
-    package init(backendID seat: Int, address: SocketAddress) {
-        self.backendID = seat
+    package init(backendID: Int, address: SocketAddress) {
+        self.backendID = backendID
         self.address = address
     }
 }
 
 package enum Choice {
     case connect(ProxyTarget)
-    /// Somebody may take him soon.
+    /// A backend may be free soon.
     case wait
-    /// There is nobody.
+    /// There is no backend.
     case hangUp
 }
 
@@ -43,14 +43,14 @@ package struct ProxyOptions {
     package var preface: ((_ caller: SocketAddress, _ called: SocketAddress) -> [UInt8])?
     /// Chooses a backend for a client, excluding those already tried.
     package var choose: (_ caller: SocketAddress, _ tried: [Int]) -> Choice
-    package var report: (_ seat: Int, Outcome) -> Void
+    package var report: (_ backendID: Int, Outcome) -> Void
 
     package init(
         choose: @escaping (_ caller: SocketAddress, _ tried: [Int]) -> Choice,
-        report tell: @escaping (_ seat: Int, Outcome) -> Void
+        report: @escaping (_ backendID: Int, Outcome) -> Void
     ) {
         self.choose = choose
-        self.report = tell
+        self.report = report
     }
 }
 
@@ -61,8 +61,12 @@ package protocol ProxyListener: AnyObject {
     var count: Int { get }
     /// The number of clients rejected because of the connection limit.
     var refused: Int { get }
+    /// The number of clients so far, including those that were rejected.
+    var total: Int { get }
+    /// The number of clients within the limit that reached no backend.
+    var unserved: Int { get }
     /// Closes the connections to this backend after `span`.
-    func end(_ seat: Int, after span: Instant.Span)
+    func end(_ backendID: Int, after span: Instant.Span)
     /// Stops listening. Established TCP connections stay open.
     func close()
 }
@@ -74,13 +78,15 @@ package final class TCPProxy: ProxyListener {
     private var acceptor: DescriptorListener?
     private var sessions: [ObjectIdentifier: TCPSession] = [:]
     package private(set) var refused = 0
+    package private(set) var total = 0
+    package private(set) var unserved = 0
 
     package init(
-        on board: RelayPoller, _ address: Address, _ terms: ProxyOptions
+        on poller: RelayPoller, _ address: Address, _ options: ProxyOptions
     ) throws(LoopFailure) {
-        self.poller = board
-        self.options = terms
-        acceptor = try DescriptorListener.open(on: board.loop, address) { [weak self] in
+        self.poller = poller
+        self.options = options
+        acceptor = try DescriptorListener.open(on: poller.loop, address) { [weak self] in
             self?.accept($0)
         }
     }
@@ -89,20 +95,26 @@ package final class TCPProxy: ProxyListener {
     package var count: Int { sessions.count }
 
     private func accept(_ socket: Int32) {
+        total += 1
         guard sessions.count < options.connections, let caller = Socket.peer(of: socket) else {
             refused += 1
             return Socket.reset(socket)
         }
-        let flow = TCPSession(self, socket, caller)
-        sessions[ObjectIdentifier(flow)] = flow
-        flow.begin()
+        let session = TCPSession(self, socket, caller)
+        sessions[ObjectIdentifier(session)] = session
+        session.begin()
     }
 
-    func remove(_ flow: TCPSession) { sessions[ObjectIdentifier(flow)] = nil }
+    func remove(_ session: TCPSession, wasServed: Bool) {
+        sessions[ObjectIdentifier(session)] = nil
+        if !wasServed { unserved += 1 }
+    }
 
-    package func end(_ seat: Int, after span: Instant.Span) {
+    package func end(_ backendID: Int, after span: Instant.Span) {
         let limit = poller.loop.now + span
-        for flow in sessions.values where flow.backendID == seat { flow.end(by: limit) }
+        for session in sessions.values where session.backendID == backendID {
+            session.end(by: limit)
+        }
     }
 
     package func close() {

@@ -28,13 +28,13 @@ final class TCPSession: PollHandler {
     private var lastMoved: Instant
     private var end = Instant.never
 
-    init(_ gate: TCPProxy, _ socket: Int32, _ caller: SocketAddress) {
-        self.proxy = gate
+    init(_ proxy: TCPProxy, _ socket: Int32, _ caller: SocketAddress) {
+        self.proxy = proxy
         self.client = caller
         clientSocket = socket
-        lastMoved = gate.poller.loop.now
-        connectDeadline = lastMoved + gate.options.connectTimeout
-        super.init(gate.poller)
+        lastMoved = proxy.poller.loop.now
+        connectDeadline = lastMoved + proxy.options.connectTimeout
+        super.init(proxy.poller)
     }
 
     func begin() {
@@ -176,11 +176,12 @@ final class TCPSession: PollHandler {
     }
 
     private func release(_ outcome: Outcome?) {
+        let wasServed = if case .established = phase { true } else { false }
         phase = .over
         inward.close(poller)
         outward.close(poller)
         poller.remove(self)
-        proxy.remove(self)
+        proxy.remove(self, wasServed: wasServed)
         if let id = backendID, let outcome { proxy.options.report(id, outcome) }
         backendID = nil
     }

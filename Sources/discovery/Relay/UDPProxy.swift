@@ -11,11 +11,13 @@ package final class UDPProxy: PollHandler, ProxyListener {
     private var sessions: [SocketAddress: UDPSession] = [:]
     private var isClosed = false
     package private(set) var refused = 0
+    package private(set) var total = 0
+    package private(set) var unserved = 0
 
     package init(
-        on board: RelayPoller, _ address: SocketAddress, _ terms: ProxyOptions
+        on poller: RelayPoller, _ address: SocketAddress, _ options: ProxyOptions
     ) throws(LoopFailure) {
-        self.options = terms
+        self.options = options
         let socket = Socket.make(for: address, SOCK_DGRAM)
         let status = socket < 0 ? socket : Socket.bind(socket, to: address)
         guard status == 0 else {
@@ -24,9 +26,9 @@ package final class UDPProxy: PollHandler, ProxyListener {
         }
         self.socket = socket
         self.address = Socket.own(socket)?.address ?? address.address
-        super.init(board)
-        board.add(self)
-        _ = board.watch(socket, for: self, end: .near)
+        super.init(poller)
+        poller.add(self)
+        _ = poller.watch(socket, for: self, end: .near)
     }
 
     package var count: Int { sessions.count }
@@ -47,20 +49,25 @@ package final class UDPProxy: PollHandler, ProxyListener {
                 return count < 0 ? -1 : 0
             }
             guard count >= 0 else { return }
-            guard let caller, let conversation = session(with: caller) else { continue }
-            conversation.send(count)
+            guard let caller, let session = self.session(with: caller) else { continue }
+            session.send(count)
         }
         poller.reschedule(self)
     }
 
     private func session(with caller: SocketAddress) -> UDPSession? {
         if let known = sessions[caller] { return known }
+        total += 1
         guard sessions.count < options.connections else {
             refused += 1
             return nil
         }
-        guard case .connect(let target) = options.choose(caller, []) else { return nil }
+        guard case .connect(let target) = options.choose(caller, []) else {
+            unserved += 1
+            return nil
+        }
         guard let new = UDPSession(self, caller, target) else {
+            unserved += 1
             options.report(target.backendID, .ended)
             return nil
         }
@@ -76,15 +83,16 @@ package final class UDPProxy: PollHandler, ProxyListener {
         }
     }
 
-    fileprivate func remove(_ caller: SocketAddress, _ seat: Int, _ outcome: Outcome) {
-        sessions[caller] = nil
-        options.report(seat, outcome)
+    fileprivate func remove(_ caller: SocketAddress, _ backendID: Int, _ outcome: Outcome) {
+        let session = sessions.removeValue(forKey: caller)
+        if outcome != .ended, session?.hasAnswered == false { unserved += 1 }
+        options.report(backendID, outcome)
     }
 
-    package func end(_ seat: Int, after span: Instant.Span) {
+    package func end(_ backendID: Int, after span: Instant.Span) {
         let limit = poller.loop.now + span
-        for conversation in sessions.values where conversation.backendID == seat {
-            conversation.end = limit
+        for session in sessions.values where session.backendID == backendID {
+            session.end = limit
         }
     }
 
@@ -93,7 +101,7 @@ package final class UDPProxy: PollHandler, ProxyListener {
     override func hangUp() {
         guard !isClosed else { return }
         isClosed = true
-        for conversation in Array(sessions.values) { conversation.hangUp() }
+        for session in Array(sessions.values) { session.hangUp() }
         _ = Glibc.close(socket)
         poller.remove(self)
     }
@@ -106,16 +114,16 @@ private final class UDPSession: PollHandler {
     let backendID: Int
     private let socket: Int32
     private var lastMoved: Instant
-    private var hasAnswered = false
+    private(set) var hasAnswered = false
     var end = Instant.never
 
-    init?(_ gate: UDPProxy, _ caller: SocketAddress, _ target: ProxyTarget) {
-        self.proxy = gate
+    init?(_ proxy: UDPProxy, _ caller: SocketAddress, _ target: ProxyTarget) {
+        self.proxy = proxy
         self.client = caller
         backendID = target.backendID
-        lastMoved = gate.poller.loop.now
+        lastMoved = proxy.poller.loop.now
         socket = Socket.make(for: target.address, SOCK_DGRAM)
-        super.init(gate.poller)
+        super.init(proxy.poller)
         guard socket >= 0 else { return nil }
         poller.add(self)
         guard Socket.connect(socket, to: target.address) == 0,

@@ -5,6 +5,7 @@ import DaemonMain
 import EventLoop
 import HTTP
 import Offers
+import Prometheus
 import SystemdBus
 
 /// Starts and stops the parts of martlet-discovery.
@@ -43,8 +44,8 @@ final class DiscoveryService: Service {
         services = ServiceRegistrar(on: loop, client, feed, options, log)
         let tenants = AttachServer(on: loop, names, log)
         self.tenants = tenants
-        let desk = Router(client, authenticator, tenants, advertised: options.advertise)
-        let server = Server(on: loop, limits: RequestLimits(body: Limits.body)) { desk.serve($0) }
+        let router = Router(client, authenticator, tenants, advertised: options.advertise)
+        let server = Server(on: loop, limits: RequestLimits(body: Limits.body)) { router.serve($0) }
         ForeignProtocolLog.attach(to: server, on: loop, log)
         self.server = server
         let served = try open(server, given.http).joined(separator: ", ")
@@ -85,6 +86,11 @@ final class DiscoveryService: Service {
     }
 
     var healthFailure: String? { feed?.staleness.map { "the service catalog is stale: \($0)" } }
+
+    func collectMetrics(into page: inout Exposition) {
+        routes?.collectMetrics(into: &page)
+        dns?.collectMetrics(into: &page)
+    }
 
     /// New connections wait in systemd's sockets, so a restart fails no HTTP request.
     func stop(then done: @escaping () -> Void) {

@@ -4,6 +4,7 @@ import DNS
 import Daemon
 import EventLoop
 import Names
+import Prometheus
 
 /// The DNS server. It answers for the cluster's domains from the catalog and the SkyDNS records,
 /// and forwards other queries upstream.
@@ -17,6 +18,9 @@ final class DNSServer {
     private var sky: SkyFeed?
     private let hostView = DNSView(nil)
     private var rotation = 0
+    private var responses = ResponseCounts()
+    private var forwarded = 0
+    private var forwardFailures = 0
 
     /// - Parameter given: sockets from systemd's socket activation.
     init(
@@ -88,8 +92,8 @@ final class DNSServer {
     }
 
     private func open(_ address: Address) throws(LoopFailure) {
-        let socket = try serveDatagrams(hostView) { hearer throws(LoopFailure) in
-            try Datagrams.open(on: loop, address, largest: DNS.Limits.datagram, hearer)
+        let socket = try serveDatagrams(hostView) { receiver throws(LoopFailure) in
+            try Datagrams.open(on: loop, address, largest: DNS.Limits.datagram, receiver)
         }
         do throws(LoopFailure) {
             hostView.listeners.append(
@@ -113,9 +117,9 @@ final class DNSServer {
             view.listeners.append(listener)
             return listener.address
         }
-        let socket = try serveDatagrams(view) { hearer throws(LoopFailure) in
+        let socket = try serveDatagrams(view) { receiver throws(LoopFailure) in
             try Datagrams.adopt(
-                on: loop, descriptor: descriptor, largest: DNS.Limits.datagram, hearer)
+                on: loop, descriptor: descriptor, largest: DNS.Limits.datagram, receiver)
         }
         view.sockets.append(socket)
         return socket.address
@@ -140,19 +144,32 @@ final class DNSServer {
         hostView.close()
     }
 
+    func collectMetrics(into page: inout Exposition) {
+        responses.collectMetrics(into: &page)
+        page.counter(
+            "martlet_dns_forwarded_queries_total", .init(forwarded),
+            "Queries for external names, including those answered from the cache.")
+        page.counter(
+            "martlet_dns_forward_failures_total", .init(forwardFailures),
+            "Forwarded queries that got no answer from an upstream server, or an error.")
+    }
+
     // MARK: Queries
 
     private func receive(
         _ message: Bytes, _ sender: Datagrams.Sender, _ answer: inout [UInt8],
         _ socket: Datagrams?, _ view: DNSView
     ) {
-        if view.isUnrestricted, answerCache.answer(message, into: &answer) { return }
-        let asker = sender.address
+        let start = answer.count
+        if view.isUnrestricted, answerCache.answer(message, into: &answer) {
+            return responses.record(answer, from: start)
+        }
+        let client = sender.address
         var known: [UInt8] = []
         var isNow = true
         handleQuery(message, byStream: false, view) { [weak socket] reply in
             // An immediate response is batched with the others of this loop iteration.
-            if isNow { known = reply } else if let asker { socket?.send(reply, to: asker) }
+            if isNow { known = reply } else if let client { socket?.send(reply, to: client) }
         }
         isNow = false
         answer += known
@@ -176,8 +193,12 @@ final class DNSServer {
     /// Calls `reply` once, now or later; at once with no bytes for a message that is not a query.
     private func handleQuery(
         _ message: Bytes, byStream: Bool, _ view: DNSView,
-        _ reply: @escaping ([UInt8]) -> Void
+        _ deliver: @escaping ([UInt8]) -> Void
     ) {
+        let reply: ([UInt8]) -> Void = { [weak self] response in
+            self?.responses.record(response)
+            deliver(response)
+        }
         do throws(Question.Fault) {
             resolve(
                 Request(
@@ -258,9 +279,14 @@ final class DNSServer {
 
     /// `then` gets nil if there is no answer.
     private func forward(_ question: Question, _ request: Request, then: @escaping Forwarder.Then) {
-        guard !request.view.isBusy else { return then(nil) }
+        forwarded += 1
+        guard !request.view.isBusy else {
+            forwardFailures += 1
+            return then(nil)
+        }
         request.view.pendingQueries += 1
-        forwarder.ask(question, byStream: request.byStream) { answer in
+        forwarder.ask(question, byStream: request.byStream) { [weak self] answer in
+            if answer?.isFinal != true { self?.forwardFailures += 1 }
             request.view.pendingQueries -= 1
             then(answer)
         }

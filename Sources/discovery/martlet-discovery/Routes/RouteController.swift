@@ -3,6 +3,7 @@ import Base
 import Catalog
 import Daemon
 import EventLoop
+import Prometheus
 import Relay
 import Wire
 
@@ -35,6 +36,15 @@ final class RouteController {
         feed.onChange { [weak self] in self?.changed($0) }
     }
 
+    func collectMetrics(into page: inout Exposition) {
+        let figures = routes.map {
+            RouteMetrics(
+                frontend: $0.frontend, listener: $0.listener,
+                instances: $0.balancer.connections.count, instanceFailures: $0.instanceFailures)
+        }
+        RouteMetrics.collect(figures, into: &page)
+    }
+
     private func changed(_ service: String) {
         let instances = feed.catalog[service].instances
         if hasLabelRoutes { applyLabel(LabelRoute.of(service, instances), of: service) }
@@ -54,7 +64,7 @@ final class RouteController {
                 present: backends + present.map(Backend.init))
         }
         guard let drain = route.frontend.drain else { return }
-        for seat in left { route.listener?.end(seat, after: drain) }
+        for backendID in left { route.listener?.end(backendID, after: drain) }
     }
 
     private var zone: String? {
@@ -63,9 +73,9 @@ final class RouteController {
 
     // MARK: Routes from labels
 
-    private func applyLabel(_ wish: LabelRoute?, of service: String) {
+    private func applyLabel(_ label: LabelRoute?, of service: String) {
         let old = routes.first { $0.isFromLabel && $0.frontend.service == service }
-        switch wish {
+        switch label {
         case .route(let frontend)?:
             guard old?.frontend != frontend else { return }
             close(old)
@@ -123,35 +133,35 @@ final class RouteController {
     }
 
     private func makeListener(_ route: OpenRoute) throws(LoopFailure) -> any ProxyListener {
-        let terms = proxyOptions(route)
+        let options = proxyOptions(route)
         guard let address = try? Address(route.frontend.address),
             case .host(let host, let port) = address
         else { throw LoopFailure(.unknownHost, "listen on", route.frontend.address) }
         guard route.frontend.transport == .udp else {
-            return try TCPProxy(on: poller, address, terms)
+            return try TCPProxy(on: poller, address, options)
         }
         guard let literal = SocketAddress(literal: host, port: port) else {
             throw LoopFailure(.unknownHost, "listen on", route.frontend.address)
         }
-        return try UDPProxy(on: poller, literal, terms)
+        return try UDPProxy(on: poller, literal, options)
     }
 
     private func proxyOptions(_ route: OpenRoute) -> ProxyOptions {
         let loop = poller.loop
-        var terms = ProxyOptions(
+        var options = ProxyOptions(
             choose: { caller, tried in route.choose(caller, tried, at: loop.now) },
-            report: { seat, outcome in route.record(outcome, of: seat, at: loop.now) })
-        terms.connections = route.frontend.connections
-        terms.connectTimeout = route.frontend.connectTimeout
-        terms.idle = route.frontend.idle
-        terms.responseTimeout = route.frontend.responseTimeout
+            report: { backendID, outcome in route.record(outcome, of: backendID, at: loop.now) })
+        options.connections = route.frontend.connections
+        options.connectTimeout = route.frontend.connectTimeout
+        options.idle = route.frontend.idle
+        options.responseTimeout = route.frontend.responseTimeout
         if route.frontend.sendsProxyHeader {
-            terms.preface = { caller, called in
+            options.preface = { caller, called in
                 ProxyHeader.bytes(
                     from: (caller.octets, caller.port), to: (called.octets, called.port))
             }
         }
-        return terms
+        return options
     }
 }
 
@@ -162,6 +172,7 @@ private final class OpenRoute {
     var balancer: Balancer
     var listener: (any ProxyListener)?
     var wasPortFree = false
+    private(set) var instanceFailures = 0
 
     init(_ frontend: Frontend, _ isFromLabel: Bool) {
         self.frontend = frontend
@@ -180,11 +191,13 @@ private final class OpenRoute {
         return .connect(ProxyTarget(backendID: choice.backendID, address: address))
     }
 
-    func record(_ outcome: Outcome, of seat: Int, at now: Instant) {
+    func record(_ outcome: Outcome, of backendID: Int, at now: Instant) {
         switch outcome {
-        case .answered: balancer.answered(seat)
-        case .failed: balancer.failed(seat, at: now)
-        case .ended: balancer.ended(seat)
+        case .answered: balancer.answered(backendID)
+        case .failed:
+            instanceFailures += 1
+            balancer.failed(backendID, at: now)
+        case .ended: balancer.ended(backendID)
         }
     }
 }
