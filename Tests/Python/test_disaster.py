@@ -115,7 +115,8 @@ def all_are_lost(folder):
     old.kill()
     assert "intact" in run("store", "verify", "--data-dir", old.data("m1"))
     for file in [full, more, last]:
-        assert json.loads(run("store", "verify", file, "--json"))["sound"]
+        verified = json.loads(run("store", "verify", file, "--json"))
+        assert verified["sound"] and verified["intact"]
     new = Cluster(os.path.join(folder, "new"), old.names, old.peers + old.clients)
     os.mkdir(new.folder)
     for name in new.names:

@@ -156,6 +156,7 @@ def outlives_a_kill(house):
         watch.send_signal(signal.SIGINT)
         told = [json.loads(line) for line in watch.communicate(timeout=LIMIT)[0].splitlines()]
         assert all(one.get("condition") == "well" for one in told), told
+        assert all(one.get("health") == "healthy" and one["event"] == "changed" for one in told), told
         house.ask("DELETE", "/units/shop")
 
 

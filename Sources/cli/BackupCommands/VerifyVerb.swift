@@ -59,10 +59,10 @@ package struct VerifyVerb: Verb {
     }
 
     private func verify(directory: String, _ session: CommandContext) throws(CommandError) {
-        let checkup = try attempt { () throws(Salvage.Failure) in try DataDirectoryCheck(directory)
+        let check = try attempt { () throws(Salvage.Failure) in try DataDirectoryCheck(directory)
         }
-        session.print(Rendering.json(checkup), or: Rendering.plainText(checkup))
-        guard checkup.isIntact else {
+        session.print(Rendering.json(check), or: Rendering.plainText(check))
+        guard check.isIntact else {
             try session.finish()
             throw .failed(
                 "data directory '\(directory)' is corrupt. If the other members are "
@@ -76,7 +76,7 @@ package struct VerifyVerb: Verb {
 extension Rendering {
     static func json(_ check: BackupCheck) -> JSON {
         var members: [(String, JSON)] = [
-            ("file", .string(check.path)), ("sound", .bool(true)),
+            ("file", .string(check.path)), ("sound", .bool(true)), ("intact", .bool(true)),
             ("bytes", .integer(Int64(check.size))), ("encrypted", .bool(check.isEncrypted)),
         ]
         members += self.members(check.header)
@@ -115,24 +115,26 @@ extension Rendering {
             """ + (times ?? "")
     }
 
-    static func json(_ checkup: DataDirectoryCheck) -> JSON {
+    static func json(_ check: DataDirectoryCheck) -> JSON {
         object([
-            ("directory", .string(checkup.path)), ("sound", .bool(checkup.isIntact)),
+            ("directory", .string(check.path)), ("sound", .bool(check.isIntact)),
+            ("intact", .bool(check.isIntact)),
             (
                 "parts",
                 .array(
-                    checkup.findings.map {
+                    check.findings.map {
                         object([
                             ("part", .string($0.name)), ("sound", .bool($0.isIntact)),
-                            ("words", .string($0.message)),
+                            ("intact", .bool($0.isIntact)), ("words", .string($0.message)),
+                            ("message", .string($0.message)),
                         ])
                     })
             ),
         ])
     }
 
-    static func plainText(_ checkup: DataDirectoryCheck) -> String {
-        checkup.findings.map { part in
+    static func plainText(_ check: DataDirectoryCheck) -> String {
+        check.findings.map { part in
             let name = part.name.padded(to: 9)
             return "\(name) \((part.isIntact ? "intact" : "CORRUPT").padded(to: 8)) \(part.message)"
         }.joined(separator: "\n")

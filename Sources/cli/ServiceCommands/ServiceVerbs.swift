@@ -364,12 +364,12 @@ package struct ServiceDrainVerb: Verb {
 }
 
 extension Rendering {
-    /// An instance's state in text output.
+    /// An instance's state in text output, and in the JSON field "health".
     static func label(_ condition: ServiceCondition) -> String {
         condition == .healthy ? "healthy" : word(condition)
     }
 
-    /// An instance's state in JSON.
+    /// An instance's state in the JSON field "condition".
     static func word(_ condition: ServiceCondition) -> String {
         switch condition {
         case .healthy: "well"
@@ -391,7 +391,8 @@ extension Rendering {
             ("unit", .string(instance.unit)), ("address", .string(instance.address)),
             ("port", .integer(Int64(instance.port))),
             ("protocol", .string(instance.transport == .udp ? "udp" : "tcp")),
-            ("condition", .string(word(instance.condition))), ("reason", .string(instance.reason)),
+            ("condition", .string(word(instance.condition))),
+            ("health", .string(label(instance.condition))), ("reason", .string(instance.reason)),
             ("since", .string(UTC.text(Instant(nanoseconds: instance.since)))),
             ("tags", .array(instance.tags.map { .string($0) })),
             ("weight", .integer(Int64(instance.weight))),
@@ -431,9 +432,10 @@ extension Rendering {
 
     static func json(_ id: String, _ instance: Instance?) -> JSON {
         guard let instance else {
-            return object([("type", .string("gone")), ("id", .string(id))])
+            return object([("type", "gone"), ("event", "removed"), ("id", .string(id))])
         }
-        return object([("type", .string("changed")), ("id", .string(id))] + fields(of: instance))
+        return object(
+            [("type", "changed"), ("event", "changed"), ("id", .string(id))] + fields(of: instance))
     }
 
     static func plainText(_ id: String, _ instance: Instance?) -> String {

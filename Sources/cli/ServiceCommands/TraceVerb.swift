@@ -32,7 +32,7 @@ package struct TraceVerb: Verb {
         let catalog = try CatalogReader(session).catalog(service: name)
         var trace = Trace(name, catalog[name])
         trace.connect(on: session.loop)
-        session.print(trace.json, or: trace.words(session.terminal.paint))
+        session.print(trace.json, or: trace.plainText(session.terminal.paint))
         guard trace.isConnected else { throw CommandError(.silent, "") }
     }
 }
@@ -47,19 +47,19 @@ private struct Trace {
 
     private let name: String
     private let service: Service
-    private let wish: LabelRoute?
+    private let labelRoute: LabelRoute?
     private(set) var attempts: [Attempt] = []
 
     init(_ name: String, _ service: Service) {
         self.name = name
         self.service = service
-        wish = LabelRoute.of(name, service.instances)
+        labelRoute = LabelRoute.of(name, service.instances)
     }
 
     var isConnected: Bool { attempts.last.map { $0.failure == nil } ?? false }
 
     private var policy: Frontend.Policy {
-        if case .route(let frontend)? = wish { frontend.policy } else { .roundRobin }
+        if case .route(let frontend)? = labelRoute { frontend.policy } else { .roundRobin }
     }
 
     /// As a route would do it: one after the other, until one takes it.
@@ -99,7 +99,7 @@ private struct Trace {
 
     // MARK: Words
 
-    func words(_ paint: (String, Terminal.Colour) -> String) -> String {
+    func plainText(_ paint: (String, Terminal.Colour) -> String) -> String {
         let name = TerminalText.escape(name)
         guard !service.instances.isEmpty else {
             return
@@ -142,7 +142,7 @@ private struct Trace {
     }
 
     private var route: String {
-        switch wish {
+        switch labelRoute {
         case .route(let frontend)?: "\(frontend.address), declared by the service"
         case .refused(let why)?: "the declared route was rejected: \(why)"
         case nil: "none declared; a machine may have one from 'martlet-discovery --route'"
@@ -182,6 +182,7 @@ private struct Trace {
             ("machine", .string(instance.machine)), ("unit", .string(instance.unit)),
             ("address", .string(address(instance))),
             ("condition", .string(name(of: instance.condition))),
+            ("health", .string(Rendering.label(instance.condition))),
             ("reason", .string(instance.reason)),
         ])
     }

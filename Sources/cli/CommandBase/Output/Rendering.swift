@@ -159,7 +159,7 @@ package enum Rendering {
 
     /// The first line of those who follow the members.
     package static func present(_ answer: MemberListResponse) -> JSON {
-        object([("type", .string("present"))] + fields(of: answer))
+        object([("type", "present"), ("event", "snapshot")] + fields(of: answer))
     }
 
     private static func fields(of answer: MemberListResponse) -> [(String, JSON)] {
@@ -174,6 +174,7 @@ package enum Rendering {
                     object([
                         ("old", .string(Hex.id(plan.oldID))), ("new", .string(Hex.id(plan.newID))),
                         ("name", .string(plan.name)), ("given_up", .bool(plan.givenUp)),
+                        ("aborted", .bool(plan.givenUp)),
                     ])
                 ))
         }
@@ -197,6 +198,7 @@ package enum Rendering {
         [
             ("id", .string(Hex.id(member.id))), ("name", .string(member.name)),
             ("learner", .bool(member.learner)), ("standing", .bool(member.standing)),
+            ("permanent_learner", .bool(member.standing)),
             ("peer_address", .string(member.peerAddress)),
             ("client_addresses", .array(member.clientAddresses.map { .string($0) })),
         ]
@@ -206,10 +208,10 @@ package enum Rendering {
         var table = Table(["MEMBER", "ID", "ROLE", "PEER ADDRESS", "CLIENT ADDRESSES"])
         for member in answer.members.sorted(by: { ($0.name, $0.id) < ($1.name, $1.id) }) {
             let learner = member.standing ? "permanent learner" : "learner"
-            let seat = member.learner ? learner : "voter"
+            let role = member.learner ? learner : "voter"
             table.add([
                 member.name, Hex.id(member.id),
-                member.id == answer.leaderID ? "leader" : seat, member.peerAddress,
+                member.id == answer.leaderID ? "leader" : role, member.peerAddress,
                 member.clientAddresses.joined(separator: ", "),
             ])
         }

@@ -183,7 +183,7 @@ extension Rendering {
         object([
             ("kind", .string(alarm.kind.word)),
             ("member", alarm.member == 0 ? .null : .string(Hex.id(alarm.member))),
-            ("words", .string(alarm.words)),
+            ("words", .string(alarm.words)), ("message", .string(alarm.words)),
             ("seconds_ago", .integer(seconds(alarm, at: time))),
             ("index", .integer(Int64(clamping: alarm.index))),
             ("used_bytes", .integer(alarm.usedBytes)),
@@ -215,10 +215,16 @@ extension Rendering {
         ])
     }
 
+    /// The row of a member that could not be asked.
+    static func json(_ failure: ClientFailure, ofMember name: String) -> JSON {
+        let message = JSON.string(failure.message)
+        return object([("name", .string(name)), ("why", message), ("error", message)])
+    }
+
     private static func json(_ row: DigestRow) -> JSON {
         switch row.answer {
         case .failure(let failure):
-            object([("name", .string(row.name)), ("why", .string(failure.message))])
+            json(failure, ofMember: row.name)
         case .success(let answer):
             object([
                 ("name", .string(row.name)), ("digest", .string(Hex.id(answer.keysDigest))),

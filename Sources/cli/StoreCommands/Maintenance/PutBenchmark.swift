@@ -85,7 +85,7 @@ final class PutBenchmark {
         open += 1
         let start = Int(generator.below(UInt64(pool.count - plan.valueSize)))
         let value = Array(pool[start..<(start + plan.valueSize)])
-        client.put(PutRequest(key: key, value: value), patience) { outcome in
+        client.put(PutRequest(key: key, value: value), policy) { outcome in
             self.open -= 1
             switch outcome {
             case .success: self.recordLatency(self.session.loop.now.since(due))
@@ -101,7 +101,7 @@ final class PutBenchmark {
         return Array((prefix + zeros + digits).utf8)
     }
 
-    private var patience: CallPolicy {
+    private var policy: CallPolicy {
         CallPolicy(
             timeout: session.globalOptions.timeout?.span ?? Limits.importTimeout, mayRepeat: true)
     }
@@ -153,7 +153,7 @@ final class PutBenchmark {
                 key: PutBenchmark.key(plan.prefix, first),
                 rangeEnd: PutBenchmark.key(plan.prefix, first + Limits.trialClean))
             let answer: DeleteRangeResponse = try session.call("delete the test keys") {
-                $0.delete(request, self.patience, then: $1)
+                $0.delete(request, self.policy, then: $1)
             }
             removed += answer.deleted
         }
@@ -192,6 +192,7 @@ struct CheckResults {
                 Rendering.object([
                     ("what", .string(line.name)), ("pass", .bool(line.passed)),
                     ("measured", .string(line.measured)), ("wanted", .string(line.required)),
+                    ("name", .string(line.name)), ("required", .string(line.required)),
                 ])
             })
     }

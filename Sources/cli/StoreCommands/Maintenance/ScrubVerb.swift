@@ -82,11 +82,11 @@ extension Rendering {
     private static func json(_ row: ScrubRow) -> JSON {
         switch row.answer {
         case .failure(let failure):
-            object([("name", .string(row.name)), ("why", .string(failure.message))])
+            json(failure, ofMember: row.name)
         case .success(let answer):
             object([
                 ("name", .string(row.name)), ("health", .string(word(answer.health))),
-                ("running", .bool(answer.running)),
+                ("state", .string(label(answer.health))), ("running", .bool(answer.running)),
                 ("bytes_done", .integer(Int64(clamping: answer.bytesDone))),
                 ("passes", .integer(Int64(clamping: answer.passes))),
                 ("seconds_ago", .integer(Int64(clamping: answer.secondsAgo))),
@@ -97,6 +97,10 @@ extension Rendering {
                 ("damage", .array(answer.damage.map { .string($0) })),
             ])
         }
+    }
+
+    private static func label(_ health: Health) -> String {
+        health == .sound ? "healthy" : word(health)
     }
 
     private static func word(_ health: Health) -> String {
@@ -128,7 +132,7 @@ extension Rendering {
         let when =
             answer.running ? "in progress" : answer.passes == 0 ? "none since startup" : ago
         return [
-            name, answer.health == .sound ? "healthy" : word(answer.health), when,
+            name, label(answer.health), when,
             Formatting.size(Int64(clamping: answer.bytes)),
             Formatting.count(Int64(clamping: answer.checked)),
             Formatting.count(Int64(clamping: answer.damaged)),

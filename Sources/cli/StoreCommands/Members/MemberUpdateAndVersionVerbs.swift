@@ -217,6 +217,7 @@ extension Rendering {
         if asked != nil {
             fields.append(("downgrade_possible", .bool(answer.objection.isEmpty)))
             fields.append(("objection", .string(answer.objection)))
+            fields.append(("reason", .string(answer.objection)))
         }
         return object(fields)
     }

@@ -17,7 +17,8 @@ package struct MemberWatchVerb: Verb {
                 events are 'joined', 'left', 'promoted' (to voting member), 'demoted', 'renamed', \
                 'moved' (new addresses) and 'leads' (became the leader). If the connection is \
                 lost, the watch reconnects to any member and prints the net changes since then. \
-                With --json, the first line has the type 'present' and lists the current members.
+                With --json, the field 'event' has these names, but 'elected' for 'leads'; the \
+                first line has the event 'snapshot' and lists the current members.
                 """)
     }
 

@@ -87,7 +87,9 @@ extension Rendering {
     private static func json(
         _ type: String, _ member: MemberInfo, _ more: (String, JSON)...
     ) -> JSON {
-        object([("type", .string(type))] + fields(of: member) + more)
+        let event = type == "leads" ? "elected" : type
+        return object(
+            [("type", .string(type)), ("event", .string(event))] + fields(of: member) + more)
     }
 
     package static func plainText(_ change: MembershipTracker.Change) -> String {
@@ -95,12 +97,12 @@ extension Rendering {
         case .joined(let member):
             line(
                 "joined", member, member.learner ? "as a learner" : "as a voting member",
-                reach(member))
+                addresses(member))
         case .left(let member): line("left", member)
         case .promoted(let member): line("promoted", member, "to voting member")
         case .demoted(let member): line("demoted", member, "to learner")
         case .renamed(let member, let name): line("renamed", member, "from \(name)")
-        case .moved(let member): line("moved", member, reach(member))
+        case .moved(let member): line("moved", member, addresses(member))
         case .elected(let member, let term): line("leads", member, "in term \(term)")
         }
     }
@@ -110,7 +112,7 @@ extension Rendering {
         return ([type, name] + more).joined(separator: "\t")
     }
 
-    private static func reach(_ member: MemberInfo) -> String {
+    private static func addresses(_ member: MemberInfo) -> String {
         let clients = member.clientAddresses.joined(separator: ", ")
         return "peer address \(member.peerAddress)"
             + (clients.isEmpty ? "" : ", client addresses \(clients)")

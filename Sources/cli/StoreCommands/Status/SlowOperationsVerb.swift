@@ -65,7 +65,8 @@ package struct SlowVerb: Verb {
             ("waited_us", .integer(Int64(clamping: info.waitedUs))),
         ]
         if info.memberID != 0 { members.append(("waited_for", .string(Hex.id(info.memberID)))) }
-        return Rendering.object(members + [("words", .string(info.words))])
+        return Rendering.object(
+            members + [("words", .string(info.words)), ("message", .string(info.words))])
     }
 
     private static func cause(_ cause: SlowCause) -> String {

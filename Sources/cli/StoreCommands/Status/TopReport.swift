@@ -151,8 +151,8 @@ extension TopReport {
     ) -> [String] {
         var lines = [headline, ""] + memberLines(columns)
         lines += ["", rateLine] + stageLines + ["", countLine, alarmLine]
-        let room = max(0, rows - lines.count - 2)
-        let shown = slow.prefix(min(room, 8))
+        let freeRows = max(0, rows - lines.count - 2)
+        let shown = slow.prefix(min(freeRows, 8))
         if !shown.isEmpty { lines += [""] + shown.map(slowLine) }
         return lines.prefix(max(1, rows)).enumerated().map { index, line in
             let cut = String(line.prefix(max(1, columns)))
@@ -293,11 +293,12 @@ extension TopReport {
         guard let status = member.status else {
             return Rendering.object([
                 ("name", .string(member.name)), ("answers", .bool(false)),
-                ("why", .string(member.why)),
+                ("reachable", .bool(false)), ("why", .string(member.why)),
+                ("error", .string(member.why)),
             ])
         }
         return Rendering.object([
-            ("name", .string(member.name)), ("answers", .bool(true)),
+            ("name", .string(member.name)), ("answers", .bool(true)), ("reachable", .bool(true)),
             ("role", .string(role(member, status))),
             ("revision", .integer(status.header?.revision ?? 0)),
             ("lag", .integer(Int64(clamping: lag(status)))),
