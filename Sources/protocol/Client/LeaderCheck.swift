@@ -179,9 +179,13 @@ final class LeaderCheck {
         }
         var remaining = others.count
         guard remaining > 0 else { return stay(with: member) }
+        // Half of the calls' time is kept for this member, in case the others are silent.
+        let rest = member.held.map { $0.deadline.since(client.loop.now) }.min()
+        let half = rest.map { Instant.Span(nanoseconds: $0.nanoseconds / 2) }
+        let timeout = min(half ?? Limits.leaderSearch, Limits.leaderSearch)
         for address in others {
             let channel = client.channel(to: address)
-            requestStatus(on: channel, within: Limits.leaderSearch) { [self] status, _ in
+            requestStatus(on: channel, within: timeout) { [self] status, _ in
                 guard remaining > 0 else { return }
                 if let status, status.leaderID != 0,
                     cluster == 0 || status.header?.clusterID == cluster
