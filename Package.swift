@@ -176,9 +176,16 @@ let package = Package(
             "store/Disk", ["WAL", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Base"]),
         library("store/Secrets", ["Passwords", "Disk", "Wire", "Base"]),
         library("store/Salvage", ["Archive", "WAL", "MVCC", "Raft", "Store", "Disk", "Base"]),
+        library(
+            "store/MemberConfig",
+            [
+                "Store", "Raft", "RPC", "DaemonMain", "Daemon", "EventLoop", "Wire", "Base",
+                argumentParser,
+            ]),
         program(
             "store/martlet-store",
             [
+                "MemberConfig",
                 "Store", "Raft", "MVCC", "WAL", "Disk", "RPC", "EventLoop", "Daemon", "TLS",
                 "DaemonMain", "Passwords", "Secrets", "Wire", "Roff", "Base", argumentParser,
             ]),
@@ -197,9 +204,16 @@ let package = Package(
                 "Templates", "Catalog", "Offers", "DNS", "CDNS", "TOML", "Client", "Daemon",
                 "EventLoop", "Wire", "Base",
             ]),
+        library(
+            "discovery/DiscoveryConfig",
+            [
+                "Balance", "DNS", "Offers", "DaemonMain", "Daemon", "EventLoop", "Base",
+                argumentParser,
+            ]),
         program(
             "discovery/martlet-discovery",
             [
+                "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Base", "Balance",
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", argumentParser,
@@ -214,9 +228,13 @@ let package = Package(
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library("scheduler/Fleet", ["Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
+        library(
+            "scheduler/SchedulerConfig",
+            ["UnitFiles", "DaemonMain", "Daemon", "EventLoop", "Wire", argumentParser]),
         program(
             "scheduler/martlet-scheduler",
             [
+                "SchedulerConfig",
                 "Scheduling", "Containers", "Timeline", "Volumes",
                 "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus",
                 "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire",
@@ -230,9 +248,13 @@ let package = Package(
         library(
             "update/Dashboard",
             ["Timeline", "OmahaServer", "UpdateEngine", "Volumes", "UnitFiles", "Wire", "Base"]),
+        library(
+            "update/UpdateConfig",
+            ["UpdateEngine", "Omaha", "DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
         program(
             "update/martlet-update",
             [
+                "UpdateConfig",
                 "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain", "Daemon",
                 "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux", "Wire",
                 "UnitFiles",
@@ -322,6 +344,7 @@ let package = Package(
         library(
             "cli/Command",
             [
+                "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig", "Daemon",
                 "BackupCommands", "ClusterCommands", "ClusterQueries", "CommandBase",
                 "ServiceCommands", "StoreCommands", "UnitCommands", "UpdateCommands", "Fleet",
                 "Roff", "UpdateEngine", "Client", "EventLoop", "Wire", "Base", argumentParser,

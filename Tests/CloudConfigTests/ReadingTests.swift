@@ -11,7 +11,7 @@ import Testing
             (#"users: [{name: a, gecos: "a\nb"}]"#, "one line"),
             ("runcmd: [echo a: b]", "quote a command"), ("timezone: ../a", "invalid time zone"),
             ("ca_certs: {trusted: [a]}", "PEM"), ("swap: {size: much}", "must be a size"),
-            ("martlet: {update: {strategy: never}}", "must be one of"),
+            ("martlet: {scheduler: {rebalance: maybe}}", "true or false"),
             (#"martlet: {registries: [{host: 'a"b'}]}"#, "a registry is"),
             ("write_files: /a", "must be a list"),
             ("write_files: [{content: a}]", "'path' is missing"),

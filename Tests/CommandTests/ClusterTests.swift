@@ -66,7 +66,10 @@ import Testing
     }
 
     @Test func badArgumentsWriteNothing() {
-        for more in [["--member", "nowhere"], ["--store-option", "listen=x"]] {
+        for more in [
+            ["--member", "nowhere"], ["--store-option", "listen=x"],
+            ["--store-option", "quota=lots"],
+        ] {
             #expect(initialize(more) == 2 && !FileManager.default.fileExists(atPath: folder))
         }
     }

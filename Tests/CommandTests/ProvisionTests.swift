@@ -44,6 +44,86 @@ import Testing
         #expect(run("validate", "martlet: {cluster: {\(cluster), token: t}}") == 4)
     }
 
+    @Test func validateNamesTheLineOfAWindowThatYAMLHasSplit() {
+        let body = "martlet:\n  update:\n    source: /var/releases/martlet.update\n    window: "
+        #expect(run("validate", body + "[Sat,Sun 02:00 3h]") == 4)
+        #expect(
+            stage.out.hasPrefix("line 5: error: martlet-update would not start: --window 'Sat'"))
+        #expect(stage.out.hasSuffix("quote a value that has a comma\n"))
+        #expect(run("validate", body + "['Sat,Sun 02:00 3h']") == 0)
+    }
+
+    @Test func validateReportsEveryValueThatADaemonRefuses() {
+        let body = """
+            martlet:
+              update: {time-zone: Europe/Berln, window: Sat 02:00 3h}
+              scheduler:
+                cpu: 0.5
+                memory: 0.5
+                log-level: loud
+              discovery: {anonymous: readwrite}
+            """
+        #expect(run("validate", body) == 4)
+        let expected = [(3, "'Europe/Berln'"), (6, "--memory"), (7, "'loud'"), (8, "'readwrite'")]
+        let lines = stage.out.split(separator: "\n")
+        #expect(lines.count == expected.count, "\(lines)")
+        for (line, (number, word)) in zip(lines, expected) {
+            #expect(line.hasPrefix("line \(number): error: ") && line.contains(word))
+        }
+    }
+
+    @Test(arguments: [
+        ("martlet: {update: {strategy: never}}", 2, "--strategy 'never'"),
+        ("martlet: {update: {server: 'ftp://me:s3cret@a'}}", 2, "--server"),
+        ("martlet: {update: {server: 'http://a', source: /b}}", 2, "cannot both be set"),
+        ("martlet: {update: {health-check: web}}", 2, "--health-check"),
+        ("martlet:\n update:\n  window:\n  - Mon-Fri 23:00 1h30m\n  - Sat", 6, "'Sat'"),
+        ("martlet: {scheduler: {label: ssd}}", 2, "LABEL=VALUE"),
+        ("martlet: {scheduler: {cpu: [1, 2]}}", 2, "'cpu' takes one value"),
+        ("martlet: {discovery: {route: web}}", 2, "--route 'web'"),
+        (
+            "write_files: [{path: /etc/martlet/update.conf, content: a = b}]", 2,
+            ".conf:1: unknown key"
+        ),
+    ])
+    func whatADaemonRefusesIsNotApplied(body: String, line: Int, words: String) {
+        #expect(run("validate", body) == 4)
+        let message = stage.out
+        #expect(message.hasPrefix("line \(line): error: ") && message.contains(words), "\(message)")
+        #expect(message.count { $0 == "\n" } == 1 && !message.contains("s3cret"))
+        for verb in ["plan", "apply"] {
+            #expect(run(verb, body) == 4 && stage.err.contains(message))
+        }
+        #expect(!files.fileExists(atPath: root + "/etc/martlet"))
+    }
+
+    @Test func validateDoesNotDependOnThisMachine() {
+        let body = """
+            martlet:
+              scheduler: {listen: "192.0.2.1:1", fleet-group: absent, memory: 9T, rebalance: true}
+              discovery: {address: 192.0.2.1, no-label-routes: true, dns-upstream: $private_ipv4}
+              update: {source: /absent, source-ca-file: /absent, time-zone: Europe/Berlin}
+            """
+        #expect(run("validate", body) == 0 && stage.out.isEmpty, "\(stage.out)")
+    }
+
+    @Test(arguments: ["quota: lots", "election-ms: soon", "heartbeat-ms: 200", "audit: some"])
+    func validateRunsTheParserOfTheStore(option: String) {
+        let body = """
+            martlet:
+              cluster:
+                role: member
+                members: [10.0.0.1]
+                token: t
+                store-options:
+                  crl-file: /absent
+                  \(option)
+            """
+        #expect(run("validate", body) == 4)
+        let found = stage.out.split(separator: "\n").filter { $0.contains("martlet-store") }
+        #expect(found.map { $0.prefix(14) } == ["line 9: error:"], "\(stage.out)")
+    }
+
     @Test func aSecondApplyWritesNothing() throws {
         let body = "hostname: birch\nwrite_files: [{path: /opt/a, permissions: 0640, content: x}]"
         let paths = ["/opt/a", "/etc/hostname", "/var/lib/martlet/provision/state.json"]

@@ -90,7 +90,11 @@ def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
 def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     assert "restart martlet-scheduler.service" in apply(CONFIG.replace("ssd", "hdd"))["changes"]
     until("the label has changed", lambda: labels() == ["disk=hdd"])
-    assert "plenty" in errors(apply(CONFIG.replace("labels: {disk: ssd}", "memory: plenty"), code=1))[0]
+    refused = apply(CONFIG.replace("labels: {disk: ssd}", "memory: plenty"), code=4)
+    assert "plenty" in errors(refused)[0] and refused["changes"] == []
+    # Only the machine can tell that it lacks this address.
+    failed = apply(CONFIG.replace("labels: {disk: ssd}", 'listen: "10.99.0.77:2385"'), code=1)
+    assert "martlet-scheduler.service does not start" in errors(failed)[0]
     node("n1", "martlet", "provision", "rollback")
     until("the scheduler is back", lambda: labels() == ["disk=hdd"])
 

@@ -10,10 +10,12 @@
 /// - `CommandLookup` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
 ///   fleetctl and kubectl to ours.
 ///
-/// Imports: `CommandBase`, `ClusterQueries`, the targets of commands, `Roff`, ArgumentParser.
+/// Imports: `CommandBase`, `ClusterQueries`, the targets of commands, the daemons' `…Config` targets,
+/// `Daemon`, `Roff`, ArgumentParser.
 /// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
 package import CommandBase
+internal import Daemon
 package import EventLoop
 
 package enum Command {
@@ -28,7 +30,8 @@ package enum Command {
                 return 0
             }
             let session = CommandContext(
-                terminal, verb.globalOptions, environment: environment, on: loop)
+                terminal, verb.globalOptions, environment: environment, daemonParsers: .all,
+                on: loop)
             defer { session.close() }
             session.verbName = type(of: verb).configuration.commandName ?? ""
             try verb.perform(session)

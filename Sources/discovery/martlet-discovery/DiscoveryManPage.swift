@@ -1,4 +1,5 @@
 import ArgumentParser
+import DiscoveryConfig
 import Offers
 import Roff
 

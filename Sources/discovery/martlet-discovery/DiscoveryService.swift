@@ -2,6 +2,7 @@ import Base
 import Client
 import Daemon
 import DaemonMain
+import DiscoveryConfig
 import EventLoop
 import HTTP
 import Offers

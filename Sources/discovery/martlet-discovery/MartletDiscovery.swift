@@ -16,6 +16,7 @@
 /// Never: the store's or the scheduler's internals.
 import ArgumentParser
 import DaemonMain
+import DiscoveryConfig
 import Roff
 
 @main

@@ -1,5 +1,6 @@
 import Base
 import Client
+import DiscoveryConfig
 import EventLoop
 import GatewayAPI
 import HTTP

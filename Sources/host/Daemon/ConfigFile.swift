@@ -33,6 +33,12 @@ package struct ConfigFile: Equatable, Sendable {
         package var line: Int
         package var message: String
 
+        package init(file: String, line: Int, message: String) {
+            self.file = file
+            self.line = line
+            self.message = message
+        }
+
         package var description: String {
             TerminalText.escape(line == 0 ? "\(file): \(message)" : "\(file):\(line): \(message)")
         }

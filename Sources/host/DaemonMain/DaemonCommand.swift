@@ -46,8 +46,8 @@ extension DaemonCommand {
     }
 
     private func runLoop() throws {
-        let context = DaemonContext(program: Self._commandName, level: try daemon.level())
-        let metrics = try MetricsAddress(daemon.metricsAddress)
+        let (level, metrics) = try daemon.parsed()
+        let context = DaemonContext(program: Self._commandName, level: level)
         do {
             try context.run(metrics: metrics, defaultPort: metricsPort) { try start(context) }
         } catch let error where !(error is ValidationError || error is ExitCode) {

@@ -31,6 +31,10 @@ package struct DaemonFlags: ParsableArguments {
     package init() {}
 
     func level() throws -> LogLevel { try LogLevel(flag: logLevel ?? "info") }
+
+    func parsed() throws -> (level: LogLevel, metrics: MetricsAddress) {
+        (try level(), try MetricsAddress(metricsAddress))
+    }
 }
 
 extension LogLevel {

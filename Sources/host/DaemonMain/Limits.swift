@@ -4,6 +4,8 @@ internal import HTTP
 
 enum Limits {
     static let endpoints = Client.maximumEndpoints
+    /// The errors after which the check of a config file stops.
+    static let configFaults = 20
     /// Time between checks of a store that answers, and of one that does not.
     static let healthyInterval = Instant.Span.seconds(10)
     static let unhealthyInterval = Instant.Span.seconds(1)

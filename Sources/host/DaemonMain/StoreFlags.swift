@@ -27,11 +27,16 @@ package struct StoreFlags: ParsableArguments {
 
     package init() {}
 
+    /// These flags alone, whatever files this machine has.
+    package func givenSettings() throws -> StoreSettings {
+        try StoreSettings(store, certFile, keyFile, caFile)
+    }
+
     /// These flags or, if none was given, the same keys of `clusterFile` if it exists.
     package func settings(clusterFile: String = StoreSettings.clusterFile) throws -> StoreSettings {
         let given = [store, certFile, keyFile, caFile]
         guard given.allSatisfy({ $0 == nil }), FileStamp(of: clusterFile) != nil else {
-            return try StoreSettings(store, certFile, keyFile, caFile)
+            return try givenSettings()
         }
         do {
             let file = try ConfigFile.load(clusterFile, keys: StoreSettings.keys)

@@ -45,6 +45,8 @@ package struct CloudConfig: Equatable, Sendable {
         package var appends = false
         /// The daemon that reads it, and is restarted when it changes.
         package var daemon: String?
+        /// For a generated file: the line of the cloud-config that each of its lines comes from.
+        package var contentLines: [Int] = []
     }
 
     /// An item of `coreos.units`.
@@ -89,6 +91,8 @@ package struct CloudConfig: Equatable, Sendable {
         package var caKey: PEM?
         /// Each is `KEY=VALUE`.
         package var storeOptions: [String]
+        /// The line of each of `storeOptions`.
+        package var storeOptionLines: [Int]
         package var line: Int
     }
 

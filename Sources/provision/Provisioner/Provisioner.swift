@@ -17,7 +17,7 @@
 /// Never: the store.
 package import Base
 package import CloudConfig
-internal import Daemon
+package import Daemon
 package import DataSources
 package import EventLoop
 internal import Glibc
@@ -45,6 +45,8 @@ package final class Provisioner {
     let loop: Loop
     let systemctl: Systemctl
     let records: Records
+    /// With these, a cloud-config is invalid if a daemon would refuse its settings.
+    package var parsers: DaemonParsers?
     var outcome = Outcome()
     /// The state as this run has changed it, and as it is on disk.
     var state = ProvisionState(source: "none", time: "", result: .applying)
@@ -98,7 +100,7 @@ package final class Provisioner {
 
     /// Nil when the text has an error.
     func validate(_ text: [UInt8]) -> Reading? {
-        let reading = Validation.read(text)
+        let reading = Validation.read(text, parsers: parsers)
         guard reading.config == nil else { return reading }
         outcome.diagnostics += reading.diagnostics
         outcome.isInvalid = true

@@ -1,15 +1,20 @@
 package import CloudConfig
+package import Daemon
 internal import Join
 internal import TLS
 
 /// All checks of a cloud-config that need no machine.
 package enum Validation {
-    package static func read(_ text: [UInt8], variables: Variables = .examples) -> Reading {
+    /// Without `parsers`, as at boot, a daemon's values are not checked: a bad one fails only that daemon.
+    package static func read(
+        _ text: [UInt8], variables: Variables = .examples, parsers: DaemonParsers? = nil
+    ) -> Reading {
         var reading = Reading(text, variables: variables)
         reading.add(reading.draft.pathConflicts)
         reading.add(reading.draft.cluster.map(checkAuthority) ?? [])
         // Only when nothing else is wrong, because it would repeat the errors in the section.
         reading.add(reading.config?.cluster.map(checkSettings) ?? [])
+        reading.add(parsers?.errors(in: reading.draft) ?? [])
         return reading
     }
 

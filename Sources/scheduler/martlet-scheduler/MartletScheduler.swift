@@ -2,6 +2,7 @@ import ArgumentParser
 import DaemonMain
 import Glibc
 import Roff
+import SchedulerConfig
 
 /// martlet-scheduler places the cluster's units on machines and runs them through systemd.
 ///

@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import MemberConfig
 import RPC
 import Raft
 import Store

@@ -1,6 +1,6 @@
 /// The store daemon: runs one member of the cluster.
 ///
-/// `Store` makes every decision, and this program does its I/O. `Flags` parses the configuration,
+/// `Store` makes every decision, and this program does its I/O. `MemberConfig` parses the configuration,
 /// `MemberDaemon` handles startup, listeners, logging and shutdown, `MemberStorage` recovers the data directory,
 /// and `Shell` passes events to the store and performs its effects.
 ///
@@ -15,6 +15,7 @@
 import ArgumentParser
 import DaemonMain
 import Glibc
+import MemberConfig
 
 @main
 struct MartletStore: ParsableCommand {
@@ -65,8 +66,8 @@ struct MartletStore: ParsableCommand {
             return try DaemonMain.write(StoreManPage.page, into: folder, program: "martlet-store")
         }
         let options = try Options(flags)
-        let life = MemberDaemon(options)
-        let code = withExtendedLifetime(life) { life.run() }
+        let daemon = MemberDaemon(options)
+        let code = withExtendedLifetime(daemon) { daemon.run() }
         if code != 0 { throw ExitCode(code) }
     }
 }

@@ -1,5 +1,6 @@
 import Daemon
 import EventLoop
+import MemberConfig
 import TLS
 
 /// Loads a member's client and peer certificates, and reloads them when their files change.

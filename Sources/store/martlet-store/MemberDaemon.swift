@@ -3,6 +3,7 @@ import Daemon
 import DaemonMain
 import Disk
 import EventLoop
+import MemberConfig
 import RPC
 import Raft
 import Secrets

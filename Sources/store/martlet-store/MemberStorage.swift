@@ -1,6 +1,7 @@
 import Base
 import Disk
 import MVCC
+import MemberConfig
 import Raft
 import Store
 import WAL
@@ -20,13 +21,6 @@ struct MemberStorage {
     /// Why the database is unusable and must be fetched from another member.
     var corruption: String?
     var runFile: ExitStatusFile
-}
-
-/// Whether a damaged log may be mended.
-enum RepairPolicy: String {
-    case auto, never
-    /// Like `auto`, but the only member of a cluster discards what it cannot read.
-    case truncate
 }
 
 /// The reason that a member cannot start.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import MemberConfig
 import Roff
 
 /// The man page martlet-store(8). Its options section is generated from the flags.

@@ -1,6 +1,7 @@
 import Base
 import Disk
 import MVCC
+import MemberConfig
 import Raft
 import Store
 import WAL

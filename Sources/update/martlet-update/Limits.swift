@@ -1,12 +1,13 @@
 import Base
 
 enum Limits {
-    static let port: UInt16 = 2387
     static let connections = 512
     /// Requests that wait for the disk; more are refused. It bounds the memory of an upload.
     static let queuedRequests = 8
     /// An installation that receives nothing for this long is abandoned.
     static let uploadStall = Instant.Span.seconds(120)
+    /// Between attempts to load the certificate and to open the TLS port.
+    static let listenRetry = Instant.Span.seconds(1)
     static let healthInterval = Instant.Span.seconds(1)
     static let healthTimeout = Instant.Span.seconds(10)
     /// Characters of a daemon's answer that are kept as the reason of a failure.
@@ -24,8 +25,6 @@ enum Limits {
     static let checkpoint = 16 << 20
     /// Free space that the cache leaves to the store and the applications.
     static let stateReserve = 128 << 20
-    static let lowestRate = 16 << 10
-    static let longestSetting = Instant.Span.seconds(30 * 86_400)
     /// Machines that are asked for one bundle or one probe.
     static let peerAttempts = 5
     static let peerTimeout = Instant.Span.seconds(30)
@@ -57,6 +56,5 @@ enum Paths {
     static let loader = esp + "/EFI/BOOT/BOOTX64.EFI"
     static let newLoader = esp + "/EFI/BOOT/BOOTX64.NEW"
     static let shippedLoader = "/usr/lib/systemd/boot/efi/systemd-bootx64.efi"
-    static let socket = "/run/martlet-update/update.sock"
     static let trialStart = "/run/martlet-update/trial-start"
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import DaemonMain
 import Roff
+import UpdateConfig
 
 /// martlet-update(8). The options come from the flags.
 enum ManPage {
@@ -28,7 +29,7 @@ enum ManPage {
     private static let access = ManPageSection(
         "Access",
         [
-            "On port \(Limits.port), any certificate of the cluster's CA may read the status and "
+            "On port \(UpdateConfig.port), any certificate of the cluster's CA may read the status and "
                 + "fetch cached releases. All changes need the common name 'root'."
         ])
 

@@ -3,8 +3,11 @@ import Base
 import Daemon
 import DaemonMain
 import EventLoop
+import Fetch
+import Glibc
 import Roff
 import TLS
+import UpdateConfig
 
 /// martlet-update: the daemon that installs signed releases into the passive root slot, and confirms
 /// or reverts their trial boot. `UpdateEngine` and `BootSlots` make the decisions.
@@ -21,36 +24,7 @@ struct MartletUpdate: DaemonCommand {
             """,
         version: DaemonMain.version)
 
-    @Option(help: ArgumentHelp("The unix socket, for this daemon's user only.", valueName: "path"))
-    var socket = Paths.socket
-
-    @Option(
-        help: ArgumentHelp(
-            "The TLS port, which is open only if the machine has a certificate.",
-            valueName: "host:port"))
-    var listen = "0.0.0.0:\(Limits.port)"
-
-    @Option(
-        help: ArgumentHelp(
-            "How long a trial boot may take to become healthy, as in '90s' or '10m'.",
-            valueName: "time"))
-    var bootDeadline = "5m"
-
-    @Option(
-        help: ArgumentHelp(
-            "A daemon whose /health must answer 200 to confirm a trial boot. May be repeated, and "
-                + "replaces the default: Martlet's daemons at their default metrics ports.",
-            valueName: "name=ip:port"))
-    var healthCheck: [HealthCheck] = []
-
-    @Option(
-        help: ArgumentHelp(
-            "A systemd unit that must be active to confirm a trial boot. May be repeated.",
-            valueName: "unit"))
-    var healthUnit: [String] = []
-
-    @OptionGroup var automatic: UpdateFlags
-    @OptionGroup var store: StoreFlags
+    @OptionGroup var flags: Flags
     @OptionGroup var daemon: DaemonFlags
 
     var configName: String { "update" }
@@ -58,13 +32,24 @@ struct MartletUpdate: DaemonCommand {
     static var manPage: RoffPage { ManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
-        let deadline = try UpdateFlags.span(bootDeadline, "boot-deadline")
-        let (policy, rate) = (try automatic.policy(), try automatic.rate())
-        let source = try automatic.releaseSource(agent: context.software)
-        try automatic.applyTimeZone()
-        let address = try Address(flag: listen, defaultPort: Limits.port)
-        let server = try UpdateServer(socket: socket, context)
-        let access = server.listenWithTLS(on: address, store, context)
+        let config = try UpdateConfig(flags) {
+            BootDisk.text(of: "/usr/share/zoneinfo/\($0)").hasPrefix("TZif")
+        }
+        // The environment may change only before any thread starts.
+        if let zone = config.timeZone {
+            unsafe setenv("TZ", zone, 1)
+            tzset()
+        }
+        let source = config.source.map {
+            ReleaseSource(
+                kind: $0.kind, url: $0.url,
+                settings: Downloader.Settings(
+                    agent: context.software, timeout: config.downloadTimeout,
+                    caFile: config.sourceCAFile, proxy: config.proxy))
+        }
+        let (address, rate) = (config.listen, config.downloadRate)
+        let server = try UpdateServer(socket: flags.socket, context)
+        let access = server.listenWithTLS(on: address, flags.store, context)
         if let boot = BootDisk() {
             let loop = context.loop
             let link = access.map {
@@ -73,15 +58,16 @@ struct MartletUpdate: DaemonCommand {
                     workerName: $0.keyring?.unitsOnlyMachine, context.log)
             }
             let health = HealthRound(
-                checks: healthCheck.isEmpty ? HealthCheck.defaults : healthCheck, units: healthUnit,
-                ownFailure: server.healthFailure, link: link, on: loop)
+                checks: flags.healthCheck.isEmpty ? HealthCheck.defaults : flags.healthCheck,
+                units: flags.healthUnit, ownFailure: server.healthFailure, link: link, on: loop)
             let disk = try DiskThread(boot, on: loop)
             let port: UInt16? =
                 if case .host(_, let port) = address, access?.keyring != nil { port } else { nil }
             let runner = AgentRunner(
-                policy, disk, TransferThread(boot, source, rate: rate, on: loop), health, link,
+                config.policy, disk, TransferThread(boot, source, rate: rate, on: loop), health,
+                link,
                 port: port, on: loop, context.log)
-            server.updater = Updater(disk, runner, health, deadline: deadline, context)
+            server.updater = Updater(disk, runner, health, deadline: config.bootDeadline, context)
         }
         let summary = server.updater?.summary ?? UpdateServer.notTheImage
         context.log.info(summary)

@@ -3,6 +3,7 @@ internal import Base
 internal import Client
 package import CommandBase
 internal import Join
+internal import Provisioner
 internal import Wire
 
 package struct ClusterNoun: ParsableCommand {
@@ -62,6 +63,9 @@ package struct ClusterInitVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let files = try prepare()
+        if let error = session.daemonParsers.errors(in: files.storeOptions).first {
+            throw .usage(error.message)
+        }
         try ClusterFiles.write(files.all, into: dir)
         let installed = install(files, session)
         if files.members.count.isMultiple(of: 2) {

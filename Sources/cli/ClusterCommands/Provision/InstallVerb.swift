@@ -58,7 +58,7 @@ package struct InstallVerb: Verb {
         -> [UInt8]
     {
         let text = try session.userData(file).text ?? []
-        let reading = Validation.read(text)
+        let reading = Validation.read(text, parsers: session.daemonParsers)
         for diagnostic in reading.diagnostics {
             session.terminal.printError(diagnostic.description)
         }

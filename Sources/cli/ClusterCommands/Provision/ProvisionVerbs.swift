@@ -46,7 +46,8 @@ package struct ProvisionValidateVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let reading = Validation.read(try session.userData(file).text ?? [])
+        let reading = Validation.read(
+            try session.userData(file).text ?? [], parsers: session.daemonParsers)
         if session.isJSON {
             session.print(
                 Rendering.object([
@@ -84,9 +85,10 @@ package struct ProvisionPlanVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let data = try source.read(target, session)
         if let rollout = try ChangeRollout(target, nil, session) {
+            try session.refuseIfInvalid(data)
             return try rollout.run(.plan, data)
         }
-        let preview = try target.provisioner(session).preview(data)
+        let preview = try target.checkingProvisioner(session).preview(data)
         try ProvisionOutput(session).finish(
             preview.outcome.json(files: preview.files), isPlan: true)
     }
@@ -125,9 +127,11 @@ package struct ProvisionApplyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let data = try source.read(target, session)
         if let rollout = try ChangeRollout(target, trial, session) {
+            try session.refuseIfInvalid(data)
             return try rollout.run(.apply, data)
         }
-        let outcome = try target.provisioner(session).apply(data, timeout: session.jobTimeout)
+        let outcome = try target.checkingProvisioner(session).apply(
+            data, timeout: session.jobTimeout)
         try ProvisionOutput(session).finish(outcome.json)
     }
 }
@@ -160,5 +164,28 @@ package struct ProvisionRollbackVerb: Verb {
         let outcome = try target.provisioner(session).rollback(
             to: generation, timeout: session.jobTimeout)
         try ProvisionOutput(session).finish(outcome.json)
+    }
+}
+
+extension ProvisionTargetFlags {
+    /// A provisioner that refuses what `validate` refuses.
+    fileprivate func checkingProvisioner(_ session: CommandContext) throws(CommandError)
+        -> Provisioner
+    {
+        let provisioner = try provisioner(session)
+        provisioner.parsers = session.daemonParsers
+        return provisioner
+    }
+}
+
+extension CommandContext {
+    /// The machines of a rollout do not run the daemons' parsers, so this is done before it begins.
+    fileprivate func refuseIfInvalid(_ data: SourceData) throws(CommandError) {
+        guard let text = data.text else { return }
+        let reading = Validation.read(text, parsers: daemonParsers)
+        guard reading.config == nil else { return }
+        var outcome = Provisioner.Outcome(diagnostics: reading.diagnostics)
+        outcome.isInvalid = true
+        try ProvisionOutput(self).finish(outcome.json)
     }
 }

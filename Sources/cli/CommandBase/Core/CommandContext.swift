@@ -1,5 +1,6 @@
 package import Base
 package import Client
+package import Daemon
 package import EventLoop
 package import TLS
 internal import Wire
@@ -9,6 +10,7 @@ package final class CommandContext {
     package let terminal: Terminal
     package let loop: Loop
     package let globalOptions: GlobalOptions
+    package let daemonParsers: DaemonParsers
     private let environment: [String: String]
     /// The last word of the command's name.
     package var verbName = ""
@@ -17,10 +19,12 @@ package final class CommandContext {
     package private(set) var usedCredentials: Client::Credentials?
 
     package init(
-        _ terminal: Terminal, _ reach: GlobalOptions, environment: [String: String], on loop: Loop
+        _ terminal: Terminal, _ globalOptions: GlobalOptions, environment: [String: String],
+        daemonParsers: DaemonParsers, on loop: Loop
     ) {
         self.terminal = terminal
-        self.globalOptions = reach
+        self.globalOptions = globalOptions
+        self.daemonParsers = daemonParsers
         self.environment = environment
         self.loop = loop
     }

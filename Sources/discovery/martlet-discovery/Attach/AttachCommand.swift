@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import DiscoveryConfig
 import EventLoop
 import KeysAPI
 

@@ -1,4 +1,5 @@
 import Daemon
+import DiscoveryConfig
 import EventLoop
 import HTTP
 import KeysAPI

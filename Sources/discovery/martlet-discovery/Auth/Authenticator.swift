@@ -1,5 +1,6 @@
 import Base
 import Client
+import DiscoveryConfig
 import EventLoop
 import HTTP
 import Wire
@@ -12,18 +13,6 @@ import Wire
 ///   moment authentication is enabled.
 /// - A fixed `--anonymous` level is checked here, and uses the daemon's own client.
 final class Authenticator {
-    /// What anonymous requests may do: the values of `--anonymous`.
-    enum AnonymousAccess: String, CaseIterable {
-        case nothing = "none"
-        case readOnly = "read-only"
-        /// Keys, leases, locks and elections.
-        case readWrite = "read-write"
-        /// Also members, users and maintenance.
-        case full
-        /// Everything until authentication is enabled, then what the role `guest` permits.
-        case etcd
-    }
-
     enum AccessLevel: Comparable {
         /// The members and their status, which etcd's clients read when they connect.
         case cluster

@@ -2,6 +2,7 @@ import Base
 import Client
 import DNS
 import Daemon
+import DiscoveryConfig
 import EventLoop
 import Names
 

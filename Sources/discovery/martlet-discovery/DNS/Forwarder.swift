@@ -1,6 +1,7 @@
 import Base
 import DNS
 import Daemon
+import DiscoveryConfig
 import EventLoop
 import Names
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import DiscoveryConfig
 import EventLoop
 
 /// Drains a unit before systemd stops it: see services/martlet-drain@.service.

@@ -1,6 +1,7 @@
 import Base
 import Client
 import Daemon
+import DiscoveryConfig
 import EventLoop
 import Offers
 import Probes

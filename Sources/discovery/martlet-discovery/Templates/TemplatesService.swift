@@ -1,6 +1,7 @@
 import Client
 import Daemon
 import DaemonMain
+import DiscoveryConfig
 import EventLoop
 import TemplateFiles
 

@@ -210,11 +210,14 @@ struct Reader {
     }
 
     mutating func generate(
-        _ path: String, _ lines: [String], mode: UInt32 = 0o644, line: Int, daemon: String? = nil
+        _ path: String, _ lines: [String], mode: UInt32 = 0o644, line: Int, daemon: String? = nil,
+        contentLines: [Int] = []
     ) {
         let content = Array(lines.map { $0 + "\n" }.joined().utf8)
         generatedFiles.append(
-            CloudConfig.File(path: path, content: content, mode: mode, line: line, daemon: daemon))
+            CloudConfig.File(
+                path: path, content: content, mode: mode, line: line, daemon: daemon,
+                contentLines: contentLines))
     }
 
     mutating func scalar(_ value: YAML, _ name: String) -> String? {

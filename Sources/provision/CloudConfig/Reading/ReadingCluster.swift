@@ -31,7 +31,8 @@ extension Reader {
         guard let role, let token else { return nil }
         return CloudConfig.Cluster(
             role: role, members: members, token: token, caCertificate: certificate, caKey: key,
-            storeOptions: options, line: value.line)
+            storeOptions: options.map(\.value), storeOptionLines: options.map(\.line),
+            line: value.line)
     }
 
     private mutating func role(_ values: [String: YAML], line: Int) -> CloudConfig.Cluster.Role? {
@@ -76,16 +77,13 @@ extension Reader {
         return CloudConfig.Member(name: name, address: address)
     }
 
-    private mutating func storeOptions(_ value: YAML?) -> [String] {
+    private mutating func storeOptions(_ value: YAML?) -> [CloudConfig.Located<String>] {
         let values = section(value, "store-options", keys: Reader.storeOptions)
         return Reader.storeOptions.compactMap { key in
             guard let value = values[key], let text = text(value, key),
                 let setting = setting(text, key, line: value.line)
             else { return nil }
-            if key.hasSuffix("-ms"), UInt32(setting) == nil {
-                error(value.line, "'\(key)' must be a number of milliseconds")
-            }
-            return "\(key)=\(setting)"
+            return CloudConfig.Located(value: "\(key)=\(setting)", line: value.line)
         }
     }
 

@@ -5,7 +5,8 @@ internal import YAML
 package enum ConfiguredDaemon: String, CaseIterable, Sendable {
     case scheduler, discovery, update
 
-    /// The keys of its config file, without those that joining a cluster sets.
+    /// The keys of its config file that a cloud-config may set. Any other is ignored with a warning,
+    /// so that it cannot keep the daemon from starting. The daemon's own parser checks the values.
     package var keys: [String] {
         let own =
             switch self {
@@ -22,14 +23,15 @@ package enum ConfiguredDaemon: String, CaseIterable, Sendable {
         return own.split(separator: " ").map(String.init) + ["metrics-address", "log-level"]
     }
 
-    var unit: String { "martlet-\(rawValue).service" }
+    package var configPath: String { "/etc/martlet/\(rawValue).conf" }
+    package var unit: String { "martlet-\(rawValue).service" }
 }
 
 /// The lines of a daemon's config file.
 struct DaemonSettings {
     static let header = "# Written by martlet-provision from the cloud-config."
 
-    var values: [(key: String, value: String)] = []
+    var values: [(key: String, value: String, line: Int)] = []
     var line: Int
 
     static func line(_ key: String, _ value: String) -> String {
@@ -42,9 +44,17 @@ struct DaemonSettings {
 extension Reader {
     /// Replaces what an earlier section has set under this key.
     mutating func set(_ key: String, of daemon: ConfiguredDaemon, to values: [String], line: Int) {
+        set(key, of: daemon, toLocated: values.map { ($0, line) }, line: line)
+    }
+
+    private mutating func set(
+        _ key: String, of daemon: ConfiguredDaemon, toLocated values: [(String, line: Int)],
+        line: Int
+    ) {
         guard !values.isEmpty else { return }
         var settings = daemonSettings[daemon] ?? DaemonSettings(line: line)
-        settings.values = settings.values.filter { $0.key != key } + values.map { (key, $0) }
+        settings.values =
+            settings.values.filter { $0.key != key } + values.map { (key, $0.0, $0.line) }
         daemonSettings[daemon] = settings
     }
 
@@ -56,21 +66,22 @@ extension Reader {
             for key in keys {
                 guard let value = values[key] else { continue }
                 let name = key == "labels" ? "label" : key
-                set(name, of: daemon, to: settingValues(value, name), line: value.line)
+                set(name, of: daemon, toLocated: settingValues(value, name), line: value.line)
             }
             guard let settings = daemonSettings[daemon] else { continue }
             // A URL may hold a password. Only martlet-update, which runs as root, takes URLs.
             let hasURL = settings.values.contains { $0.value.contains("://") }
             generate(
-                "/etc/martlet/\(daemon).conf",
-                [DaemonSettings.header] + settings.values.map(DaemonSettings.line),
+                daemon.configPath,
+                [DaemonSettings.header]
+                    + settings.values.map { DaemonSettings.line($0.key, $0.value) },
                 mode: hasURL && daemon == .update ? 0o600 : 0o644, line: settings.line,
-                daemon: daemon.unit)
+                daemon: daemon.unit, contentLines: [settings.line] + settings.values.map(\.line))
         }
     }
 
     /// A value, a list of values, or a mapping, which yields `name=value`.
-    private mutating func settingValues(_ value: YAML, _ key: String) -> [String] {
+    private mutating func settingValues(_ value: YAML, _ key: String) -> [(String, line: Int)] {
         let pairs = value.entries?.map { entry in
             scalar(entry.value, key).map {
                 YAML(.scalar("\(entry.key)=\($0)", isPlain: false), line: entry.line)
@@ -80,27 +91,8 @@ extension Reader {
             pairs?.compactMap { $0 } ?? (value.items == nil ? [value] : limitedList(value, key))
         let isSwitch = key.hasPrefix("no-") || ["rebalance", "kernel-routes"].contains(key)
         return items.compactMap { item in
-            guard !isSwitch else { return flag(item, key).map { $0 ? "yes" : "no" } }
-            guard let text = oneLine(item, key) else { return nil }
-            guard let expected = Reader.expectation(text, key) else { return text }
-            error(item.line, "'\(key)' must be \(expected)")
-            return nil
-        }
-    }
-
-    /// What a value should be, if it is not. The daemon checks the other keys when it starts.
-    private static func expectation(_ text: String, _ key: String) -> String? {
-        func one(of words: String...) -> String? {
-            words.contains(text) ? nil : "one of " + words.joined(separator: ", ")
-        }
-        return switch key {
-        case "label": text.split(separator: "=", maxSplits: 1).count == 2 ? nil : "LABEL=VALUE"
-        case "strategy": one(of: "cluster", "etcd-lock", "reboot", "off")
-        case "log-level": one(of: "error", "warning", "notice", "info", "debug")
-        case "boot-deadline", "check-interval", "drain-timeout", "download-timeout":
-            Quantity.span(text) == nil ? "a duration such as 90s or 10m" : nil
-        case "server": isWebURL(text) ? nil : "an http or https URL"
-        default: nil
+            guard !isSwitch else { return flag(item, key).map { ($0 ? "yes" : "no", item.line) } }
+            return oneLine(item, key).map { ($0, item.line) }
         }
     }
 

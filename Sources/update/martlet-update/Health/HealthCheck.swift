@@ -1,14 +1,10 @@
-import ArgumentParser
 import Base
 import Daemon
 import EventLoop
 import Fetch
+import UpdateConfig
 
-/// A daemon whose `/health` must answer 200 before a boot is confirmed.
-struct HealthCheck: ExpressibleByArgument {
-    var name: String
-    var address: Address
-
+extension HealthCheck {
     /// The other daemons of this machine, at their default metrics ports.
     static var defaults: [HealthCheck] {
         let store = FileStamp(of: Paths.workerMarker) == nil ? ["martlet-store=127.0.0.1:4403"] : []
@@ -17,15 +13,6 @@ struct HealthCheck: ExpressibleByArgument {
             "martlet-provision=127.0.0.1:4407",
         ]
         return (store + others).map { HealthCheck(argument: $0)! }
-    }
-
-    init?(argument: String) {
-        let words = argument.split(separator: "=", maxSplits: 1).map(String.init)
-        guard words.count == 2, let address = try? Address(words[1]), case .host = address else {
-            return nil
-        }
-        name = words[0]
-        self.address = address
     }
 
     /// `done` gets the reason if the daemon is unhealthy.

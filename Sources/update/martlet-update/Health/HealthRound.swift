@@ -1,6 +1,7 @@
 import Daemon
 import EventLoop
 import Fetch
+import UpdateConfig
 import UpdateEngine
 import Wire
 

@@ -3,17 +3,12 @@ import Daemon
 import Fetch
 import Omaha
 import ReleaseBundle
+import UpdateConfig
 import UpdateEngine
 
 /// Where automatic updates come from. Every method blocks.
 struct ReleaseSource: Sendable {
-    enum Kind: Sendable {
-        case omaha(appID: String, group: String)
-        /// The URL of a bundle, whose deltas are beside it as URL.from-VERSION.
-        case bundle
-    }
-
-    var kind: Kind
+    var kind: UpdateConfig.Source.Kind
     var url: String
     var settings: Downloader.Settings
 

@@ -1,5 +1,5 @@
-import EventLoop
-import Store
+internal import EventLoop
+internal import Store
 
 extension Options {
     /// The client addresses that a member in `--initial-cluster` announces without `--advertise`: its

@@ -1,12 +1,12 @@
-import ArgumentParser
-import Balance
-import Base
-import Daemon
-import DaemonMain
-import EventLoop
-import Offers
+package import ArgumentParser
+package import Balance
+package import Base
+internal import Daemon
+package import DaemonMain
+package import EventLoop
+package import Offers
 
-struct Flags: ParsableArguments {
+package struct Flags: ParsableArguments {
     @OptionGroup var store: StoreFlags
 
     @Option(
@@ -109,7 +109,9 @@ struct Flags: ParsableArguments {
             "Render the templates in this directory and keep their files up to date, "
                 + "instead of serving the APIs, DNS and routes. See martlet-template(1).",
             valueName: "directory"))
-    var templates: String?
+    package var templates: String?
+
+    package init() {}
 }
 
 /// `--label-routes`, its negation and their hidden aliases. They are one flag so that the last one
@@ -132,45 +134,52 @@ enum LabelRoutesFlag: EnumerableFlag {
 }
 
 /// The validated flags, with defaults applied.
-struct Options {
-    static let version = DaemonMain.version
+package struct Options {
+    package static let version = DaemonMain.version
 
     /// Where programs of this machine find the daemon.
-    static let socket = "/run/martlet/discovery.sock"
+    package static let socket = "/run/martlet/discovery.sock"
     /// Where `attach` finds the daemon, and how often it looks.
-    static let attachSocket = "/run/martlet/attach.sock"
-    static let attachPause = Instant.Span.milliseconds(250)
+    package static let attachSocket = "/run/martlet/attach.sock"
+    package static let attachPause = Instant.Span.milliseconds(250)
     /// How often it looks whether a container's port for names has become free.
-    static let dnsRetryInterval = Instant.Span.seconds(1)
+    package static let dnsRetryInterval = Instant.Span.seconds(1)
 
-    var store: StoreSettings
-    var attachSocket: String
+    package var store: StoreSettings
+    package var attachSocket: String
     /// Where it must be served, or, with `isUsual`, wherever it can be.
-    var listen: [Address]
-    var isUsual: Bool
-    var dns: DNSOptions
-    var host: Host
-    var socket: String
-    var legacyFormats: [LegacyRecordFormat]
-    var routes: [Frontend]
-    var hasLabelRoutes: Bool
-    var hasKernelRoutes: Bool
-    var registry: [Address]
-    var advertise: [String]
+    package var listen: [Address]
+    package var isUsual: Bool
+    package var dns: DNSOptions
+    package var host: Host
+    package var socket: String
+    package var legacyFormats: [LegacyRecordFormat]
+    package var routes: [Frontend]
+    package var hasLabelRoutes: Bool
+    package var hasKernelRoutes: Bool
+    package var registry: [Address]
+    package var advertise: [String]
     /// Nil for what is usual.
-    var anonymous: Authenticator.AnonymousAccess?
+    package var anonymous: AnonymousAccess?
 
     private static let usual: [Address] = [4001, 2379].flatMap { port in
         [.host("127.0.0.1", port: port), .host("::1", port: port)]
     }
 
-    init(_ flags: Flags) throws {
-        store = try flags.store.settings()
+    /// With the defaults of this machine.
+    package init(_ flags: Flags) throws {
+        try self.init(
+            flags, store: try flags.store.settings(), hostName: ThisMachine.name,
+            hostAddress: ThisMachine.addresses.first)
+    }
+
+    init(_ flags: Flags, store: StoreSettings, hostName: String, hostAddress: String?) throws {
+        self.store = store
         isUsual = flags.listen.isEmpty
         advertise = try flags.advertise.map { "\(try Address(flag: $0))" }
         if let word = flags.anonymous {
-            guard let right = Authenticator.AnonymousAccess(rawValue: word) else {
-                let rights = Authenticator.AnonymousAccess.allCases.map(\.rawValue).joined(
+            guard let right = AnonymousAccess(rawValue: word) else {
+                let rights = AnonymousAccess.allCases.map(\.rawValue).joined(
                     separator: ", ")
                 throw ValidationError("invalid --anonymous '\(word)': use one of \(rights)")
             }
@@ -183,8 +192,8 @@ struct Options {
             (flags.registrator.map { [.registrator(prefix: $0)] } ?? [])
             + (flags.skydns.map { [.skydns(domain: $0)] } ?? [])
         host = Host(
-            machine: flags.machine ?? ThisMachine.name,
-            address: flags.address ?? ThisMachine.addresses.first ?? "127.0.0.1",
+            machine: flags.machine ?? hostName,
+            address: flags.address ?? hostAddress ?? "127.0.0.1",
             zone: flags.zone ?? "")
         guard ServiceRegistration.isName(host.machine),
             host.zone.isEmpty || ServiceRegistration.isName(host.zone)

@@ -1,7 +1,7 @@
-import ArgumentParser
-import DNS
-import DaemonMain
-import EventLoop
+internal import ArgumentParser
+package import DNS
+internal import DaemonMain
+package import EventLoop
 
 struct DNSFlags: ParsableArguments {
     @Option(
@@ -33,16 +33,16 @@ struct DNSFlags: ParsableArguments {
     var skyDomain: String?
 }
 
-struct DNSOptions {
+package struct DNSOptions {
     /// The DNS port (RFC 1035); resolv.conf cannot specify another.
-    static let port: UInt16 = 53
+    package static let port: UInt16 = 53
 
-    var listen: [Address]
-    var usesDefaultAddresses: Bool
-    var domain: DomainName
-    var skyDomain: DomainName
+    package var listen: [Address]
+    package var usesDefaultAddresses: Bool
+    package var domain: DomainName
+    package var skyDomain: DomainName
     /// If empty, the servers in /etc/resolv.conf are used.
-    var upstreams: [SocketAddress]
+    package var upstreams: [SocketAddress]
 
     /// The maximum length of a domain in bytes, which leaves room for the names under it.
     private static let longestDomain = 100

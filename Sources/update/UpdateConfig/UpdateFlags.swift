@@ -1,10 +1,7 @@
-import ArgumentParser
-import Base
-import Daemon
-import Fetch
-import Glibc
-import Omaha
-import UpdateEngine
+internal import ArgumentParser
+internal import Base
+internal import Omaha
+internal import UpdateEngine
 
 /// The settings of automatic updates.
 struct UpdateFlags: ParsableArguments {
@@ -108,17 +105,6 @@ struct UpdateFlags: ParsableArguments {
         return policy
     }
 
-    /// Call it before any thread starts.
-    func applyTimeZone() throws {
-        guard let timeZone else { return }
-        guard BootDisk.text(of: "/usr/share/zoneinfo/\(timeZone)").hasPrefix("TZif") else {
-            throw ValidationError(
-                "--time-zone '\(timeZone)': no such zone; see 'timedatectl list-timezones'")
-        }
-        unsafe setenv("TZ", timeZone, 1)
-        tzset()
-    }
-
     func rate() throws -> Int? {
         try downloadRate.map {
             guard let rate = Quantity.bytes($0), rate >= Limits.lowestRate else {
@@ -129,27 +115,24 @@ struct UpdateFlags: ParsableArguments {
         }
     }
 
-    func releaseSource(agent: String) throws -> ReleaseSource? {
-        let settings = Downloader.Settings(
-            agent: agent, timeout: try Self.span(downloadTimeout, "download-timeout"),
-            caFile: sourceCaFile, proxy: proxy)
+    /// The errors do not repeat the URL, which may hold a password.
+    func releaseSource() throws -> UpdateConfig.Source? {
         let isHTTP = { (url: String) in url.hasPrefix("http://") || url.hasPrefix("https://") }
         switch (server, source) {
         case (nil, nil): return nil
         case (_?, _?): throw ValidationError("--server and --source cannot both be set")
         case (let url?, nil):
             guard isHTTP(url) else {
-                throw ValidationError("--server '\(url)': use an http or https URL")
+                throw ValidationError("--server: use an http or https URL")
             }
-            return ReleaseSource(
-                kind: .omaha(appID: appID, group: group), url: url, settings: settings)
+            return UpdateConfig.Source(kind: .omaha(appID: appID, group: group), url: url)
         case (nil, let text?):
             let url = text.hasPrefix("/") ? "file://" + Escape.path(Array(text.utf8)) : text
             guard isHTTP(url) || url.hasPrefix("file:///") else {
                 throw ValidationError(
-                    "--source '\(text)': use an http or https URL, or an absolute path")
+                    "--source: use an http or https URL, or an absolute path")
             }
-            return ReleaseSource(kind: .bundle, url: url, settings: settings)
+            return UpdateConfig.Source(kind: .bundle, url: url)
         }
     }
 }

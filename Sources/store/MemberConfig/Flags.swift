@@ -1,16 +1,16 @@
-import ArgumentParser
-import Base
-import Daemon
-import DaemonMain
-import EventLoop
-import Glibc
-import RPC
-import Raft
-import Store
-import Wire
+internal import ArgumentParser
+internal import Base
+package import Daemon
+package import DaemonMain
+package import EventLoop
+internal import Glibc
+package import RPC
+internal import Raft
+package import Store
+internal import Wire
 
 /// The command-line flags. The configuration file uses the same names; flags take precedence.
-struct Flags: ParsableArguments {
+package struct Flags: ParsableArguments {
     @Option(help: "Member name, unique in the cluster. Default: 'default'.")
     var name: String?
 
@@ -283,6 +283,8 @@ struct Flags: ParsableArguments {
 
     @Flag(help: "Start even if the system clock is earlier than this member's last write.")
     var acceptClock = false
+
+    package init() {}
 }
 
 /// Looks up a setting on the command line first, then in the configuration file.
@@ -316,34 +318,34 @@ private struct SettingLookup {
 }
 
 /// What flags and config file come to.
-struct Options {
-    var name: String
-    var data: String
-    var secretsKeyFile: String?
-    var listenUnix: [String]
-    var socketGroup: String?
-    var listen: [Address]
-    var peerListen: Address
-    var initialCluster: String?
-    var clusterToken: String
-    var join: Address?
+package struct Options {
+    package var name: String
+    package var data: String
+    package var secretsKeyFile: String?
+    package var listenUnix: [String]
+    package var socketGroup: String?
+    package var listen: [Address]
+    package var peerListen: Address
+    package var initialCluster: String?
+    package var clusterToken: String
+    package var join: Address?
     /// Who asks to be taken in.
-    var joinLogin: InitialCall?
-    var isLearner: Bool
-    var cluster: UInt64
-    var clientTLSFiles: TLSFiles?
-    var peerTLSFiles: TLSFiles?
-    var clientCertAuth: Bool
-    var settings: Store::Settings
-    var metrics: MetricsAddress
-    var logLevel: LogLevel
-    var acceptClock: Bool
-    var repair: RepairPolicy
+    package var joinLogin: InitialCall?
+    package var isLearner: Bool
+    package var cluster: UInt64
+    package var clientTLSFiles: TLSFiles?
+    package var peerTLSFiles: TLSFiles?
+    package var clientCertAuth: Bool
+    package var settings: Store::Settings
+    package var metrics: MetricsAddress
+    package var logLevel: LogLevel
+    package var acceptClock: Bool
+    package var repair: RepairPolicy
 
-    static let version = DaemonMain.version
-    static let software = "martlet-store/\(version)"
+    package static let version = DaemonMain.version
+    package static let software = "martlet-store/\(version)"
 
-    private static let keys =
+    static let keys =
         [
             "name", "data", "socket-group", "peer-listen", "initial-cluster", "snapshot-rate",
             "metrics-address", "slow-operation", "recording", "cluster-token", "join", "join-user",
@@ -357,57 +359,60 @@ struct Options {
             ConfigFile.Key($0, repeats: true)
         }
 
-    init(_ flags: Flags) throws {
-        let said = SettingLookup(file: try Options.load(flags))
-        name = said(flags.name, "name") ?? "default"
+    /// With the config file that the flags name.
+    package init(_ flags: Flags) throws { try self.init(flags, file: try Options.load(flags)) }
+
+    init(_ flags: Flags, file: ConfigFile?) throws {
+        let lookup = SettingLookup(file: file)
+        name = lookup(flags.name, "name") ?? "default"
         guard !name.isEmpty, name.utf8.count <= 64, !name.utf8.contains(where: { $0 <= 0x20 })
         else {
             throw ValidationError(
                 "invalid --name: it must be 1 to 64 bytes long, without whitespace")
         }
-        data = said(flags.data, "data") ?? "/var/lib/martlet/store/\(name)"
-        secretsKeyFile = said(flags.secretsKeyFile, "secrets-key-file")
-        listenUnix = said(flags.listenUnix, "listen-unix")
-        socketGroup = said(flags.socketGroup, "socket-group") ?? Options.usualGroup
-        listen = try said(flags.listen, "listen").map(Options.address)
+        data = lookup(flags.data, "data") ?? "/var/lib/martlet/store/\(name)"
+        secretsKeyFile = lookup(flags.secretsKeyFile, "secrets-key-file")
+        listenUnix = lookup(flags.listenUnix, "listen-unix")
+        socketGroup = lookup(flags.socketGroup, "socket-group") ?? Options.usualGroup
+        listen = try lookup(flags.listen, "listen").map(Options.address)
         peerListen = try Options.address(
-            said(flags.peerListen, "peer-listen") ?? "127.0.0.1:2380")
-        initialCluster = said(flags.initialCluster, "initial-cluster")
-        clusterToken = said(flags.clusterToken, "cluster-token") ?? ""
-        join = try said(flags.join, "join").map(Options.address)
+            lookup(flags.peerListen, "peer-listen") ?? "127.0.0.1:2380")
+        initialCluster = lookup(flags.initialCluster, "initial-cluster")
+        clusterToken = lookup(flags.clusterToken, "cluster-token") ?? ""
+        join = try lookup(flags.join, "join").map(Options.address)
         clientTLSFiles = try Options.tlsFiles(
-            said, "", flags.certFile, flags.keyFile, flags.caFile, flags.crlFile)
+            lookup, "", flags.certFile, flags.keyFile, flags.caFile, flags.crlFile)
         peerTLSFiles = try Options.tlsFiles(
-            said, "peer-", flags.peerCertFile, flags.peerKeyFile, flags.peerCaFile,
+            lookup, "peer-", flags.peerCertFile, flags.peerKeyFile, flags.peerCaFile,
             flags.peerCrlFile)
         clientCertAuth = try Options.isOn(
-            said(flags.clientCertAuth, "client-cert-auth") ?? "on")
+            lookup(flags.clientCertAuth, "client-cert-auth") ?? "on")
         joinLogin = try Options.joinLogin(
-            said(flags.joinUser, "join-user"),
-            said(flags.joinPasswordFile, "join-password-file"))
-        let election = try said(flags.electionMs, "election-ms") ?? 250
-        let heartbeat = try said(flags.heartbeatMs, "heartbeat-ms") ?? 50
+            lookup(flags.joinUser, "join-user"),
+            lookup(flags.joinPasswordFile, "join-password-file"))
+        let election = try lookup(flags.electionMs, "election-ms") ?? 250
+        let heartbeat = try lookup(flags.heartbeatMs, "heartbeat-ms") ?? 50
         settings = try Options.settings(election: election, heartbeat: heartbeat)
-        if let rate = said(flags.snapshotRate, "snapshot-rate") {
+        if let rate = lookup(flags.snapshotRate, "snapshot-rate") {
             settings.snapshotRate = try Options.rate(rate)
         }
         settings.slowOperation = try Options.slowOperation(
-            said(flags.slowOperation, "slow-operation") ?? "100ms")
+            lookup(flags.slowOperation, "slow-operation") ?? "100ms")
         settings.recordingBytes = try Options.recording(
-            said(flags.recording, "recording") ?? "16MiB")
-        metrics = try MetricsAddress(said(flags.metricsAddress, "metrics-address"))
-        settings.audit = try Options.audit(said(flags.audit, "audit"))
-        settings.unixUsers = try said(flags.unixUser, "unix-user")
+            lookup(flags.recording, "recording") ?? "16MiB")
+        metrics = try MetricsAddress(lookup(flags.metricsAddress, "metrics-address"))
+        settings.audit = try Options.audit(lookup(flags.audit, "audit"))
+        settings.unixUsers = try lookup(flags.unixUser, "unix-user")
             .map(Options.unixUser)
-        let isOff = try said(isOn: flags.noUnixRoot, "no-unix-root")
+        let isOff = try lookup(isOn: flags.noUnixRoot, "no-unix-root")
         settings.unixRoots = isOff ? [] : [0, getuid()]
         isLearner = flags.learner
-        cluster = try Options.cluster(said(flags.cluster, "cluster"))
+        cluster = try Options.cluster(lookup(flags.cluster, "cluster"))
         settings.scrub = try Options.scrubbing(
-            said(flags.scrubRate, "scrub-rate") ?? "daily")
-        logLevel = try LogLevel(flag: said(flags.logLevel, "log-level") ?? "info")
+            lookup(flags.scrubRate, "scrub-rate") ?? "daily")
+        logLevel = try LogLevel(flag: lookup(flags.logLevel, "log-level") ?? "info")
         acceptClock = flags.acceptClock
-        repair = try Options.repair(said(flags.repair, "repair") ?? "auto")
+        repair = try Options.repair(lookup(flags.repair, "repair") ?? "auto")
         guard initialCluster == nil || join == nil else {
             throw ValidationError(
                 "cannot use both --initial-cluster and --join: the first creates a cluster, the "
@@ -419,15 +424,15 @@ struct Options {
                 "\(flags.learner ? "--learner" : "--cluster") requires --join with the address of "
                     + "an existing member")
         }
-        try advertise(flags, said)
-        try resolveMaintenance(flags, said)
+        try advertise(flags, lookup)
+        try resolveMaintenance(flags, lookup)
     }
 
     /// What the membership is to say of us, if anything. A listed founder keeps what the list says.
-    private mutating func advertise(_ flags: Flags, _ said: SettingLookup) throws {
+    private mutating func advertise(_ flags: Flags, _ lookup: SettingLookup) throws {
         let isListed = initialCluster != nil
-        let peer = said(flags.advertisePeer, "advertise-peer")
-        let clients = said(flags.advertise, "advertise")
+        let peer = lookup(flags.advertisePeer, "advertise-peer")
+        let clients = lookup(flags.advertise, "advertise")
         if let peer {
             settings.peerAddress = try Options.address(peer).description
         } else if !isListed, !peerListen.isWildcard {
@@ -442,8 +447,8 @@ struct Options {
         }
     }
 
-    private mutating func resolveMaintenance(_ flags: Flags, _ said: SettingLookup) throws {
-        if let highest = try said(
+    private mutating func resolveMaintenance(_ flags: Flags, _ lookup: SettingLookup) throws {
+        if let highest = try lookup(
             flags.highestVersion.map(UInt64.init), "highest-version")
         {
             guard (1...UInt64(ClusterVersion.newest.rawValue)).contains(highest) else {
@@ -453,7 +458,7 @@ struct Options {
             }
             settings.supportedVersion = ClusterVersion(rawValue: UInt32(highest))
         }
-        if let text = said(flags.quota, "quota") {
+        if let text = lookup(flags.quota, "quota") {
             guard let bytes = Quantity.bytes(text) else {
                 throw ValidationError("invalid --quota '\(text)': expected a size such as 4GiB")
             }
@@ -462,9 +467,9 @@ struct Options {
         let memory = ProcessFacts.memoryLimit
         settings.catchUpBytes = memory / Store::Limits.catchUpShare
         settings.writeBuffer =
-            try said(flags.writeBuffer, "write-buffer").map(Options.writeBuffer)
+            try lookup(flags.writeBuffer, "write-buffer").map(Options.writeBuffer)
             ?? min(memory / Store::Limits.writeBufferShare, Options.largestWriteBuffer)
-        if let text = said(flags.autoCompactionAge, "auto-compaction-age") {
+        if let text = lookup(flags.autoCompactionAge, "auto-compaction-age") {
             guard let age = Quantity.span(text), age >= .seconds(1) else {
                 throw ValidationError(
                     "invalid --auto-compaction-age '\(text)': expected a duration of at least 1s, "
@@ -472,7 +477,7 @@ struct Options {
             }
             settings.compactionAge = age
         }
-        settings.compactionRevisions = try said(
+        settings.compactionRevisions = try lookup(
             flags.autoCompactionRevisions, "auto-compaction-revisions")
         guard settings.compactionRevisions != 0 else {
             throw ValidationError(
@@ -490,7 +495,7 @@ struct Options {
     }
 
     /// Where members reach this one, as far as flags say.
-    var peerAddress: String { settings.peerAddress ?? peerListen.description }
+    package var peerAddress: String { settings.peerAddress ?? peerListen.description }
 
     private static func load(_ flags: Flags) throws -> ConfigFile? {
         let usual = "/etc/martlet/store/\(flags.name ?? "default").conf"
@@ -511,15 +516,15 @@ struct Options {
     }
 
     private static func tlsFiles(
-        _ said: SettingLookup, _ prefix: String, _ certificate: String?, _ key: String?,
+        _ lookup: SettingLookup, _ prefix: String, _ certificate: String?, _ key: String?,
         _ authority: String?, _ revoked: String?
     ) throws -> TLSFiles? {
         do throws(TLSFiles.Missing) {
             return try TLSFiles(
-                certificate: said(certificate, "\(prefix)cert-file"),
-                key: said(key, "\(prefix)key-file"),
-                authority: said(authority, "\(prefix)ca-file"),
-                revoked: said(revoked, "\(prefix)crl-file"), prefix: prefix)
+                certificate: lookup(certificate, "\(prefix)cert-file"),
+                key: lookup(key, "\(prefix)key-file"),
+                authority: lookup(authority, "\(prefix)ca-file"),
+                revoked: lookup(revoked, "\(prefix)crl-file"), prefix: prefix)
         } catch {
             throw ValidationError(error.description)
         }
@@ -656,7 +661,7 @@ struct Options {
     }
 
     /// Where clients reach this member from other machines, or else from this one.
-    var clientAddresses: [String] {
+    package var clientAddresses: [String] {
         if let advertised = settings.clientAddresses { return advertised }
         return listen.isEmpty
             ? listenUnix.map { "unix:\($0)" } : listen.map(\.description)

@@ -1,0 +1,6 @@
+/// Whether a damaged log may be mended.
+package enum RepairPolicy: String {
+    case auto, never
+    /// Like `auto`, but the only member of a cluster discards what it cannot read.
+    case truncate
+}
