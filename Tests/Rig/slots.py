@@ -107,6 +107,29 @@ def test_a_machine_certificate_reads_but_does_not_change():
         assert done.returncode == 1 and "common name 'root'" in done.stderr, done
 
 
+def test_the_port_opens_once_it_is_free_and_the_certificate_is_back():
+    def status_line():
+        return sh("systemctl show -P StatusText martlet-update")
+
+    sh("mkdir /run/late; cp /etc/martlet/pki/machine.key /etc/martlet/pki/ca.crt /run/late")
+    settings = "cert-file = /run/late/machine.crt\nkey-file = /run/late/machine.key\nca-file = /run/late/ca.crt\n"
+    write("n1", "/etc/martlet/update.conf", settings)
+    sh("chmod 600 /run/late/machine.key; systemctl stop martlet-update")
+    sh("systemd-run --unit busy --socket-property ListenStream=0.0.0.0:2387 sleep infinity")
+    sh("systemctl start martlet-update")
+    process = sh("systemctl show -P MainPID martlet-update")
+    assert "/run/late/machine.crt" in status_line()
+    sh("cp /etc/martlet/pki/machine.crt /run/late")
+    until("only the port is missing", lambda: "address in use" in status_line())
+    sh("systemctl stop 'busy.*'")
+    until("it has recovered", lambda: status_line().startswith("running version 1"))
+    await_registration()
+    assert slots() == [("1", "good"), ("", "empty")]
+    assert sh("systemctl show -P MainPID martlet-update") == process
+    sh("rm -r /etc/martlet/update.conf /run/late; systemctl restart martlet-update")
+    await_registration()
+
+
 def test_an_installation_leaves_the_running_slot_alone():
     before = checksum("a")
     update("install", bundle("2"), "--machine", "n1")

@@ -14,7 +14,8 @@ final class AgentRunner {
     private(set) var agent: UpdateAgent
     private(set) var action: UpdateAgent.Action?
     let transfers: TransferThread
-    let link: ClusterLink?
+    /// Nil until the store's settings and the certificate have been loaded.
+    private(set) var link: ClusterLink?
     /// An operator's request is changing the slots, or the machine is going down.
     var isSuspended: () -> Bool = { false }
     var reboot: (@escaping (UpdateError?) -> Void) -> Void = { _ in }
@@ -24,7 +25,7 @@ final class AgentRunner {
     private let loop: Loop
     private let log: Log
     /// Nil if this daemon's TCP port is closed.
-    private let port: UInt16?
+    var port: UInt16? { didSet { wake() } }
     private let keys: [String]
     private var saved: UpdateJournal
     private var timer: Timer?
@@ -33,13 +34,11 @@ final class AgentRunner {
     init(
         _ policy: UpdatePolicy, _ disk: DiskThread, _ transfers: TransferThread,
         _ health: HealthRound,
-        _ link: ClusterLink?, port: UInt16?, on loop: Loop, _ log: Log
+        on loop: Loop, _ log: Log
     ) {
         self.disk = disk
         self.transfers = transfers
         self.health = health
-        self.link = link
-        self.port = port
         self.loop = loop
         self.log = log
         let journal = disk.disk.journal
@@ -53,7 +52,13 @@ final class AgentRunner {
             isInterrupted: disk.disk.progress != nil || !BundleCache.partialFiles.isEmpty,
             seed: Loop.seed(), at: loop.now)
         timer = Timer(on: loop) { [unowned self] _ in step() }
-        link?.onChange = { [unowned self] in wake() }
+        wake()
+    }
+
+    func attach(_ link: ClusterLink) {
+        self.link = link
+        health.link = link
+        link.onChange = { [unowned self] in wake() }
         wake()
     }
 

@@ -6,7 +6,6 @@ import EventLoop
 import Fetch
 import Glibc
 import Roff
-import TLS
 import UpdateConfig
 
 /// martlet-update: the daemon that installs signed releases into the passive root slot, and confirms
@@ -47,41 +46,23 @@ struct MartletUpdate: DaemonCommand {
                     agent: context.software, timeout: config.downloadTimeout,
                     caFile: config.sourceCAFile, proxy: config.proxy))
         }
-        let (address, rate) = (config.listen, config.downloadRate)
         let server = try UpdateServer(socket: flags.socket, context)
-        let access = server.listenWithTLS(on: address, flags.store, context)
         if let boot = BootDisk() {
             let loop = context.loop
-            let link = access.map {
-                ClusterLink(
-                    context.connect($0.settings, keyring: $0.keyring),
-                    workerName: $0.keyring?.unitsOnlyMachine, context.log)
-            }
             let health = HealthRound(
                 checks: flags.healthCheck.isEmpty ? HealthCheck.defaults : flags.healthCheck,
-                units: flags.healthUnit, ownFailure: server.healthFailure, link: link, on: loop)
+                units: flags.healthUnit, ownFailure: { [unowned server] in server.healthFailure },
+                on: loop)
             let disk = try DiskThread(boot, on: loop)
-            let port: UInt16? =
-                if case .host(_, let port) = address, access?.keyring != nil { port } else { nil }
             let runner = AgentRunner(
-                config.policy, disk, TransferThread(boot, source, rate: rate, on: loop), health,
-                link,
-                port: port, on: loop, context.log)
+                config.policy, disk,
+                TransferThread(boot, source, rate: config.downloadRate, on: loop), health, on: loop,
+                context.log)
             server.updater = Updater(disk, runner, health, deadline: config.bootDeadline, context)
         }
-        let summary = server.updater?.summary ?? UpdateServer.notTheImage
-        context.log.info(summary)
-        context.ready(server.healthFailure ?? summary)
+        server.listenWithTLS(on: config.listen, flags.store, context)
+        context.log.info(server.summary)
+        context.ready(server.status)
         return server
-    }
-}
-
-extension Keyring {
-    /// The machine that the certificate names, if that machine has no store member.
-    fileprivate var unitsOnlyMachine: String? {
-        guard let certificate = context.certifiedKey?.certificate, certificate.isForUnitsOnly else {
-            return nil
-        }
-        return certificate.commonName.map { String($0.drop { $0 != ":" }.dropFirst()) }
     }
 }

@@ -18,6 +18,13 @@ final class UpdateServer: Service {
     /// Nil if the machine was not booted from the image.
     var updater: Updater?
     private(set) var healthFailure: String?
+    /// The store's settings and the certificate have been loaded.
+    private var hasAccess = false
+    private var isStopping = false
+
+    var summary: String { updater?.summary ?? Self.notTheImage }
+    /// For `systemctl status`.
+    var status: String { healthFailure ?? summary }
 
     init(socket: String, _ context: DaemonContext) throws {
         var settings = Settings(software: context.software)
@@ -31,25 +38,45 @@ final class UpdateServer: Service {
         try server.listen(on: .unix(socket), access: .init(mode: 0o600))
     }
 
-    /// A failure is not fatal: the health gate and the unix socket must work without the port and the
-    /// store. Returns how to reach the store, unless that is what failed.
-    func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) -> (
-        settings: StoreSettings, keyring: Keyring?
-    )? {
+    /// Reads the store's settings, loads the certificate and opens the port, and tries again until all
+    /// of it has worked. A failure is not fatal: the health gate and the unix socket must work without
+    /// the port and the store.
+    func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) {
+        guard !isStopping else { return }
+        let previous = healthFailure
         do {
-            let settings = try store.settings()
-            let keyring = try context.keyring(settings, for: .clients(wantsCertificate: true))
-            if let keyring {
-                server.security = Security(keyring, expecting: .user)
+            if !hasAccess { try loadAccess(store, context) }
+            let hasCertificate = server.security != nil
+            if hasCertificate {
                 try server.listen(on: address)
+                if case .host(_, let port) = address { updater?.runner.port = port }
             }
-            return (settings, keyring)
+            healthFailure = nil
+            if previous != nil {
+                context.log.notice(
+                    hasCertificate ? "listening on \(address)" : "running without TLS")
+            }
         } catch {
             let failure = "martlet-update cannot listen on \(address) (\(error))"
-            context.log.error(failure)
+            if failure != previous { context.log.error("\(failure); retrying") }
             healthFailure = failure
-            return nil
+            context.loop.after(Limits.listenRetry) { [weak self] in
+                self?.listenWithTLS(on: address, store, context)
+            }
         }
+        if previous != nil, healthFailure != previous { context.report(status) }
+    }
+
+    /// Connects to the store, which does not depend on the port.
+    private func loadAccess(_ store: StoreFlags, _ context: DaemonContext) throws {
+        let settings = try store.settings()
+        let keyring = try context.keyring(settings, for: .clients(wantsCertificate: true))
+        if let keyring { server.security = Security(keyring, expecting: .user) }
+        updater?.runner.attach(
+            ClusterLink(
+                context.connect(settings, keyring: keyring), workerName: keyring?.unitsOnlyMachine,
+                context.log))
+        hasAccess = true
     }
 
     func collectMetrics(into page: inout Exposition) {
@@ -66,6 +93,7 @@ final class UpdateServer: Service {
     }
 
     func stop(then done: @escaping () -> Void) {
+        isStopping = true
         updater?.stop()
         server.drain(within: .seconds(1), then: done)
     }
@@ -168,5 +196,15 @@ final class UpdateServer: Service {
                 message.encode(into: &$0)
             }
         }
+    }
+}
+
+extension Keyring {
+    /// The machine that the certificate names, if that machine has no store member.
+    fileprivate var unitsOnlyMachine: String? {
+        guard let certificate = context.certifiedKey?.certificate, certificate.isForUnitsOnly else {
+            return nil
+        }
+        return certificate.commonName.map { String($0.drop { $0 != ":" }.dropFirst()) }
     }
 }

@@ -10,19 +10,18 @@ final class HealthRound {
     private let checks: [HealthCheck]
     private let units: [String]
     /// Why this daemon itself is unhealthy. A release that cannot be updated must not be kept.
-    private let ownFailure: String?
-    private let link: ClusterLink?
+    private let ownFailure: () -> String?
+    var link: ClusterLink?
     private let loop: Loop
     private let fetcher: Fetcher
 
     init(
-        checks: [HealthCheck], units: [String], ownFailure: String?, link: ClusterLink?,
+        checks: [HealthCheck], units: [String], ownFailure: @escaping () -> String?,
         on loop: Loop
     ) {
         self.checks = checks
         self.units = units
         self.ownFailure = ownFailure
-        self.link = link
         self.loop = loop
         fetcher = Fetcher(on: loop, agent: "martlet-update")
     }
@@ -34,7 +33,7 @@ final class HealthRound {
         let collect = { [ownFailure] (index: Int, failures: [String]) in
             results[index] = failures
             missing -= 1
-            if missing == 0 { done(results.joined() + (ownFailure.map { [$0] } ?? [])) }
+            if missing == 0 { done(results.joined() + (ownFailure().map { [$0] } ?? [])) }
         }
         for (index, check) in checks.enumerated() {
             check.run(with: fetcher) { collect(index, $0.map { [$0] } ?? []) }
