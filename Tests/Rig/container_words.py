@@ -63,6 +63,18 @@ def test_a_job_runs_nothing_on_the_machine():
     assert node("n1", "test", "-e", "/run/outside", check=False).returncode == 1
 
 
+def test_a_job_logs_each_line_once():
+    def logged(unit):
+        return martlet("unit", "journal", unit).stdout
+
+    job = "[X-Martlet]\nJob=yes\nRetry=0"
+    martlet("unit", "start", quadlet("report", f'Exec=sh -c "echo to-$$((1+1)); echo to-$$((1+2)) >&2"\n{job}'))
+    until("it has ended", lambda: all(word in logged("report") for word in ("to-2\n", "to-3\n", "Finished")))
+    assert [logged("report").count(line) for line in ("to-2\n", "to-3\n")] == [1, 1], logged("report")
+    martlet("unit", "start", quadlet("absent", f"Exec=/absent\n{job}"), code=None)
+    until("podman's error is there", lambda: "Error: " in logged("absent"))
+
+
 def test_a_line_that_podman_would_ignore_is_refused():
     file = quadlet("escape", r"Exec=sh -c 'echo example\.org; sleep 999'")
     for verb in ("verify", "start"):
