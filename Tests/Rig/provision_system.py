@@ -100,6 +100,24 @@ def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
 
 
 @slow
+def test_a_boot_applies_the_rest_and_reports_the_daemon_that_cannot_start():
+    def failures():
+        return [row for row in status()["failed_daemons"] if not row["restarting"]]
+
+    assert failures() == []
+    write("n1", USER_DATA, CONFIG.replace("disk: ssd", "disk: nvme") + "  update: {window: [Sat,Sun 02:00 3h]}\n")
+    restart()
+    (failure,) = until("the daemon has failed", failures)
+    assert failure["unit"] == "martlet-update.service" and "exit status 2" in failure["message"], failure
+    assert "--window 'Sat'" in failure["message"], failure
+    shown = node("n1", "martlet", "provision", "status", check=False)
+    assert shown.returncode == 1 and "martlet-update.service has failed" in shown.stdout, shown
+    until("the label has changed", lambda: labels() == ["disk=nvme"])
+    apply(CONFIG)
+    assert failures() == []
+
+
+@slow
 def test_what_is_no_longer_listed_is_undone():
     apply("#cloud-config\n")
     assert node("n1", "findmnt", "/media/a-b", check=False).returncode == 1

@@ -14,7 +14,10 @@ package struct ProvisionStatusVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "status", "Show the result of provisioning and of joining.",
-            more: "Exits with 1 if provisioning failed or the cluster refused the machine.")
+            more:
+                "On a machine it also names each Martlet daemon that cannot start. Exits with 1 if "
+                + "provisioning failed, the cluster refused the machine or a daemon has failed for good."
+        )
     }
 
     @OptionGroup package var target: ProvisionTargetFlags
@@ -23,23 +26,48 @@ package struct ProvisionStatusVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let all = try target.statuses(session)
+        let daemons = target.machines == nil ? try failedDaemons(session) : nil
         if target.machines == nil {
+            let status = all[0].adding([
+                .init("failed_daemons", daemons.map { .array($0.map(json)) } ?? .null)
+            ])
             session.print(
-                all[0], or: lines(all[0]).map(Diagnostic.printable).joined(separator: "\n"))
+                status,
+                or: lines(status, daemons ?? []).map(Diagnostic.printable).joined(separator: "\n"))
         } else {
             session.print(.array(all), or: table(all))
         }
         let hasFailed = all.contains {
             $0["result"]?.text == "failed" || $0["join"]?["state"]?.text == "refused"
         }
-        if hasFailed { throw CommandError(.exited(1), "") }
+        if hasFailed || daemons?.contains(where: { !$0.isRestarting }) == true {
+            throw CommandError(.exited(1), "")
+        }
+    }
+
+    /// Nil if systemd does not answer, which must not hide the rest of the status.
+    private func failedDaemons(_ session: CommandContext) throws(CommandError) -> [FailedDaemon]? {
+        let provisioner = try target.provisioner(session)
+        do throws(Diagnostic) {
+            return try provisioner.failedDaemons()
+        } catch {
+            session.terminal.printError("martlet: \(error.message)")
+            return nil
+        }
+    }
+
+    private func json(_ daemon: FailedDaemon) -> JSON {
+        Rendering.object([
+            ("unit", .string(daemon.unit)), ("restarting", .bool(daemon.isRestarting)),
+            ("message", .string(daemon.message)),
+        ])
     }
 
     private func generation(_ status: JSON) -> String {
         (status["generation"]?.line ?? "-") + (status["trial"]?.isTrue == true ? " (on trial)" : "")
     }
 
-    private func lines(_ status: JSON) -> [String] {
+    private func lines(_ status: JSON, _ daemons: [FailedDaemon]) -> [String] {
         let join = status["join"]?["state"]?.text.map {
             $0 + (status["join"]?["message"]?.text.map { " (\($0))" } ?? "")
         }
@@ -50,10 +78,13 @@ package struct ProvisionStatusVerb: Verb {
                 "result:      \(status["result"]?.text ?? "")",
             ]
         }
+        let failures = daemons.map {
+            "daemon:      \($0.unit) \($0.isRestarting ? "is restarting" : "has failed") (\($0.message))"
+        }
         return (run ?? ["result:      no cloud-config has been applied"]) + [
             "join:        \(join ?? "not configured")"
         ]
-            + ProvisionOutput.messages(of: status).map(\.description)
+            + failures + ProvisionOutput.messages(of: status).map(\.description)
     }
 
     private func table(_ all: [JSON]) -> String {
