@@ -186,9 +186,16 @@ let package = Package(
             "store/Disk", ["WAL", "MVCC", "Archive", "Passwords", "CLMDB", "CLinux", "Base"]),
         library("store/Secrets", ["Passwords", "Disk", "Wire", "Base"]),
         library("store/Salvage", ["Archive", "WAL", "MVCC", "Raft", "Store", "Disk", "Base"]),
+        library(
+            "store/MemberConfig",
+            [
+                "Store", "Raft", "RPC", "DaemonMain", "Daemon", "EventLoop", "Wire", "Base",
+                argumentParser,
+            ]),
         program(
             "store/martlet-store",
             [
+                "MemberConfig",
                 "Store", "Raft", "MVCC", "WAL", "Disk", "RPC", "EventLoop", "Daemon", "TLS",
                 "DaemonMain", "Passwords", "Secrets", "Wire", "Roff", "Base", argumentParser,
             ]),
@@ -207,9 +214,16 @@ let package = Package(
                 "Templates", "Catalog", "Offers", "DNS", "CDNS", "TOML", "Client", "Daemon",
                 "EventLoop", "Wire", "Base",
             ]),
+        library(
+            "discovery/DiscoveryConfig",
+            [
+                "Balance", "DNS", "Offers", "DaemonMain", "Daemon", "EventLoop", "Base",
+                argumentParser,
+            ]),
         program(
             "discovery/martlet-discovery",
             [
+                "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Base", "Balance",
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
@@ -222,13 +236,16 @@ let package = Package(
             "scheduler/Fleet",
             ["ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
+        library(
+            "scheduler/SchedulerConfig",
+            ["UnitFiles", "DaemonMain", "Daemon", "EventLoop", "Wire", argumentParser]),
         program(
             "scheduler/martlet-scheduler",
             [
-                "ClusterModel", "Scheduling", "Containers", "Timeline", "Volumes", "Records",
-                "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus", "CLinux",
-                "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire", "Roff",
-                "Base", "DaemonMain", argumentParser,
+                "SchedulerConfig", "ClusterModel", "Scheduling", "Containers", "Timeline",
+                "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes",
+                "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop",
+                "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
         library("update/Omaha", ["CExpat", "Base"]),
@@ -239,12 +256,15 @@ let package = Package(
         library(
             "update/Dashboard",
             ["ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles", "Wire", "Base"]),
+        library(
+            "update/UpdateConfig",
+            ["UpdateEngine", "Omaha", "DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
         program(
             "update/martlet-update",
             [
-                "ClusterModel", "UpdateEngine", "BootSlots", "ReleaseBundle", "Omaha", "DaemonMain",
-                "Daemon", "Prometheus", "Client", "RPC", "TLS", "Fetch", "EventLoop", "CLinux",
-                "Wire", "UnitFiles", "Roff", "Base", argumentParser,
+                "UpdateConfig", "ClusterModel", "UpdateEngine", "BootSlots", "ReleaseBundle",
+                "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "RPC", "TLS", "Fetch",
+                "EventLoop", "CLinux", "Wire", "UnitFiles", "Roff", "Base", argumentParser,
             ]),
         program(
             "update/martlet-update-server",
@@ -330,6 +350,7 @@ let package = Package(
         library(
             "cli/Command",
             [
+                "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
                 "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
                 "ClusterQueries", "CommandBase", "ServiceCommands", "StoreCommands", "UnitCommands",
                 "UpdateCommands", "Roff", "Client", "EventLoop", "Wire", "Base", argumentParser,

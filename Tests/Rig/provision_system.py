@@ -90,9 +90,31 @@ def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
 def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     assert "restart martlet-scheduler.service" in apply(CONFIG.replace("ssd", "hdd"))["changes"]
     until("the label has changed", lambda: labels() == ["disk=hdd"])
-    assert "plenty" in errors(apply(CONFIG.replace("labels: {disk: ssd}", "memory: plenty"), code=1))[0]
+    refused = apply(CONFIG.replace("labels: {disk: ssd}", "memory: plenty"), code=4)
+    assert "plenty" in errors(refused)[0] and refused["changes"] == []
+    # Only the machine can tell that it lacks this address.
+    failed = apply(CONFIG.replace("labels: {disk: ssd}", 'listen: "10.99.0.77:2385"'), code=1)
+    assert "martlet-scheduler.service does not start" in errors(failed)[0]
     node("n1", "martlet", "provision", "rollback")
     until("the scheduler is back", lambda: labels() == ["disk=hdd"])
+
+
+@slow
+def test_a_boot_applies_the_rest_and_reports_the_daemon_that_cannot_start():
+    def failures():
+        return [row for row in status()["failed_daemons"] if not row["restarting"]]
+
+    assert failures() == []
+    write("n1", USER_DATA, CONFIG.replace("disk: ssd", "disk: nvme") + "  update: {window: [Sat,Sun 02:00 3h]}\n")
+    restart()
+    (failure,) = until("the daemon has failed", failures)
+    assert failure["unit"] == "martlet-update.service" and "exit status 2" in failure["message"], failure
+    assert "--window 'Sat'" in failure["message"], failure
+    shown = node("n1", "martlet", "provision", "status", check=False)
+    assert shown.returncode == 1 and "martlet-update.service has failed" in shown.stdout, shown
+    until("the label has changed", lambda: labels() == ["disk=nvme"])
+    apply(CONFIG)
+    assert failures() == []
 
 
 @slow
