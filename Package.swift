@@ -166,13 +166,17 @@ let package = Package(
         // cluster
         library("cluster/ClusterModel", ["Volumes", "UnitFiles", "Wire", "Base"]),
         library(
-            "cluster/ClusterOperations", ["ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
+            "cluster/ClusterOperations",
+            ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
         library("cluster/Placement", ["UnitFiles", "Base"]),
         library(
             "cluster/Records",
             ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
+        library(
+            "cluster/Problems",
+            ["ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         // store
         library("store/Raft", ["Base"]),
@@ -242,10 +246,11 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
-                "SchedulerConfig", "ClusterModel", "Scheduling", "Containers", "Timeline",
-                "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers", "Probes",
-                "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop",
-                "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
+                "Prometheus", "ClusterOperations", "Fetch", "Problems", "SchedulerConfig",
+                "ClusterModel", "Scheduling", "Containers", "Timeline", "Volumes", "Records",
+                "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus", "CLinux",
+                "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire", "Roff",
+                "Base", "DaemonMain", argumentParser,
             ]),
         // update
         library("update/Omaha", ["CExpat", "Base"]),
@@ -258,7 +263,10 @@ let package = Package(
             ["ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "update/UpdateConfig",
-            ["UpdateEngine", "Omaha", "DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
+            [
+                "ClusterModel", "UpdateEngine", "Omaha", "DaemonMain", "Daemon", "EventLoop",
+                "Base", argumentParser,
+            ]),
         program(
             "update/martlet-update",
             [

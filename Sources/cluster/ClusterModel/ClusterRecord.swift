@@ -115,6 +115,17 @@ package struct ProvisioningStatus: Equatable, Sendable {
     }
 }
 
+extension Operation {
+    /// The key that it writes; empty if it writes none or several.
+    package var key: [UInt8] {
+        switch operation {
+        case .put(let put): put.key
+        case .deleteRange(let range): range.key
+        case .range, .txn, nil: []
+        }
+    }
+}
+
 extension WireMessage {
     /// Nil if there is no value, or if it cannot be decoded.
     package init?(stored value: [UInt8]?) {

@@ -36,6 +36,8 @@ package struct ClusterView: Equatable, Sendable {
     package var webhookStatus: WebhookStatus?
     /// Nil unless the members have been asked.
     package var store: StoreReport?
+    /// The certificate and the CA of the client that has read this view, if that is not a daemon.
+    package var clientCertificates: MachineHealth?
 
     package init() {}
 

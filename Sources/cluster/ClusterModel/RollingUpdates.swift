@@ -1,6 +1,6 @@
 internal import Base
 package import UnitFiles
-internal import Wire
+package import Wire
 
 /// The leader's records of rolling updates.
 extension ClusterView {
@@ -12,6 +12,14 @@ extension ClusterView {
         /// It waits for the operator, with this advice.
         case held(String)
         case failed(String)
+    }
+
+    /// The record of the update to the stored file of a unit or template, unless that is over.
+    package func unfinishedUpdate(of name: String) -> RolloutRecord? {
+        guard let record = rollingUpdates[name], ![.done, .reverted].contains(record.phase),
+            record.hash == desiredStates[name]?.hash
+        else { return nil }
+        return record
     }
 
     /// The state of the update to the unit file with this hash.

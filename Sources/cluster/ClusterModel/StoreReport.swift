@@ -132,3 +132,19 @@ package struct StoreReport: Equatable, Sendable {
         }
     }
 }
+
+extension AlarmKind {
+    package static let words: [(kind: AlarmKind, word: String)] = [
+        (.quota, "quota"), (.disk, "disk"), (.corrupt, "corrupt"),
+        (.digestUnchecked, "digest-unchecked"),
+    ]
+
+    package init?(word: String) {
+        guard let found = AlarmKind.words.first(where: { $0.word == word }) else { return nil }
+        self = found.kind
+    }
+
+    package var word: String {
+        AlarmKind.words.first { $0.kind == self }?.word ?? "kind \(rawValue)"
+    }
+}

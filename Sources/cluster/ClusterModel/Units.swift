@@ -4,9 +4,11 @@ package import Wire
 
 extension ClusterView {
     /// The units that are assigned, reported or pending, including instances of templates.
-    package var units: [String] {
+    package var units: [String] { unsortedUnits.sorted() }
+
+    package var unsortedUnits: Set<String> {
         let waiting = desiredStates.filter { $1.target != .inactive && !$0.isTemplateName }.keys
-        return Set(locations.keys).union(verdicts.keys).union(waiting).sorted()
+        return Set(locations.keys).union(verdicts.keys).union(waiting)
     }
 
     /// The unit's desired state. An instance without one inherits its template's.

@@ -24,7 +24,8 @@ package final class StoreSurvey {
     private var asked: [Address] = []
     private var unreachable: [(address: Address, reason: String)] = []
     private var members: [MemberInfo]?
-    private var alarms = AlarmsResponse()
+    /// Nil until they have been asked for, which they are only if a member counts any.
+    private var alarms: AlarmsResponse?
     /// Nil until a member has been asked which peers it is connected to.
     private var connectedPeers: [UInt64]?
     /// The applied index of each member when it was first seen to lag, and the time.
@@ -49,21 +50,25 @@ package final class StoreSurvey {
     private var policy: CallPolicy { CallPolicy(timeout: timeout, rounds: 1) }
 
     private func start() {
-        open = 2
         for address in client.addresses { requestStatus(address) }
-        requestLists(attempts: 2)
+        requestMembers(attempts: 2)
     }
 
     /// An endpoint that does not answer uses up the first attempt, and is avoided by the second.
-    private func requestLists(attempts: Int) {
+    private func requestMembers(attempts: Int) {
+        open += 1
         client.members(policy) { [self] outcome in
             members = try? outcome.get().members
             if case .failure(.timedOut) = outcome, attempts > 1, !statuses.isEmpty {
-                open += 1
-                return requestLists(attempts: attempts - 1)
+                requestMembers(attempts: attempts - 1)
             }
             completed()
         }
+    }
+
+    private func requestAlarms() {
+        open += 1
+        alarms = AlarmsResponse()
         client.alarms(policy) { [self] outcome in
             alarms = (try? outcome.get()) ?? alarms
             completed()
@@ -103,6 +108,9 @@ package final class StoreSurvey {
         let silent = (members ?? []).filter { statuses[$0.id] == nil }
         for address in silent.flatMap(\.addresses) where !asked.contains(address) {
             requestStatus(address)
+        }
+        if alarms == nil, statuses.values.contains(where: { $0.status.alarms > 0 }) {
+            requestAlarms()
         }
         let report = report()
         noteLags(report)
@@ -180,7 +188,8 @@ package final class StoreSurvey {
             return StoreReport(heard + unheard)
         }
         return StoreReport(
-            members.map(member).sorted { ($0.name, $0.id) < ($1.name, $1.id) }, alarms: alarms)
+            members.map(member).sorted { ($0.name, $0.id) < ($1.name, $1.id) },
+            alarms: alarms ?? AlarmsResponse())
     }
 
     private func member(_ info: MemberInfo) -> StoreReport.Member {

@@ -6,7 +6,7 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var retry = RetryPolicy()
     package var health: HealthPolicy?
     package var isExclusive = false
-    var isJob = false
+    package private(set) var isJob = false
     package var secrets: [String] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.

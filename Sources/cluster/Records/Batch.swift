@@ -67,14 +67,6 @@ package struct Batch: Equatable, Sendable {
 }
 
 extension Operation {
-    fileprivate var key: [UInt8] {
-        switch operation {
-        case .put(let put): put.key
-        case .deleteRange(let range): range.key
-        case .range, .txn, nil: []
-        }
-    }
-
     /// About as many bytes as it takes, with what is asked about its machine.
     fileprivate var size: Int {
         guard case .put(let put)? = operation else { return 300 }

@@ -75,11 +75,8 @@ extension ClusterView {
 
     /// The line of `unit why` about an unfinished rolling update of the unit or its template.
     private func rolloutDetails(of unit: String) -> [String] {
-        guard let own = try? UnitName(unit), let desired = desiredState(of: unit) else { return [] }
-        let name = desiredStates[unit] == nil ? own.template ?? own : own
-        guard let record = rollingUpdates[name.description],
-            ![.done, .reverted].contains(record.phase),
-            record.hash == desired.hash
+        guard let name = try? UnitName(owner(of: unit)),
+            let record = unfinishedUpdate(of: name.description)
         else { return [] }
         var state = record.note.summary
         if record.phase == .spreading,

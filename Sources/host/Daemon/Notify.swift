@@ -7,7 +7,7 @@ internal import Glibc
 /// systemd's socket has a short queue, which fills while it is busy. Messages that do not fit are
 /// kept in order, the latest of each kind, and sent again.
 package final class Notify {
-    private enum Kind { case ready, reloading, stopping, status, watchdog }
+    private enum Kind { case ready, reloading, stopping, status, failing, watchdog }
 
     private let socket: Datagram?
     private let loop: Loop?
@@ -37,6 +37,11 @@ package final class Notify {
     /// One line for `systemctl status`.
     package func status(_ status: String) {
         send(.status, [line("STATUS", status)])
+    }
+
+    /// Whether the status line is about a failure. This machine's scheduler reads that from systemd.
+    package func failing(_ isFailing: Bool) {
+        send(.failing, ["ERRNO=\(isFailing ? EIO : 0)"])
     }
 
     package func stopping(_ status: String) {

@@ -52,6 +52,7 @@ extension DaemonCommand {
             try context.run(metrics: metrics, defaultPort: metricsPort) { try start(context) }
         } catch let error where !(error is ValidationError || error is ExitCode) {
             context.log.error("\(error)")
+            DaemonMain.leaveStatus("\(error)")
             throw ExitCode.failure
         }
     }

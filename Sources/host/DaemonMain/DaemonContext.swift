@@ -30,6 +30,9 @@ package final class DaemonContext {
     private var status = "starting"
     /// Why the store cannot be used. It is shown in place of `status`.
     private var storeFailure: String?
+    /// The service's failure when it was last asked.
+    private var serviceFailure: String?
+    private var isFailing = false
     private var exitCode = ExitCode.success
 
     init(program: String, level: LogLevel) {
@@ -73,22 +76,40 @@ package final class DaemonContext {
         if failure == nil { log.notice("the store is available") }
         if let failure, storeFailure == nil { log.warning("\(failure); retrying") }
         storeFailure = failure
-        notify.status(statusLine)
+        publishFailure()
     }
 
-    private var statusLine: String { storeFailure ?? status }
+    private func checkService() {
+        guard service?.healthFailure != serviceFailure else { return }
+        serviceFailure = service?.healthFailure
+        publishFailure()
+    }
+
+    private func publishFailure() {
+        notify.status(statusLine)
+        guard isFailing != (storeFailure ?? serviceFailure != nil) else { return }
+        isFailing.toggle()
+        notify.failing(isFailing)
+    }
+
+    /// A status that already names the service's failure says it best.
+    private var statusLine: String {
+        storeFailure ?? serviceFailure.flatMap { status.contains($0) ? nil : $0 } ?? status
+    }
 
     // MARK: Lifecycle
 
     /// Reports that start-up or a reload is complete.
     package func ready(_ status: String) {
         self.status = status
+        if serviceFailure != nil { checkService() }
         notify.ready(statusLine)
     }
 
     /// Sets the line that `systemctl status` shows.
     package func report(_ status: String) {
         self.status = status
+        if serviceFailure != nil { checkService() }
         notify.status(statusLine)
     }
 
@@ -96,6 +117,7 @@ package final class DaemonContext {
     package func fail(_ message: String) {
         log.error(message)
         notify.status(message)
+        notify.failing(true)
         exitCode = .failure
         loop.stop()
     }
@@ -112,7 +134,11 @@ package final class DaemonContext {
             HealthEndpoint(service: service, monitor: monitor).serve($0, $1)
         }
         service = try start()
-        let resident = (page, signals, reload, Watchdog(on: loop, notify), MemoryTrimmer(on: loop))
+        let check = Timer(on: loop) { [weak self] _ in self?.checkService() }
+        if notify.isWanted { check.start(every: Limits.serviceCheck) }
+        let resident = (
+            page, signals, reload, check, Watchdog(on: loop, notify), MemoryTrimmer(on: loop)
+        )
         withExtendedLifetime(resident) { if exitCode == .success { loop.run() } }
         if exitCode != .success { throw exitCode }
     }

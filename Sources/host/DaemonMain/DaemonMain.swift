@@ -34,8 +34,16 @@ package enum DaemonMain {
             let code = command.exitCode(for: error)
             let message = command.fullMessage(for: error)
             if !message.isEmpty { print(message, to: code == .success ? 1 : 2) }
+            if code == .validationFailure { leaveStatus(command.message(for: error)) }
             ProcessExit.now(code == .validationFailure ? 2 : code.rawValue)
         }
+    }
+
+    /// systemd keeps the reason why a daemon could not start, and shows it in `systemctl status`.
+    static func leaveStatus(_ reason: String) {
+        let notify = Notify()
+        notify.status(reason)
+        notify.failing(true)
     }
 
     /// For `--generate-man-pages`.

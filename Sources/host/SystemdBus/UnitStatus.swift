@@ -14,6 +14,9 @@ extension SystemdBus {
         package var exit: ExitStatus?
         /// A service's main process; 0 if it has none.
         package var mainProcess: Int32 = 0
+        /// What a service has set with `STATUS=` and `ERRNO=` of sd_notify(3).
+        package var statusText = ""
+        package var statusErrno: Int32 = 0
         /// The path of the unit's cgroup; empty if it has none.
         package var controlGroup = ""
         /// Whether the last start was skipped because a `Condition…=` did not hold.
@@ -86,6 +89,8 @@ extension SystemdBus.UnitStatus {
             case "SubState": sub = reply.variant() ?? ""
             case "Result": result = reply.variant() ?? ""
             case "ControlGroup": controlGroup = reply.variant() ?? ""
+            case "StatusText": statusText = reply.variant() ?? ""
+            case "StatusErrno": statusErrno = integer("i")
             case "MainPID": mainProcess = integer("u")
             case "ExecMainCode": exit.code = integer("i")
             case "ExecMainStatus": exit.status = integer("i")

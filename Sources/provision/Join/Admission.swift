@@ -136,12 +136,22 @@ package struct Admission: Equatable, Sendable {
             return old
         }
         guard let old = members.first(where: { $0.name == machine }) else { return nil }
-        guard !isOnline, !old.reachable else {
-            throw .refused(
-                "the member '\(machine)' is still running at \(old.peerAddress); choose another host name"
-            )
-        }
+        guard !isOnline, !old.reachable else { throw stillRunning(old) }
         return old
+    }
+
+    /// The record for operators, if `failure` says that another machine has this one's name.
+    package func conflict(_ failure: JoinFailure, among members: [MemberInfo]) -> NameConflict? {
+        guard failure == nameTaken || members.map(stillRunning).contains(failure) else {
+            return nil
+        }
+        return NameConflict(address: source ?? "an unknown address", reason: failure.description)
+    }
+
+    private func stillRunning(_ member: MemberInfo) -> JoinFailure {
+        .refused(
+            "the member '\(machine)' is still running at \(member.peerAddress); choose another host name"
+        )
     }
 
     private var nameTaken: JoinFailure {

@@ -30,6 +30,8 @@ enum Limits {
     /// Refusals that are logged in one interval; the others are counted.
     static let loggedRefusals = 10
     static let refusalInterval = Instant.Span.seconds(10)
+    /// The seconds for which a refusal over a duplicate name is a problem of the cluster.
+    static let conflictTTL: Int64 = 20
 
     /// Bytes of a certificate, a key or a config file.
     static let file = 256 * 1024

@@ -81,10 +81,22 @@ final class Registrar {
                 let removal = old.map { [remove($0, for: admission.machine)] } ?? []
                 inOrder(removal + actions(admission.machine, identity, replacing: record), done)
             } catch {
+                if let conflict = admission.conflict(error, among: members) {
+                    publish(conflict, of: admission.machine)
+                }
                 done(error)
             }
         }
         inOrder([list] + reads + [register]) { done($0.map { .failure($0) } ?? .success(response)) }
+    }
+
+    /// The record outlasts the refused machine's pause, so it exists for as long as that keeps asking.
+    private func publish(_ conflict: NameConflict, of machine: String) {
+        client.grant(LeaseGrantRequest(ttl: Limits.conflictTTL)) { [client] outcome in
+            guard let lease = try? outcome.get().id else { return }
+            let key = SystemKeys.nameConflicts + Array(machine.utf8)
+            client.put(PutRequest(key: key, value: conflict.encoded, lease: lease)) { _ in }
+        }
     }
 
     private func remove(_ member: MemberInfo, for machine: String) -> Action {

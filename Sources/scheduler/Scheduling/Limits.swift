@@ -23,6 +23,14 @@ package enum Limits {
     static let reconnectPause = Instant.Span.seconds(1)
     static let removalPause = Instant.Span.seconds(5)
 
+    /// A crash loop is this many exits in a row, each after a run that was not long.
+    static let loopExits = 3
+    static let longRun = Instant.Span.seconds(300)
+    /// A unit must stay up for at least this long to end one.
+    static let loopRecovery = Instant.Span.seconds(10)
+    /// A shorter pull, as of an image that the machine has, is not reported.
+    static let quietPull = Instant.Span.seconds(1)
+
     static let fenceTTL: Int64 = 15
     static let fenceInterval = Instant.Span.seconds(3)
     static let fenceRetry = Instant.Span.seconds(1)

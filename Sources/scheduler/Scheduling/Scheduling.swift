@@ -7,7 +7,8 @@
 ///   `ClusterState` decodes what it watches, `LostMachineMonitor` probes machines whose record has
 ///   expired, and `Auditor` reads the assignments again.
 /// - Agent/: `Agent` carries out the actions of `Reconciler`. `Registration` keeps machine names and
-///   IDs unique, and `Fence` holds the locks of exclusive units.
+///   IDs unique, and `Fence` holds the locks of exclusive units. `UnitReports` adds restarts and pulls
+///   to what is reported.
 /// - `Driver` passes events to a core, and its effects to whoever performs them.
 ///
 /// Invariants:
@@ -16,7 +17,7 @@
 /// - Nothing that was learnt from one store cluster is trusted in another.
 /// - An exclusive unit starts only while its lock is held and its fence timer runs.
 ///
-/// Imports: `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`. Never: sockets, files, clocks.
+/// Imports: `ClusterModel`, `Placement`, `Records`, `UnitFiles`, `Wire`, `Base`. Never: sockets, files, clocks.
 package import Base
 
 /// A machine's two clocks.

@@ -2,6 +2,7 @@ import Client
 import Daemon
 import DaemonMain
 import EventLoop
+import Prometheus
 import Scheduling
 import SystemdBus
 import TLS
@@ -31,7 +32,7 @@ final class SchedulerService: Service {
                 "systemd is not running; this machine takes part in scheduling but runs no units")
         }
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
-        agent = runsUnits ? try AgentShell(client, options, log) : nil
+        agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
         agent?.onAdmission = { admission in
             calls.isRefused = admission.isRefused
             context.report(admission.reason ?? status)
@@ -70,6 +71,8 @@ final class SchedulerService: Service {
     }
 
     var healthFailure: String? { agent?.healthFailure }
+
+    func collectMetrics(into page: inout Exposition) { dispatcher?.collectMetrics(into: &page) }
 
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {

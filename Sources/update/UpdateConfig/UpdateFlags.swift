@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import Omaha
 internal import UpdateEngine
 

@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 package import CommandBase
 internal import EventLoop
 internal import Wire
@@ -155,22 +156,6 @@ extension CommandContext {
             if !ended, loop.isStopping { break }
         }
         return answers.map { $0 ?? .failure(.cancelled) }
-    }
-}
-
-extension AlarmKind {
-    static let words: [(kind: AlarmKind, word: String)] = [
-        (.quota, "quota"), (.disk, "disk"), (.corrupt, "corrupt"),
-        (.digestUnchecked, "digest-unchecked"),
-    ]
-
-    init?(word: String) {
-        guard let found = AlarmKind.words.first(where: { $0.word == word }) else { return nil }
-        self = found.kind
-    }
-
-    var word: String {
-        AlarmKind.words.first { $0.kind == self }?.word ?? "kind \(rawValue)"
     }
 }
 

@@ -24,6 +24,7 @@ package struct Agent: Core {
     var fence: Fence
     var assignments = Assignments()
     var jobs = UnitJobs()
+    var reports = UnitReports()
     var connection = Connection.closed(retry: .never)
     /// The units that are being monitored.
     var up: Set<String> = []
@@ -49,7 +50,7 @@ package struct Agent: Core {
     package var due: Instant {
         min(
             canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
-            assignments.nextRetry)
+            assignments.nextRetry, reports.due)
     }
 
     private var canPlan: Bool {
@@ -81,11 +82,15 @@ package struct Agent: Core {
         case .volumes(let inventory):
             record.inventory = inventory
             effects.append(.publish(registration.key, record.encoded))
+        case .machineHealth(let health):
+            record.health = health
+            effects.append(.publish(registration.key, record.encoded))
         }
         for (unit, isHeld) in fence.takeChanges() {
             isHeld ? reconciler.claimed(unit) : reconciler.unclaimed(unit)
             planSoon()
         }
+        reports.setPulls(jobs.pulls, at: now)
         return exchange(&effects, with: [])
     }
 
@@ -97,6 +102,8 @@ package struct Agent: Core {
         if assignments.nextRetry <= now { retryRemovals(at: now) }
         if canPlan, nextPlan <= now { plan(at: time) }
         if fence.due <= now { fence.tick(at: now, &effects) }
+        reports.setPulls(jobs.pulls, at: now)
+        for (unit, report) in reports.takeChanges(at: time) { publish(report, of: unit) }
         return exchange(&effects, with: [])
     }
 
@@ -216,7 +223,7 @@ package struct Agent: Core {
         case .claim(let unit): fence.claim(unit, at: time.now, &effects)
         case .unclaim(let unit): fence.release(unit, &effects)
         case .report(let unit, let report):
-            publish(report.map { UnitReport($0, since: time.wall) }, of: unit)
+            publish(reports.set(report, of: unit, at: time), of: unit)
         case .confirmRemoval(let unit): confirmRemoval(unit)
         }
     }

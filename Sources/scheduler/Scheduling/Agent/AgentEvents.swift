@@ -12,6 +12,7 @@ extension Agent {
         case health(String, Reconciler.Health)
         case load(Machine.Load)
         case volumes(VolumeInventory)
+        case machineHealth(MachineHealth)
     }
 
     package enum Effect: Equatable, Sendable {

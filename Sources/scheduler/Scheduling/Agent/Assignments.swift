@@ -119,6 +119,7 @@ extension Agent {
             withdrawPull(for: name)
         }
         reconciler.setDesired(name, assignment.desiredUnit)
+        reports.assign(name, assignment, isJob: reconciler.runtimeOptions(of: name)?.isJob == true)
         // A restored store may have a lock that this machine released after the backup.
         if isFromSnapshot, assignment.target == .gone || isExclusive(name) {
             reconciler.foundFenced(name)

@@ -89,6 +89,7 @@ extension Agent {
             }
             return
         }
+        reports.observe(unit, at: now)
         reconciler.heard(name, unit.state, failure: unit.failure, at: now)
         guard let options = reconciler.runtimeOptions(of: name), isUp != up.contains(name) else {
             return

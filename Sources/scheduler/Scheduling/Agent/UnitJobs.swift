@@ -20,6 +20,9 @@ struct UnitJobs {
     var last: [String: SystemdJob] = [:]
     var count = 0
 
+    /// By unit, the images that starts wait for.
+    var pulls: [String: String] { pending.compactMapValues { $0.pull?.image.reference } }
+
     mutating func forget(_ unit: String) { last[unit] = nil }
 }
 

@@ -2,7 +2,7 @@ internal import Base
 internal import Placement
 internal import Records
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 /// The writes that a leader has decided and the store has not confirmed.
 struct Commits {
@@ -26,7 +26,8 @@ struct Commits {
 
 extension Dispatcher {
     /// Holds only while this scheduler leads.
-    private var leadership: Compare? {
+    /// The condition under which this scheduler leads; nil if it does not.
+    package var leadership: Compare? {
         guard case .leading(_, let key, let token) = phase else { return nil }
         return Compare(target: .create, key: key, number: token)
     }

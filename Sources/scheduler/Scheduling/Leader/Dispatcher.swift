@@ -86,6 +86,9 @@ package struct Dispatcher: Core {
 
     package var isLeading: Bool { if case .leading = phase { true } else { false } }
 
+    /// By unit, the machines that it may not return to yet.
+    package var bans: [String: [String]] { state.controller.placement.bans }
+
     /// When the next plan is due if nothing changes.
     package var controllerDue: Instant { state.controller.due }
 

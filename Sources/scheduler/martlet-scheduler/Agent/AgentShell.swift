@@ -4,6 +4,7 @@ import DaemonMain
 import EventLoop
 import Placement
 import Scheduling
+import TLS
 import UnitFiles
 import Wire
 
@@ -21,11 +22,15 @@ final class AgentShell {
     private let healthChecker: HealthChecker
     private let loadSampler: LoadSampler
     private let volumeSampler: VolumeSampler
+    private let healthSampler: HealthSampler
+    /// Holds the record of a conflict, since a refused machine writes no other.
+    private let conflict: LeasedRecords
     private let memoryTrimmer: MemoryTrimmer
     private var admission = Admission.admitted
     private var wasRegistered = false
 
-    init(_ client: Client, _ options: Options, _ log: Log) throws(StartFailure) {
+    init(_ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log) throws(StartFailure)
+    {
         let saved: [SavedUnit]
         (installer, saved) = try AgentShell.openDirectories(options, log)
         self.options = options
@@ -46,7 +51,12 @@ final class AgentShell {
             runner.send(.load($0))
         }
         volumeSampler = VolumeSampler(on: loop, options) { runner.send(.volumes($0)) }
+        healthSampler = HealthSampler(client, keyring, dataDirectory: options.data) {
+            runner.send(.machineHealth($0))
+        }
+        conflict = LeasedRecords(client) { _ in }
         memoryTrimmer = MemoryTrimmer(on: loop)
+        bus.onDaemon = healthSampler.observe
         runner.perform = { [weak self] in self?.perform($0) }
         for unit in saved { volumeSampler.track(unit.name, text: unit.desired.text) }
         runner.send(.start(saved: saved))
@@ -87,11 +97,20 @@ final class AgentShell {
         case .image(let effect): images.perform(effect)
         case .file(let operation): runner.send(.file(operation, perform(operation)))
         case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
-        case .admission(let admission):
-            self.admission = admission
-            onAdmission(admission)
+        case .admission(let admission): setAdmission(admission)
         case .log(let line): log.write(line)
         }
+    }
+
+    private func setAdmission(_ new: Admission) {
+        if new.isRefused || admission.isRefused {
+            let record = NameConflict(address: options.record.address, reason: new.reason ?? "")
+            let key = SystemKeys.nameConflicts + Array(options.machine.utf8)
+            conflict.set(key, new.isRefused ? record.encoded : nil)
+            conflict.resume()
+        }
+        admission = new
+        onAdmission(new)
     }
 
     private func perform(_ operation: FileOperation) -> FileResult {
@@ -122,5 +141,7 @@ final class AgentShell {
         healthChecker.close()
         loadSampler.close()
         volumeSampler.close()
+        healthSampler.close()
+        conflict.close()
     }
 }

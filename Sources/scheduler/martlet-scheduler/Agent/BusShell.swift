@@ -1,14 +1,18 @@
 import EventLoop
 import Placement
+import Problems
 import Scheduling
 import SystemdBus
 
 /// Performs the agent's requests to systemd.
 final class BusShell {
+    /// Called with the status of each of Martlet's daemons, whenever it may have changed.
+    var onDaemon: (String, SystemdBus.UnitStatus) -> Void = { _, _ in }
     private let loop: Loop
     private let owner: SystemdBus.Owner
     private let send: (BusEvent) -> Void
     private var bus: SystemdBus?
+    private var daemonStates: [String: String] = [:]
 
     init(on loop: Loop, of owner: SystemdBus.Owner, send: @escaping (BusEvent) -> Void) {
         self.loop = loop
@@ -21,7 +25,11 @@ final class BusShell {
         case .connect: connect()
         case .disconnect: bus.take()?.close()
         case .listUnits:
-            bus?.listUnits(then: report { .listed($0.map { $0.map(UnitState.init) }) })
+            bus?.listUnits(
+                then: report { [weak self] result in
+                    for unit in (try? result.get()) ?? [] { self?.readIfDaemon(unit) }
+                    return .listed(result.map { $0.map(UnitState.init) })
+                })
         case .reload(let purpose):
             bus?.daemonReload(
                 then: report { result in
@@ -40,11 +48,29 @@ final class BusShell {
         bus?.controlGroup(of: service) { if case .success(let group?) = $0 { then(group) } }
     }
 
+    /// A list follows every reload, and is worth a query only if it shows a state that is new.
+    private func readIfDaemon(_ unit: SystemdBus.Unit, hasChanged: Bool = false) {
+        guard MachineMonitor.isDaemon(unit.name),
+            daemonStates.updateValue(unit.sub, forKey: unit.name) != unit.sub || hasChanged
+        else { return }
+        bus?.status(of: unit.name) { [weak self] result in
+            guard case .success(let status) = result else {
+                self?.daemonStates[unit.name] = nil
+                return
+            }
+            self?.onDaemon(unit.name, status)
+        }
+    }
+
     private func connect() {
+        daemonStates = [:]
         do throws(SystemdBus.Failure) {
             let bus = try SystemdBus(on: loop, of: owner)
             self.bus = bus
-            bus.onUnit = { [send] in send(.changed(UnitState($0))) }
+            bus.onUnit = { [weak self, send] in
+                self?.readIfDaemon($0, hasChanged: true)
+                send(.changed(UnitState($0)))
+            }
             bus.onReload = { [send] in send(.changesMissed) }
             bus.onLost = { [send] in send(.lost($0)) }
             bus.watchFailures()

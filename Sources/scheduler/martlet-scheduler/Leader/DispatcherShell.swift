@@ -1,14 +1,22 @@
 import Client
+import ClusterModel
+import ClusterOperations
 import Daemon
 import EventLoop
+import Problems
+import Prometheus
 import Scheduling
 
-/// Performs the effects of `Dispatcher`.
+/// Performs the effects of `Dispatcher`, and runs what else only the leader does.
 final class DispatcherShell {
     private let runner: CoreRunner<Dispatcher>
     private let store: StoreShell<Dispatcher.Call>
     private let prober: ReachabilityProber
+    /// Every candidate follows the cluster, so that a new leader continues where the old one stopped.
+    private let mirror: ClusterMirror
     private let timeline: TimelineWriter
+    private let notifier: ProblemNotifier
+    private let bans: BanPublisher
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -19,6 +27,12 @@ final class DispatcherShell {
         store = StoreShell(client) { [runner] in runner.send(.store($0)) }
         prober = ReachabilityProber(client)
         timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
+        mirror = ClusterMirror(client, RecordKind.allCases)
+        mirror.onNotice = timeline.handle
+        notifier = ProblemNotifier(client, mirror, machine: options.machine, log) { [runner] in
+            runner.core.leadership
+        }
+        bans = BanPublisher(client) { [runner] in runner.core.bans }
         self.log = log
         runner.perform = { [weak self] in self?.perform($0) }
         runner.send(.start)
@@ -39,8 +53,20 @@ final class DispatcherShell {
         }
     }
 
+    /// The cluster's metrics are left out until they are known.
+    func collectMetrics(into page: inout Exposition) {
+        page.gauge(
+            "martlet_scheduler_is_leader", .init(runner.core.isLeading),
+            "1 if this scheduler leads.")
+        guard mirror.isLoaded, mirror.view.store != nil else { return }
+        HealthMetrics.write(mirror.view, at: Loop.wallClock, into: &page)
+    }
+
     func close(then: @escaping () -> Void) {
+        mirror.close()
         timeline.close()
+        notifier.close()
+        bans.close()
         onStopped = then
         runner.send(.stop)
     }

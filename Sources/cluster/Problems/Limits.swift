@@ -1,0 +1,56 @@
+internal import Base
+
+/// The thresholds and delays of the rules; docs/monitoring.md lists them.
+enum Limits {
+    /// Unicode scalars of a problem's texts.
+    static let textLength = 500
+
+    /// A unit may be down, or wait for a machine, for this long.
+    static let unitDown = Instant.Span.seconds(5)
+    /// A running unit may take this long to pass its checks. After the second time it is an error.
+    static let firstCheck = Instant.Span.seconds(20)
+    static let neverHealthy = Instant.Span.seconds(300)
+    /// A unit may take this long to become active, not counting its pull.
+    static let unitStart = Instant.Span.seconds(120)
+    static let serviceDown = Instant.Span.seconds(10)
+    /// The scheduler, or a machine that joins, may take this long to act.
+    static let reaction = Instant.Span.seconds(15)
+    /// A coordinated reboot outside a rollout may take this long.
+    static let reboot = Instant.Span.seconds(900)
+
+    /// A disk is filling if it is both this full and has less than this free.
+    static let diskWarning = (percent: UInt32(90), free: UInt64(20 << 30))
+    static let diskError = (percent: UInt32(97), free: UInt64(2 << 30))
+    /// The seconds by which a clock may be off.
+    static let clockWarning: Int64 = 5
+    static let clockError: Int64 = 60
+    /// The days before its end at which a certificate or a CA is a warning, and an error.
+    static let certificateDays = (warning: Int64(30), error: Int64(7))
+    static let caDays = (warning: Int64(90), error: Int64(14))
+    /// The seconds by which a machine's certificate is dated back.
+    static let backdating: Int64 = 86_400
+
+    /// A daemon's failure is published after this long. It ends when the daemon has stayed up for the
+    /// second time.
+    static let daemonDown = Instant.Span.seconds(8)
+    static let daemonSteady = Instant.Span.seconds(5)
+
+    /// A problem is announced after it has lasted this long, and its end after the second time.
+    static let beginDelay = Instant.Span.seconds(3)
+    static let endDelay = Instant.Span.seconds(10)
+    /// A problem that begins more often than this within the window is flapping, and ends only after
+    /// the longer delay.
+    static let flaps = 2
+    static let flapWindow = Instant.Span.seconds(600)
+    static let flappingEndDelay = Instant.Span.seconds(300)
+    /// Problems in one request to the webhook, and records in one transaction.
+    static let batch = 100
+    /// The problems that a request's `text` names.
+    static let namedProblems = 10
+    /// The pause after a failed request doubles from the first to the second.
+    static let firstRetry = Instant.Span.seconds(1)
+    static let longestRetry = Instant.Span.seconds(15)
+
+    /// Samples of one metric.
+    static let samples = 10_000
+}

@@ -1,0 +1,144 @@
+internal import Base
+internal import ClusterModel
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+extension ClusterView {
+    func machineFindings(_ reboots: PlannedReboots) -> [Finding] {
+        let ofEach = machineNames.flatMap { name in
+            let isRebooting = reboots.machines.contains(name)
+            let transient = machines[name].map { daemons(of: name, $0) } ?? [offline(name)]
+            return transient.map { $0.excused(if: isRebooting) } + disks(of: name)
+                + [clock(of: name), provisioningFailure(of: name), updateAlarms(of: name)]
+                .compactMap { $0.map { Finding($0) } }
+        }
+        return ofEach + duplicateNames + duplicateAddresses + lostVolumes(reboots)
+    }
+
+    private func problem(
+        _ id: String, _ kind: Problem.Kind, _ severity: Problem.Severity, on machine: String,
+        _ cause: String, run command: String
+    ) -> Problem {
+        Problem(id, kind, severity, .init(.machine, machine), cause, run: command)
+    }
+
+    private func shell(_ machine: String, _ words: String) -> String {
+        "martlet machine shell \(machine.shellWord) -- \(words)"
+    }
+
+    /// A machine that was drained first is expected to go, but is not forgotten.
+    private func offline(_ name: String) -> Finding {
+        let isDrained = marks[name]?.draining == true
+        var cause = isDrained ? "is offline after its drain" : "is offline"
+        if rebootLocks[name]?.granted ?? 0 != 0 { cause = "has not come back from its reboot" }
+        if nodes[name] != nil {
+            cause += ": martlet-discovery reports, but martlet-scheduler does not"
+        }
+        let problem = problem(
+            "machine/\(name)", .machineOffline, isDrained ? .warning : .error, on: name, cause,
+            run: "martlet events --machine \(name.shellWord)")
+        // A machine that joins publishes its provisioning before its scheduler starts.
+        let isJoining = updateRecords[name] == nil && provisioning[name] != nil
+        return Finding(problem, after: isJoining ? Limits.reaction : .seconds(0))
+    }
+
+    private func daemons(of name: String, _ record: MachineRecord) -> [Finding] {
+        (record.health?.daemons ?? []).filter { !$0.failure.isEmpty }.map { daemon in
+            let problem = problem(
+                "daemon/\(name)/\(daemon.unit)", .daemonFailed, .error, on: name,
+                "has a failed daemon, \(daemon.unit): \(daemon.failure)",
+                run: shell(name, "systemctl status \(daemon.unit.shellWord)"))
+            return Finding(problem, since: daemon.since)
+        }
+    }
+
+    private func disks(of name: String) -> [Finding] {
+        (machines[name]?.health?.disks ?? []).compactMap { disk in
+            let exceeds = { (limit: (percent: UInt32, free: UInt64)) in
+                disk.usedPercent >= limit.percent && disk.freeBytes < limit.free
+            }
+            guard exceeds(Limits.diskWarning) else { return nil }
+            return Finding(
+                problem(
+                    "disk/\(name)\(disk.path)", .diskFilling,
+                    exceeds(Limits.diskError) ? .error : .warning, on: name,
+                    "has a disk that is \(disk.usedPercent)% full: \(disk.path), with \(disk.freeBytes >> 20) MiB free",
+                    run: shell(name, "du -xh --max-depth=3 \(disk.path.shellWord)")))
+        }
+    }
+
+    private func clock(of name: String) -> Problem? {
+        let offset = machines[name]?.health?.clockOffset ?? 0
+        guard offset.magnitude >= Limits.clockWarning else { return nil }
+        return problem(
+            "clock/\(name)", .clockWrong, offset.magnitude >= Limits.clockError ? .error : .warning,
+            on: name,
+            "has a clock that is \(offset.magnitude) s \(offset > 0 ? "ahead of" : "behind") the store members'",
+            run: shell(name, "timedatectl timesync-status"))
+    }
+
+    private func provisioningFailure(of name: String) -> Problem? {
+        provisioning[name]?.failure.map {
+            problem(
+                "provisioning/\(name)", .provisioningFailed, .error, on: name,
+                "could not apply its cloud-config: \($0)",
+                run: "martlet provision status --machines \(name.shellWord)")
+        }
+    }
+
+    private func updateAlarms(of name: String) -> Problem? {
+        guard let alarms = updateRecords[name]?.alarms, !alarms.isEmpty else { return nil }
+        return problem(
+            "update-alarm/\(name)", .updateAlarm, .warning, on: name,
+            "may miss updates: \(alarms.joined(separator: "; "))",
+            run: "martlet update why --machine \(name.shellWord)")
+    }
+
+    private var duplicateNames: [Finding] {
+        nameConflicts.map { name, conflict in
+            Finding(
+                problem(
+                    "name/\(name)", .duplicateName, .error, on: name,
+                    "has a duplicate at \(conflict.address): \(conflict.reason)",
+                    run: "martlet machine list"))
+        }
+    }
+
+    /// Schedulers on one kernel may share an address.
+    private var duplicateAddresses: [Finding] {
+        Dictionary(grouping: machines, by: \.value.reachableHost).compactMap { address, sharing in
+            guard Set(sharing.map(\.value.boot)).count > 1, !address.isEmpty,
+                !address.hasPrefix("127.")
+            else { return nil }
+            let names = sharing.map(\.key).sorted()
+            let others = names.dropFirst().map { "'\($0)'" }.joined(separator: ", ")
+            return Finding(
+                problem(
+                    "address/\(address)", .duplicateAddress, .error, on: names[0],
+                    "has the same address as \(others): \(address)", run: "martlet machine list"))
+        }
+    }
+
+    /// It is an error if a unit that should run needs the data.
+    private func lostVolumes(_ reboots: PlannedReboots) -> [Finding] {
+        let absent = (volumes ?? []).filter { record in
+            machines[record.machine].map { !record.machineID.isEmpty && $0.id != record.machineID }
+                ?? true
+        }
+        return VolumeList(absent, machines: [:]).copies.filter { $0.state != .abandoned }.map {
+            copy in
+            let name =
+                (copy.namespace.isEmpty || copy.volume.kind == .sticky ? "" : copy.namespace + ":")
+                + copy.volume.name
+            let isNeeded = copy.units.contains { desiredState(of: $0)?.target == .launched }
+            let state = machines[copy.machine] == nil ? "is offline" : "was installed again"
+            let problem = Problem(
+                "volume/\(copy.machine)/\(name)", .volumeLost, isNeeded ? .error : .warning,
+                .init(.volume, name),
+                "is on '\(copy.machine)', which \(state); used by \(copy.units.joined(separator: ", "))",
+                run: "martlet volume list")
+            return Finding(problem).excused(if: reboots.machines.contains(copy.machine))
+        }
+    }
+}

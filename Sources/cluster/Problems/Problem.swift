@@ -1,0 +1,165 @@
+package import Base
+internal import ClusterModel
+internal import Wire
+
+/// Something that is wrong, and what to do about it.
+package struct Problem: Equatable, Sendable {
+    package enum Severity: String, Sendable {
+        /// Something does not work, or is about to stop working.
+        case error
+        case warning
+    }
+
+    /// Causes come before their effects.
+    package enum Kind: String, CaseIterable, Sendable {
+        case storeUnavailable = "store-unavailable"
+        case storeInconsistent = "store-inconsistent"
+        case storeAlarm = "store-alarm"
+        case machineOffline = "machine-offline"
+        case memberUnreachable = "member-unreachable"
+        case memberCutOff = "member-cut-off"
+        case memberStuck = "member-stuck"
+        case daemonFailed = "daemon-failed"
+        case provisioningFailed = "provisioning-failed"
+        case diskFilling = "disk-filling"
+        case clockWrong = "clock-wrong"
+        case duplicateName = "duplicate-name"
+        case duplicateAddress = "duplicate-address"
+        case caExpiring = "ca-expiring"
+        case certificateExpiring = "certificate-expiring"
+        case volumeLost = "volume-lost"
+        case rolloutHalted = "rollout-halted"
+        case rolloutRollingBack = "rollout-rolling-back"
+        case updateAlarm = "update-alarm"
+        case updateStopped = "update-stopped"
+        case crashLoop = "crash-loop"
+        case unitFailed = "unit-failed"
+        case unitPending = "unit-pending"
+        case unitUnhealthy = "unit-unhealthy"
+        case unitNeverHealthy = "unit-never-healthy"
+        case unitExited = "unit-exited"
+        case jobFailed = "job-failed"
+        case jobOverdue = "job-overdue"
+        case serviceUnavailable = "service-unavailable"
+        case serviceBelowMinimum = "service-below-minimum"
+        case serviceDegraded = "service-degraded"
+        case webhookFailing = "webhook-failing"
+
+        fileprivate static let ranks = Dictionary(
+            uniqueKeysWithValues: allCases.enumerated().map { ($1, $0) })
+    }
+
+    package struct Subject: Equatable, Sendable {
+        package enum Kind: String, Sendable {
+            case cluster, store, member, machine, volume, rollout, unit, service
+        }
+
+        package var kind: Kind
+        package var name: String
+
+        init(_ kind: Kind, _ name: String) { (self.kind, self.name) = (kind, name) }
+    }
+
+    /// Such as "unit/web@1.service".
+    package let id: String
+    package let kind: Kind
+    package let severity: Severity
+    package let subject: Subject
+    /// One line that follows the subject, such as "is offline".
+    package let cause: String
+    /// The command to run next.
+    package let command: String
+    /// It counts from 1970.
+    package internal(set) var since = Instant.zero
+
+    /// The texts may come from users and other machines, and are made one line each.
+    init(
+        _ id: String, _ kind: Kind, _ severity: Severity, _ subject: Subject, _ cause: String,
+        run command: String
+    ) {
+        (self.id, self.kind, self.severity) = (Problem.line(id), kind, severity)
+        self.subject = Subject(subject.kind, Problem.line(subject.name))
+        (self.cause, self.command) = (Problem.line(cause), Problem.line(command))
+    }
+
+    private static func line(_ text: String) -> String {
+        let scalars = text.unicodeScalars.prefix(Limits.textLength)
+        return String(
+            String.UnicodeScalarView(scalars.map { TerminalText.isControl($0) ? " " : $0 }))
+    }
+
+    /// Such as "machine 'm1' is offline".
+    package var sentence: String {
+        switch subject.kind {
+        case .cluster, .store: "the \(subject.name) \(cause)"
+        case .member, .machine, .volume, .rollout, .unit, .service:
+            "\(subject.kind.rawValue) '\(subject.name)' \(cause)"
+        }
+    }
+
+    package var json: JSON {
+        JSON([
+            "id": .string(id), "kind": .string(kind.rawValue),
+            "severity": .string(severity.rawValue), "subject_kind": .string(subject.kind.rawValue),
+            "subject": .string(subject.name), "since": .string(UTC.text(seconds: since.seconds)),
+            "cause": .string(cause), "command": .string(command),
+        ])
+    }
+}
+
+extension Problem: Comparable {
+    package static func < (left: Problem, right: Problem) -> Bool {
+        guard left.severity == right.severity else { return left.severity == .error }
+        guard left.kind == right.kind else {
+            return Kind.ranks[left.kind]! < Kind.ranks[right.kind]!
+        }
+        return left.id < right.id
+    }
+}
+
+extension Problem {
+    /// Fails for a kind that this version does not know.
+    init?(_ id: String, _ record: ProblemRecord) {
+        guard let kind = Kind(rawValue: record.kind),
+            let subject = Subject.Kind(rawValue: record.subjectKind)
+        else { return nil }
+        self.init(
+            id, kind, record.isError ? .error : .warning, Subject(subject, record.subject),
+            record.cause, run: record.command)
+        since = Instant(nanoseconds: record.since)
+    }
+
+    var record: ProblemRecord {
+        ProblemRecord(
+            kind: kind.rawValue, isError: severity == .error, subjectKind: subject.kind.rawValue,
+            subject: subject.name, cause: cause, command: command, since: since.nanoseconds)
+    }
+}
+
+extension [Problem] {
+    package var hasError: Bool { contains { $0.severity == .error } }
+
+    /// "healthy", "warning" or "error".
+    package var health: String { isEmpty ? "healthy" : hasError ? "error" : "warning" }
+
+    /// Such as "2 errors and 1 warning"; empty if there is no problem.
+    package var summary: String {
+        let errors = count { $0.severity == .error }
+        return [(errors, "error"), (count - errors, "warning")].filter { $0.0 > 0 }
+            .map { counted($0, $1) }.joined(separator: " and ")
+    }
+}
+
+extension Instant {
+    var seconds: UInt64 { nanoseconds / 1_000_000_000 }
+}
+
+extension String {
+    /// A name as one word of a shell's command line.
+    var shellWord: String {
+        let isPlain = allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "@:._-".contains($0))
+        }
+        return isPlain && !isEmpty ? self : "'" + replacing("'", with: #"'\''"#) + "'"
+    }
+}

@@ -1,0 +1,162 @@
+package import Base
+package import ClusterModel
+package import Wire
+
+/// Decides when problems begin and end, for the store's records and for the webhook.
+///
+/// Every scheduler that may lead has one. The leader's tracks all problems, and continues from the
+/// records of the leader before it. Without a quorum nobody leads, so the first reachable member
+/// tracks that one problem, in memory.
+///
+/// A record is changed after the webhook has answered. A leader that is lost in between causes a
+/// second request, and never a missing one.
+package struct ProblemTracker: Equatable, Sendable {
+    private struct Sighting: Equatable {
+        var delay: Instant.Span?
+        var first: Instant
+        /// Since when it has been a problem without a pause.
+        var due: Instant?
+    }
+
+    private let machine: String
+    /// Identifies this scheduler's leadership; nil if it has none. It is kept through an outage.
+    private var term: Int64?
+    var cluster: UInt64 = 0
+    var records: [String: ProblemRecord] = [:]
+    var webhook = Webhook()
+    private var sightings: [String: Sighting] = [:]
+    /// Since when each open problem has had no finding.
+    private var absences: [String: Instant] = [:]
+    private var beginnings: [String: [Instant]] = [:]
+    /// The IDs whose records the store does not have as they are.
+    var unwritten: Set<String> = []
+
+    package init(machine: String) { self.machine = machine }
+
+    /// `isCurrent` is false while the view cannot follow the store. `term` is nil unless this
+    /// scheduler leads. `now` counts from 1970.
+    package mutating func observe(
+        _ view: ClusterView, isCurrent: Bool, term: Int64?, at now: Instant
+    ) {
+        let outage = view.store?.outage
+        let isInformed = isCurrent && view.store != nil && outage == nil
+        if isInformed, term != self.term { begin(term, view) }
+        let isJudging = isInformed && term != nil
+        cluster = view.store?.clusterID ?? cluster
+        var view = view
+        view.problemRecords = records
+        var findings = isJudging ? view.findings(at: now) : []
+        if let outage, records[StoreReport.outageID] != nil || reportsOutage(view) {
+            findings = [outage]
+        }
+        track(findings, in: view, at: now)
+        let found = Set(findings.map(\.problem.id))
+        for id in records.keys
+        where !found.contains(id) && (isJudging || id == StoreReport.outageID) {
+            endIfGone(id, at: now)
+        }
+        beginnings = beginnings.filter { now.since($1.last ?? .zero) < Limits.flapWindow }
+        dropEndedRecords()
+    }
+
+    private mutating func begin(_ term: Int64?, _ view: ClusterView) {
+        self.term = term
+        let isLeading = term != nil
+        let outage = records[StoreReport.outageID]
+        records = isLeading ? view.problemRecords : [:]
+        records[StoreReport.outageID] = outage
+        (sightings, absences, unwritten) = ([:], [:], [])
+        webhook.setStatus(isLeading ? view.webhookStatus ?? WebhookStatus() : nil)
+    }
+
+    private func reportsOutage(_ view: ClusterView) -> Bool {
+        guard let first = view.store?.members.first(where: { $0.status != nil }) else {
+            return term != nil
+        }
+        return view.machines.machine(ofMember: first.name, at: first.peerAddress) == machine
+    }
+
+    private mutating func track(_ findings: [Finding], in view: ClusterView, at now: Instant) {
+        let previous = exchange(&sightings, with: [:])
+        for finding in findings where finding.problem.id != ClusterView.webhookID {
+            let id = finding.problem.id
+            var sighting = previous[id] ?? Sighting(delay: finding.delay, first: now)
+            if sighting.delay != finding.delay {
+                (sighting.delay, sighting.first) = (finding.delay, now)
+            }
+            let isDue = finding.isDue(at: now, firstSeen: sighting.first)
+            sighting.due = isDue ? sighting.due ?? now : nil
+            sightings[id] = sighting
+            absences[id] = nil
+            guard let due = sighting.due, now.since(due) >= Limits.beginDelay else { continue }
+            var problem = finding.problem
+            problem.since = min(finding.since ?? now, sighting.first)
+            set(problem, at: now)
+        }
+    }
+
+    /// A problem that becomes an error is announced again. A new cause alone is not worth a write.
+    private mutating func set(_ problem: Problem, at now: Instant) {
+        var record = problem.record
+        let old = records[problem.id]
+        if let old {
+            record.since = old.since
+            record.announcedTo = record.isError && !old.isError ? 0 : old.announcedTo
+        }
+        if old?.ended != 0 {
+            let recent = (beginnings[problem.id] ?? []).filter { now.since($0) < Limits.flapWindow }
+            beginnings[problem.id] = recent + [now]
+        }
+        if old?.ended != 0 || old?.kind != record.kind || old?.isError != record.isError {
+            unwritten.insert(problem.id)
+        }
+        records[problem.id] = record
+    }
+
+    private mutating func endIfGone(_ id: String, at now: Instant) {
+        guard records[id]?.ended == 0 else { return }
+        let since = absences[id] ?? now
+        absences[id] = since
+        let isFlapping = beginnings[id]?.count ?? 0 > Limits.flaps
+        guard now.since(since) >= (isFlapping ? Limits.flappingEndDelay : Limits.endDelay) else {
+            return
+        }
+        records[id]?.ended = max(1, since.nanoseconds)
+        absences[id] = nil
+        unwritten.insert(id)
+    }
+
+    /// Without a webhook nobody waits for an end. Nor can one of an unknown kind be described.
+    private mutating func dropEndedRecords() {
+        for (id, record) in records
+        where record.ended != 0 && (webhook.url == nil || Problem(id, record) == nil) {
+            records[id] = nil
+            unwritten.insert(id)
+        }
+    }
+
+    // MARK: The store
+
+    /// The next transaction's operations. If it fails, pass them to `writeFailed`.
+    package mutating func takeWrites() -> [Operation] {
+        unwritten.remove(StoreReport.outageID)
+        guard term != nil else { return [] }
+        let ids = unwritten.sorted().prefix(Limits.batch)
+        unwritten.subtract(ids)
+        let changes = ids.map { (SystemKeys.problems + Array($0.utf8), records[$0]?.encoded) }
+        return (changes + webhook.takeWrites()).map { key, value in
+            Operation(
+                operation: value.map { .put(PutRequest(key: key, value: $0)) }
+                    ?? .deleteRange(DeleteRangeRequest(key: key)))
+        }
+    }
+
+    package mutating func writeFailed(_ operations: [Operation]) {
+        for operation in operations {
+            switch ClusterRecord(key: operation.key, value: nil) {
+            case .problem(let id, _)?: unwritten.insert(id)
+            default: webhook.writeFailed()
+            }
+        }
+    }
+}

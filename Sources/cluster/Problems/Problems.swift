@@ -1,0 +1,51 @@
+/// The one rule of health: a pure function from a `ClusterView` to a list of problems.
+///
+/// - `ClusterView.problems(at:)` is that function. The files named `…Rules` hold its parts.
+/// - `UnitConditions` and `Application` say how each unit and each application is doing.
+/// - `MachineMonitor` decides what a machine publishes about itself.
+/// - `ProblemTracker` decides when a problem has begun and ended, and what the webhook is sent.
+/// - `HealthMetrics` writes all of it for Prometheus.
+///
+/// A rule yields a `Finding`, which becomes a problem once it has lasted for its delay. If no record
+/// says when it began, the leading scheduler's tracker times it, and stores a `ProblemRecord`.
+///
+/// Invariants:
+/// - A problem's ID depends only on its subject, so it survives a change of cause.
+/// - A problem that has begun lasts for as long as its subject has any finding.
+/// - Planned work begins no problem, unless it overruns.
+///
+/// Imports: `ClusterModel`, `Volumes`, `Offers`, `UnitFiles`, `Prometheus`, `Wire`, `Base`.
+/// Never: the store, files, clocks.
+package import Base
+package import ClusterModel
+internal import Wire
+
+extension ClusterView {
+    /// Errors come first, and then the order of `Problem.Kind`. `now` counts from 1970.
+    package func problems(at now: Instant) -> [Problem] {
+        findings(at: now).compactMap { problem(for: $0, at: now) }.sorted()
+    }
+
+    /// Without a quorum the other records are out of date, and nothing follows from them.
+    func findings(at now: Instant) -> [Finding] {
+        if let outage = store?.outage { return [outage] }
+        let reboots = PlannedReboots(self, at: now)
+        var units = UnitRules(self, reboots, at: now)
+        return storeFindings(reboots, at: now) + machineFindings(reboots)
+            + certificateFindings(at: now) + units.findings() + jobFindings(at: now)
+            + updateFindings
+    }
+
+    /// Nil while the finding is within its delay, unless the problem has begun before.
+    func problem(for finding: Finding, at now: Instant) -> Problem? {
+        let record = problemRecords[finding.problem.id].flatMap { $0.ended == 0 ? $0 : nil }
+        guard
+            finding.isDue(at: now)
+                || record?.kind == finding.problem.kind.rawValue && finding.delay != nil
+        else { return record.flatMap { Problem(finding.problem.id, $0) } }
+        var problem = finding.problem
+        problem.since =
+            record.map { Instant(nanoseconds: $0.since) } ?? min(finding.since ?? now, now)
+        return problem
+    }
+}

@@ -1,0 +1,45 @@
+internal import ClusterModel
+internal import Wire
+
+extension ClusterView {
+    /// Of rolling updates, the release rollout and the webhook.
+    var updateFindings: [Finding] {
+        rollingUpdates.compactMap(stoppedUpdate)
+            + [rolloutFinding, webhookFinding].compactMap { $0 }
+    }
+
+    private func stoppedUpdate(of unit: String, _ record: RolloutRecord) -> Finding? {
+        guard record.phase == .stopped, desiredStates[unit]?.target == .launched,
+            unfinishedUpdate(of: unit) != nil
+        else { return nil }
+        let problem = Problem(
+            "update/\(unit)", .updateStopped, .error, .init(.unit, unit),
+            "has a rolling update that stopped: \(record.reason)",
+            run: "martlet unit revert \(unit.shellWord)")
+        return Finding(problem, since: record.since)
+    }
+
+    private var rolloutFinding: Finding? {
+        guard let rollout = activeRollout, rollout.phase == .halted || rollout.rollingBack else {
+            return nil
+        }
+        let isHalted = rollout.phase == .halted
+        return Finding(
+            Problem(
+                "rollout", isHalted ? .rolloutHalted : .rolloutRollingBack,
+                isHalted ? .error : .warning,
+                .init(.rollout, rollout.version),
+                isHalted ? "has halted: \(rollout.halt)" : "is rolling back: \(rollout.cause)",
+                run: "martlet update rollout"))
+    }
+
+    static let webhookID = "webhook"
+
+    private var webhookFinding: Finding? {
+        guard let status = webhookStatus, !status.failure.isEmpty else { return nil }
+        let problem = Problem(
+            ClusterView.webhookID, .webhookFailing, .warning, .init(.cluster, "webhook"),
+            "cannot be notified: \(status.failure)", run: "martlet webhook show")
+        return Finding(problem, since: status.since)
+    }
+}
