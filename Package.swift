@@ -173,6 +173,9 @@ let package = Package(
         library(
             "cluster/Records",
             ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
+        library(
+            "cluster/Plans",
+            ["ClusterModel", "Placement", "Records", "UnitFiles", "Volumes", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         // store
         library("store/Raft", ["Base"]),
@@ -234,7 +237,7 @@ let package = Package(
             ["ClusterModel", "Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         library(
             "scheduler/Fleet",
-            ["ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
+            ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         library(
             "scheduler/SchedulerConfig",
@@ -304,8 +307,8 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "Timeline",
-                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base",
+                "Plans", "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records",
+                "Timeline", "UnitFiles", "Client", "EventLoop", "Wire", "Base",
             ]),
         library(
             "cli/StoreCommands",
@@ -322,9 +325,10 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
-                "ClusterOperations", "ClusterModel", "ClusterQueries", "CommandBase", "Daemon",
-                "Fleet", "Join", "Kubernetes", "Placement", "Records", "Templates", "Tickets",
-                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "Plans", "ClusterOperations", "ClusterModel", "ClusterQueries", "CommandBase",
+                "Daemon", "Fleet", "Join", "Kubernetes", "Placement", "Records", "Templates",
+                "Tickets", "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base",
+                argumentParser,
             ]),
         library(
             "cli/ServiceCommands",
@@ -342,7 +346,7 @@ let package = Package(
         library(
             "cli/ClusterCommands",
             [
-                "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig", "Daemon",
+                "Plans", "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig", "Daemon",
                 "DataSources", "Installer", "Join", "Provisioner", "Records", "ReleaseBundle",
                 "Templates", "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
                 argumentParser,
@@ -420,6 +424,9 @@ let package = Package(
             "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),
         tests(
             "SchedulingTests", ["Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+        tests(
+            "PlansTests",
+            ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),

@@ -14,78 +14,6 @@ private let counted = service + "[X-Martlet]\nCount=2\n"
 
 private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(name.utf8) }
 
-/// What a command waits for.
-@Suite struct UnitGoalTests {
-    private var view = ClusterView()
-
-    init() { view.apply(key(SystemKeys.machines, "m1"), MachineRecord(id: "1").encoded) }
-
-    private mutating func goal(
-        _ kind: UnitGoal.Kind, _ name: String, _ desired: UnitWish?, from old: UnitWish? = nil
-    ) throws -> UnitGoal {
-        view.apply(key(SystemKeys.units, name), desired?.encoded)
-        let stored = old.map { StoredUnitSpec(spec: $0, revision: 1) }
-        return UnitGoal(UnitChange(name: try UnitName(name), old: stored, new: desired), kind)
-    }
-
-    private mutating func report(
-        _ number: Int, _ active: String?, restarts: UInt64 = 0, health: UnitHealth = .unchecked
-    ) {
-        let report = active.map {
-            UnitReport(
-                active: $0, hash: Hash64.of(Array(counted.utf8)), restarts: restarts, health: health
-            )
-        }
-        view.apply(SystemKeys.report(of: "w@\(number).service", by: "m1"), report?.encoded)
-    }
-
-    @Test mutating func startAndRestartWaitForEveryInstance() throws {
-        let start = try goal(.started, "w@.service", UnitWish(text: counted, target: .launched))
-        report(1, "active")
-        #expect(start.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
-        report(2, "active")
-        #expect(start.progress(in: view) == .reached("w@.service has 2 instances started"))
-        let restart = try goal(
-            .restarted, "w@.service", UnitWish(text: counted, target: .launched, restarts: 1))
-        report(1, "active", restarts: 1)
-        #expect(restart.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
-        report(2, "failed", restarts: 1)
-        #expect(
-            restart.progress(in: view)
-                == .failed(
-                    "'w@2.service' failed on 'm1' and will be retried. See 'martlet unit status w@2.service'"
-                ))
-    }
-
-    @Test mutating func stopAndDestroyWaitForEveryInstance() throws {
-        let stop = try goal(.stopped, "w@.service", UnitWish(text: counted, target: .loaded))
-        report(1, "inactive")
-        report(2, "deactivating")
-        #expect(stop.progress(in: view) == .waiting(done: -1, next: "w@2.service"))
-        report(2, "inactive")
-        #expect(stop.progress(in: view) == .reached("w@.service stopped"))
-        let destroy = try goal(.destroyed, "w@.service", nil)
-        report(2, nil)
-        #expect(destroy.progress(in: view) == .waiting(done: -1, next: "w@1.service"))
-        report(1, nil)
-        #expect(destroy.progress(in: view) == .reached("w@.service destroyed"))
-    }
-
-    @Test mutating func aChangedFileMustPassItsChecks() throws {
-        let old = UnitWish(text: service, target: .launched)
-        let update = try goal(
-            .started, "w@.service", UnitWish(text: counted, target: .launched), from: old)
-        report(1, "active", health: .well)
-        report(2, "active", health: .unproven)
-        #expect(update.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
-        view.apply(key(SystemKeys.units, "w@.service"), old.encoded)
-        view.rollingUpdates["w@.service"] = RolloutRecord(phase: .reverted, reason: "unhealthy")
-        #expect(
-            update.progress(in: view)
-                == .failed("the update of 'w@.service' was rolled back: unhealthy"))
-    }
-}
-
 /// Commands that change units and machines, against a fake store.
 @Suite struct UnitChangeTests {
     private let stage = CommandHarness()
@@ -191,6 +119,18 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         }
         #expect(stage.run("unit load a --no-block") == 0 && stage.store.transactions.count == 2)
         #expect(stage.run("unit cat a") == 0 && stage.out == service + "Nice=1\n")
+    }
+
+    @Test(arguments: ["start", "restart", "update"])
+    func aPullIsNamedOnceAndWhenTheWaitEnds(verb: String) {
+        store("a.service", service)
+        place(
+            "a.service", on: "m1",
+            UnitReport(active: "activating", sub: "pulling", pulling: "web:1"))
+        #expect(stage.run("unit \(verb) a --timeout 1s") == 1)
+        let lines = stage.err.split(separator: "\n")
+        #expect(lines.count == 2 && lines.first == "martlet: pulling web:1", "\(stage.err)")
+        #expect(lines.last?.contains("is pulling web:1") == true)
     }
 
     @Test func anExitedUnitIsStartedAgain() throws {

@@ -1,7 +1,8 @@
 /// How commands read and change the cluster's records of units, machines and updates.
 ///
 /// - `clusterSnapshot` and `watchUnits` read a `ClusterView`, and `updateCluster` the updates.
-/// - `resolveMachine`, `unitName` and `MachineSelector` turn arguments into names.
+/// - `resolveMachine` and `unitName` turn arguments into names.
+/// - `planned` turns the refusal of a plan into the command's error.
 /// - `GuardedWrite` changes keys that nobody else has changed, and records who asked for it.
 ///
 /// Imports: `CommandBase`, `Client`, and the libraries that define the records.

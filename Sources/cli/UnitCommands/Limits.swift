@@ -5,17 +5,14 @@ enum Limits {
     /// How long `volume abandon` waits for the units to be assigned. An exclusive one waits 30 s for a
     /// lost machine.
     static let abandonment = Instant.Span.seconds(45)
-    /// How long `unit start` waits without progress, unless told otherwise.
-    static let units = Instant.Span.seconds(30)
-    /// How long a restarted unit must stay active, and how often that time is checked.
-    static let settle = Instant.Span.seconds(3)
+    /// How often a wait for units looks at the time.
     static let settleTick = Instant.Span.milliseconds(250)
     /// How long `unit exec` looks for a program in a container, and the bytes of errors it reads.
     static let probe = Instant.Span.seconds(30)
     static let probeOutput = 4_096
     /// Bytes of a secret.
     static let secret = 256 << 10
-    /// How long `machine drain` and `unit update` wait unless told otherwise.
+    /// How long `machine drain` waits unless told otherwise.
     static let drain = Instant.Span.seconds(600)
     /// Complaints of systemd about one unit that are told.
     static let verifyMessages = 20

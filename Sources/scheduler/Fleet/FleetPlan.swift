@@ -1,5 +1,6 @@
 internal import Base
 package import ClusterModel
+internal import Plans
 internal import UnitFiles
 internal import Wire
 
@@ -204,9 +205,10 @@ private struct RequestHandler {
         case "DELETE":
             try refuseCountedInstance(name)
             let unit = (try? UnitName(name)).flatMap { $0.description == name ? $0 : nil }
+            let removals = unit.map(cluster.removals(ofUnassigned:)) ?? []
             let changes =
                 (cluster.desiredStates[name] == nil ? [] : [change(name, nil)])
-                + (unit.map(cluster.removals(ofUnassigned:)) ?? [])
+                + removals.map { FleetPlan.Change(key: $0.key, value: $0.value) }
             guard !changes.isEmpty else { throw notFound(name) }
             return .write(changes, then: FleetResponse(204))
         default: return try put(name)

@@ -4,6 +4,7 @@ internal import Client
 internal import ClusterQueries
 package import CommandBase
 internal import Join
+internal import Records
 internal import TLS
 internal import Wire
 

@@ -5,6 +5,7 @@ internal import CommandBase
 internal import DataSources
 internal import EventLoop
 internal import Join
+internal import Plans
 internal import Provisioner
 internal import Wire
 
@@ -79,24 +80,13 @@ struct ChangeRollout {
         return reading
     }
 
-    /// Workers come first: a mistake then costs no quorum.
     private func order(_ config: CloudConfig?) throws(CommandError) -> [String] {
-        if let offline = machines.first(where: { !$0.isOnline }) {
-            throw .failed(
-                "machine '\(offline.name.printable)' is offline. Wait for it, or add '!\(offline.name.printable)' to --machines"
-            )
-        }
         let members = Set(try session.members().members.map(\.name))
-        let names = machines.map(\.name)
-        // A worker must not even receive the CA's key.
-        if let role = config?.cluster?.role,
-            let other = names.first(where: { members.contains($0) != (role == .member) })
-        {
-            throw .failed(
-                "the cloud-config is for a \(role.rawValue), and '\(other.printable)' is not one. Narrow --machines"
-            )
+        return try planned { () throws(PlanRefusal) in
+            try MachineSelector.rolloutOrder(
+                of: machines, members: members,
+                isForMembers: config?.cluster.map { $0.role == .member })
         }
-        return names.filter { !members.contains($0) } + names.filter(members.contains)
     }
 
     private func print(_ report: ChangeReport?, of machine: String, omitting: [Diagnostic]) {

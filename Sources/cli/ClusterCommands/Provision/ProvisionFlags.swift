@@ -4,6 +4,7 @@ internal import CloudConfig
 internal import ClusterQueries
 package import CommandBase
 internal import DataSources
+internal import Plans
 internal import Provisioner
 internal import Wire
 
@@ -65,14 +66,16 @@ package struct ProvisionTargetFlags: ParsableArguments {
     func selected(_ session: CommandContext) throws(CommandError) -> [MachineSelector.Match]? {
         guard let machines else { return nil }
         guard root == nil else { throw .usage("--root cannot be combined with --machines") }
-        let selector = try MachineSelector(machines)
+        let selector = try planned { () throws(PlanRefusal) in try MachineSelector(machines) }
         let snapshot = try session.clusterSnapshot(of: nil)
         var provisioned: [String] = []
         try session.scan(SystemKeys.provisioning, "list the machines") {
             provisioned.append(
                 String(decoding: $0.key.dropFirst(SystemKeys.provisioning.count), as: UTF8.self))
         }
-        return try selector.matches(in: snapshot, provisioned: provisioned)
+        return try planned { () throws(PlanRefusal) in
+            try selector.matches(in: snapshot, provisioned: provisioned)
+        }
     }
 
     func provisioner(_ session: CommandContext) throws(CommandError) -> Provisioner {

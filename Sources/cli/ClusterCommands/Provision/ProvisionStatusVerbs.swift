@@ -3,6 +3,7 @@ internal import Base
 internal import CloudConfig
 internal import ClusterQueries
 package import CommandBase
+internal import Plans
 internal import Provisioner
 internal import Wire
 

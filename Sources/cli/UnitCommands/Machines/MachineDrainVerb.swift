@@ -5,6 +5,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Placement
+internal import Plans
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -51,32 +52,22 @@ package struct MachineDrainVerb: Verb {
         }
         let view = try session.clusterSnapshot(of: nil, with: [.volumes])
         let machine = try session.resolveMachine(machine, view)
-        if let unit = view.toMove(from: machine).first(where: {
-            view.wouldLoseData($0, on: machine)
-        }) {
-            throw .failed(
-                "cannot drain '\(machine)': the leading scheduler is of an earlier release, and "
-                    + "would move '\(unit)' away from its data. Upgrade the cluster first")
+        let drain = try planned { () throws(PlanRefusal) in
+            try Drain(machine, view, hasDeadline: end != nil)
         }
-        let moves = view.machines[machine].map {
-            view.placement().rehearse(
-                emptying: Machine($0, view.marks[machine], name: machine), at: .zero)
-        }
-        if dryRun { return try printDryRun(machine, moves, session) }
+        if dryRun { return try printDryRun(machine, drain.moves, session) }
         try session.updateMachines([machine], "is draining") {
             $0.cordoned = true
             $0.draining = true
             $0.deadline = end?.nanoseconds ?? 0
         }
-        var pinned = view.pinnedUnits(on: machine)
-        for unit in pinned.sorted() {
+        for unit in drain.pinned {
             session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
         }
-        for case .staysWithData(let unit, let volume) in moves ?? [] {
-            pinned.insert(unit)
+        for case .staysWithData(let unit, let volume) in drain.moves ?? [] {
             session.note("'\(unit)' cannot move: \(reason(volume, on: machine))".printable)
         }
-        if !noBlock { try wait(for: machine, pinned, session) }
+        if !noBlock { try wait(for: drain, of: machine, session) }
     }
 
     private func reason(_ volume: UnitVolume, on machine: String) -> String {
@@ -86,40 +77,39 @@ package struct MachineDrainVerb: Verb {
     }
 
     private func wait(
-        for machine: String, _ pinned: Set<String>, _ session: CommandContext
+        for plan: Drain, of machine: String, _ session: CommandContext
     ) throws(CommandError) {
-        var (shown, named) = (-1, pinned)
+        var (drain, shown) = (plan, -1)
         let span = session.globalOptions.timeout?.span ?? Limits.drain
         let (after, isOver) = try session.watchUnits(for: span, in: nil) { view in
-            let left = view.toMove(from: machine)
-            for unit in left {
-                guard let reason = view.verdicts[unit]?.reason, named.insert(unit).inserted else {
-                    continue
-                }
+            for (unit, reason) in drain.newlyBlocked(in: view) {
                 session.note("'\(unit)' cannot move yet: \(TerminalText.escape(reason))")
                 shown = -1
             }
+            guard case .moving(let left, _) = drain.outcome(in: view) else { return true }
             if left.count != shown {
                 session.terminal.show(bar: "\(Formatting.count(left.count, "unit")) left to move")
             }
             shown = left.count
-            return left.isEmpty || (deadline == nil && left.allSatisfy(pinned.contains))
+            return false
         }
-        let left = after.toMove(from: machine)
-        guard isOver else {
+        switch drain.outcome(in: after) {
+        case .drained:
+            // A view that was never loaded is empty too.
+            guard isOver else {
+                throw .failed("timed out draining '\(machine)': the drain continues")
+            }
+            session.note("'\(machine)' drained")
+        case .moving(let left, let reason):
             throw .failed(
                 "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
-                    + (left.compactMap { after.verdicts[$0]?.reason }.first ?? "the drain continues")
-            )
-        }
-        guard left.isEmpty else {
+                    + (reason ?? "the drain continues"))
+        case .stuck(let left, let byMachineID):
             throw .failed(
                 "'\(machine)' still runs \(Formatting.names(left)), pinned there "
-                    + (after.pinnedUnits(on: machine) == Set(left)
-                        ? "with MachineID=. " : "by data. ")
+                    + (byMachineID ? "with MachineID=. " : "by data. ")
                     + "Use 'martlet unit unload', or drain with --deadline to stop such units")
         }
-        session.note("'\(machine)' drained")
     }
 
     private func printDryRun(
@@ -138,12 +128,16 @@ package struct MachineDrainVerb: Verb {
             case .stays(let unit, let reason):
                 table.add([unit, "-", reason])
                 rows.append(
-                    Rendering.object([("unit", .string(unit)), ("because", .string(reason))]))
+                    Rendering.object([
+                        ("unit", .string(unit)), ("because", .string(reason)),
+                        ("reason", .string(reason)),
+                    ]))
             case .staysWithData(let unit, let volume):
                 table.add([unit, "-", reason(volume, on: machine)])
                 rows.append(
                     Rendering.object([
                         ("unit", .string(unit)), ("because", .string(reason(volume, on: machine))),
+                        ("reason", .string(reason(volume, on: machine))),
                         ("volume", .string(volume.name)),
                     ]))
             }

@@ -4,6 +4,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import Daemon
 internal import Kubernetes
+internal import Plans
 internal import UnitFiles
 internal import Wire
 

@@ -5,15 +5,12 @@ internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Placement
+internal import Plans
 internal import Records
 internal import UnitFiles
 internal import Wire
 
 extension CommandContext {
-    /// How long an instance may fail its health check before the user is told.
-    private static let slowCheck = Instant.Span.seconds(10)
-
     fileprivate func rollout(of name: UnitName) throws(CommandError) -> RolloutRecord? {
         let key = SystemKeys.rollouts + Array(name.description.utf8)
         return try readKey(key, "read the update status of '\(name)'").flatMap {
@@ -23,51 +20,27 @@ extension CommandContext {
 
     /// Waits until all instances are updated, or the update pauses, stops or is rolled back.
     fileprivate func waitForRollout(_ change: UnitChange) throws(CommandError) {
-        let (name, text) = (change.name, change.new?.text ?? "")
-        let hash = Hash64.of(Array(text.utf8))
-        var (shown, changed) = ("", loop.now)
+        let scope = try scope(of: [change.name])
+        var wait = RolloutWait(change, timeout: globalOptions.timeout?.span, at: loop.now)
+        var display = WaitDisplay(self)
         let pulse = Timer(on: loop) { _ in }
         pulse.start(every: .seconds(1))
         defer { pulse.close() }
-        let span = globalOptions.timeout?.span ?? Limits.drain
-        let scope = try scope(of: [name])
-        let (view, isOver) = try watchUnits(for: span, in: scope, withProgress: true) { view in
-            let progress = RolloutProgress(of: name, hash, view)
-            if progress.summary != shown {
-                terminal.show(bar: "\(progress.summary) updated")
-                (shown, changed) = (progress.summary, loop.now)
+        // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
+        repeat {
+            let span = wait.deadline.since(loop.now)
+            _ = try watchUnits(for: span, in: scope, withProgress: true) { view in
+                let warning = wait.step(view, at: loop.now)
+                display.show(wait.summary, wait.pull.map { [$0] } ?? [])
+                if let warning { note(warning) }
+                return wait.isOver(at: loop.now)
             }
-            if let unit = progress.unhealthy, loop.now >= changed + CommandContext.slowCheck {
-                let deadline = UnitSpec(text, of: name).update.deadline.words
-                note("'\(unit)' has not passed its health check yet; it has \(deadline) to do so")
-                changed = .never
-            }
-            switch view.rolloutState(of: name, hash) {
-            case .running: return false
-            case .unknown: return (change.isNoOp ? progress.active : progress.done) == progress.all
-            case .done, .held, .failed: return true
-            }
-        }
-        try reportRollout(name, hash, view, isOver: isOver)
-    }
-
-    private func reportRollout(
-        _ name: UnitName, _ hash: UInt64, _ view: ClusterView, isOver: Bool
-    ) throws(CommandError) {
-        var words = "\(RolloutProgress(of: name, hash, view).summary) of '\(name)' updated"
-        guard isOver else {
-            throw .failed(
-                "timed out with \(words). The update continues; "
-                    + "follow it with 'martlet unit update \(name)'")
-        }
-        switch view.rolloutState(of: name, hash) {
-        case .failed(let message): throw .failed(message)
-        case .held(let advice): words += "; \(advice)"
-        case .unknown, .running, .done: break
-        }
+        } while !wait.isOver(at: loop.now) && !loop.isStopping
+        let line = try planned { () throws(PlanRefusal) in try wait.outcome() }
         print(
-            Rendering.object([("unit", .string(name.description)), ("state", .string(words))]),
-            or: words)
+            Rendering.object([("unit", .string(change.name.description)), ("state", .string(line))]
+            ),
+            or: line)
     }
 }
 
@@ -88,8 +61,8 @@ package struct UnitUpdateVerb: Verb {
                 surge=1 canary=1 healthy=10s deadline=5m revert=yes'. An instance counts as \
                 updated once it passes Health= or, without that, the Check= of its [X-Service] \
                 sections. The command waits until all \
-                instances are updated, for at most --timeout (default: 10m). Interrupting it does \
-                not stop the update.
+                instances are updated, for at most --timeout (default: 10m after the last image \
+                pull). Interrupting it does not stop the update.
                 """)
     }
     @Argument(help: "The name of the unit or template.") package var unit: String
@@ -113,17 +86,10 @@ package struct UnitUpdateVerb: Verb {
         // An instance would be told that Count= is invalid in its template's file.
         _ = try session.requireStoredUnit(name)
         let draft = try file.map { path throws(CommandError) in try LocalUnitFile(path, as: name) }
-        let changes = try session.modifyUnits([name]) { _, desired throws(CommandError) in
-            if let draft, !draft.isSame(as: desired.text) {
-                try session.admit(draft, count: desired.count)
-                desired.text = draft.text
-            }
-            let hash = Hash64.of(Array(desired.text.utf8))
-            if resumes {
-                desired.approved = hash
-                desired.paused = 0
-            }
-            if pause { desired.paused = hash }
+        let changes = try session.modifyUnits([name]) { stored throws(CommandError) in
+            let changed = draft.flatMap { $0.isSame(as: stored.text) ? nil : $0 }
+            if let changed { try session.admit(changed, count: stored.count) }
+            return .update(text: changed?.text, resume: resumes, pause: pause)
         }
         guard !noBlock, !pause else {
             let words =
@@ -151,13 +117,9 @@ package struct UnitRevertVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let name = try session.unitName(unit)
         _ = try session.requireStoredUnit(name)
-        guard let record = try session.rollout(of: name), !record.before.isEmpty else {
-            throw .failed("cannot roll back '\(name)': no previous unit file is recorded")
-        }
-        guard record.phase != .reverted else {
-            throw .failed("'\(name)' was already rolled back: \(record.reason)")
-        }
-        let changes = try session.modifyUnits([name]) { $1.text = record.before }
+        let record = try session.rollout(of: name)
+        let edit = try planned { () throws(PlanRefusal) in try UnitEdit.revert(name, record) }
+        let changes = try session.modifyUnits([name]) { _ in edit }
         guard !noBlock else {
             let words = "'\(name)' will be rolled back"
             return session.print(

@@ -5,6 +5,7 @@ internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
+internal import Plans
 internal import Templates
 internal import UnitFiles
 internal import Wire
@@ -31,27 +32,29 @@ package struct UnitVerifyVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        var isSound = true
+        var isValid = true
         for draft in try session.localUnitFiles(paths) {
             let warnings = try session.admit(draft)
-            let complaints = try SystemdAnalyzer(session).problems(of: draft)
-            isSound = isSound && complaints.isEmpty
+            let problems = try SystemdAnalyzer(session).problems(of: draft)
+            isValid = isValid && problems.isEmpty
             let missing = draft.podman.flatMap { Descriptor.exists($0) ? nil : $0 }
             session.print(
                 Rendering.object([
-                    ("unit", .string(draft.name.description)), ("sound", .bool(complaints.isEmpty)),
-                    ("complaints", .array(complaints.map { .string($0) })),
+                    ("unit", .string(draft.name.description)), ("sound", .bool(problems.isEmpty)),
+                    ("valid", .bool(problems.isEmpty)),
+                    ("complaints", .array(problems.map { .string($0) })),
+                    ("errors", .array(problems.map { .string($0) })),
                     ("warnings", .array(warnings.map { .string($0.description) })),
                     ("missing", .array(missing.map { [.string($0)] } ?? [])),
                 ]),
-                or: complaints.isEmpty
+                or: problems.isEmpty
                     ? "\(draft.path) is valid"
                         + (missing.map {
                             "; it needs '\($0)', which is not installed on this machine"
                         } ?? "")
-                    : Rendering.escapedLines(complaints.map { "\(draft.path): \($0)" }))
+                    : Rendering.escapedLines(problems.map { "\(draft.path): \($0)" }))
         }
-        if !isSound { throw .failed("verification failed: systemd-analyze reported problems") }
+        if !isValid { throw .failed("verification failed: systemd-analyze reported problems") }
     }
 }
 
@@ -81,9 +84,9 @@ private struct SystemdAnalyzer {
             Descriptor.removeFolder(folder)
         }
         try Descriptor.writeNew(file, Array(text.utf8), mode: 0o644)
-        let said = try session.output(
+        let printed = try session.output(
             of: SystemdAnalyzer.program, ["verify", "--man=no", "--recursive-errors=no", file])
-        let lines = said.split(separator: "\n").map(String.init).filter {
+        let lines = printed.split(separator: "\n").map(String.init).filter {
             $0.contains(name.description) && !$0.contains(" is not executable: No such file")
         }
         return lines.prefix(Limits.verifyMessages).map { SystemdAnalyzer.short($0, file) }
@@ -170,24 +173,13 @@ package struct UnitApplyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let drafts = try session.localUnitFiles(file)
         let known = try session.storedUnits()
-        let changes = try session.changes(drafts, known) + (prune ? pruned(drafts, known) : [])
+        let pruned = prune ? UnitChange.pruning(known, keeping: Set(drafts.map(\.name))) : []
+        let changes = try session.changes(drafts, known) + pruned
         session.printChanges(changes, of: drafts.count)
         guard !dryRun, !changes.isEmpty else { return }
         let lost = changes.filter { $0.new == nil }.map(\.name)
         if !lost.isEmpty { try session.confirm(yes, "stop and delete \(Formatting.names(lost))") }
         try session.applyChanges(changes, noBlock: noBlock)
-    }
-
-    private func pruned(_ drafts: [LocalUnitFile], _ known: [String: StoredUnitSpec])
-        -> [UnitChange]
-    {
-        let (owners, kept) = (Set(drafts.map(\.name.namespace)), Set(drafts.map(\.name)))
-        return known.keys.sorted().compactMap { text in
-            guard let name = try? UnitName(text), owners.contains(name.namespace),
-                !kept.contains(name)
-            else { return nil }
-            return UnitChange(name: name, old: known[text], new: nil)
-        }
     }
 }
 
@@ -209,15 +201,8 @@ extension CommandContext {
         for draft in drafts {
             let old = known[draft.name.description]
             if let old, draft.isSame(as: old.spec.text) { continue }
-            var wish = old?.spec ?? UnitWish()
-            wish.text = draft.text
-            try admit(draft, count: wish.count)
-            if old == nil {
-                let canRun =
-                    !draft.name.isTemplate || UnitSpec(draft.text, of: draft.name).count != nil
-                wish.target = canRun ? .launched : .inactive
-            }
-            changes.append(UnitChange(name: draft.name, old: old, new: wish))
+            try admit(draft, count: old?.spec.count ?? 0)
+            changes.append(.applying(draft.text, to: draft.name, stored: old))
         }
         warnOfPortConflicts(in: changes) { known }
         return changes
@@ -229,6 +214,7 @@ extension CommandContext {
                 changes.map {
                     Rendering.object([
                         ("unit", .string($0.name.description)), ("deed", .string($0.action)),
+                        ("action", .string($0.action)),
                     ])
                 }),
             or: changes.isEmpty
@@ -251,16 +237,12 @@ extension CommandContext {
     }
 }
 
-extension UnitChange {
-    fileprivate var action: String { new == nil ? "destroy" : old == nil ? "add" : "change" }
-}
-
 extension CommandContext {
     /// Runs a program and returns its standard output and standard error together.
     fileprivate func output(of program: String, _ arguments: [String]) throws(CommandError)
         -> String
     {
-        var said: [UInt8] = []
+        var printed: [UInt8] = []
         var open = 3
         let child: Child
         do throws(LoopFailure) {
@@ -272,7 +254,7 @@ extension CommandContext {
         }
         for stream in [child.output, child.errors] {
             stream?.onRead = { bytes in
-                said += bytes.array
+                printed += bytes.array
                 return bytes.count
             }
             stream?.onEnd = { _ in open -= 1 }
@@ -284,6 +266,6 @@ extension CommandContext {
             child.kill(9)
             throw .failed("timed out waiting for '\(program)'")
         }
-        return String(decoding: said, as: UTF8.self)
+        return String(decoding: printed, as: UTF8.self)
     }
 }

@@ -3,7 +3,7 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import Fleet
+internal import Plans
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -123,57 +123,6 @@ extension CommandContext {
         return file.text
     }
 
-    /// The spec of the instance's template, if its file has `Count=`. Throws if the template does
-    /// not have this instance in the state `target`.
-    private func countedTemplate(
-        of name: UnitName, _ target: UnitTarget
-    ) throws(CommandError) -> StoredUnitSpec? {
-        guard let template = name.template, let stored = try storedUnit(template),
-            UnitSpec(stored.spec.text, of: template).count != nil
-        else { return nil }
-        guard stored.spec.covers(name), stored.spec.target != .inactive else {
-            throw .failed(
-                "'\(template)' has Count=, and '\(name)' is not one of its running instances. "
-                    + "Use 'martlet unit scale \(template) COUNT'")
-        }
-        guard target == .inactive || target == stored.spec.target else { throw try notStored(name) }
-        return stored
-    }
-
-    private func plan(
-        _ target: UnitTarget, for name: UnitName, _ path: String, replace: Bool
-    ) throws(CommandError) -> UnitChange {
-        let known = try storedUnit(name)
-        var desired = known?.spec ?? UnitWish()
-        desired.text = try text(name, path, known?.spec, replace: replace)
-        if name.isTemplate, target != .inactive,
-            desired.instanceCount(UnitSpec(desired.text, of: name)) == nil
-        {
-            throw .usage(
-                name.adviceToNameInstance
-                    + ", or set the number of instances with Count= or 'martlet unit scale'")
-        }
-        // Submitting again does not stop what runs.
-        if target != .inactive || known == nil { desired.target = target }
-        return UnitChange(name: name, old: known, new: desired)
-    }
-
-    /// Makes `unit start` start a unit again that was started before and has exited since.
-    private func restartExited(_ changes: inout [UnitChange]) throws(CommandError) {
-        let unchanged = changes.indices.filter {
-            changes[$0].isNoOp && !changes[$0].name.isTemplate
-        }
-        guard !unchanged.isEmpty else { return }
-        let view = try clusterSnapshot(of: try scope(of: unchanged.map { changes[$0].name }))
-        for index in unchanged {
-            let places = view.currentLocations(changes[index].name.description)
-            guard !places.isEmpty, places.allSatisfy({ $0.report?.ended == true }),
-                changes[index].new?.isJob(changes[index].name) == false
-            else { continue }
-            changes[index].new?.restarts += 1
-        }
-    }
-
     /// Sets the desired state of the units in one transaction, and waits until it is reached.
     fileprivate func setDesiredState(
         _ target: UnitTarget, _ units: UnitArguments, _ options: UnitSubmitOptions
@@ -183,16 +132,27 @@ extension CommandContext {
         try commit("change \(Formatting.names(named.map(\.name)))") { () throws(CommandError) in
             var (own, inherited) = ([UnitChange](), [UnitChange]())
             for (name, path) in named {
-                if !Descriptor.exists(path), name.template != nil, try storedUnit(name) == nil,
-                    let template = try countedTemplate(of: name, target)
-                {
-                    // The instance follows its template. A copy of the file would be invalid for it.
-                    inherited.append(UnitChange(name: name, old: template, new: template.spec))
-                } else {
-                    own.append(try plan(target, for: name, path, replace: options.replace))
+                let stored = try storedUnit(name)
+                let hasOwnFile = stored != nil || Descriptor.exists(path)
+                let template = hasOwnFile ? nil : try storedTemplate(of: name)
+                let following = try planned { () throws(PlanRefusal) in
+                    try UnitChange.following(template, as: name, target)
                 }
+                if let following {
+                    inherited.append(following)
+                    continue
+                }
+                let file = try text(name, path, stored?.spec, replace: options.replace)
+                own.append(
+                    try planned { () throws(PlanRefusal) in
+                        try UnitChange.setting(target, of: name, text: file, stored: stored)
+                    })
             }
-            if target == .launched { try restartExited(&own) }
+            let repeated = own.filter(\.isRepeatedStart).map(\.name)
+            if target == .launched, !repeated.isEmpty {
+                let view = try clusterSnapshot(of: try scope(of: repeated))
+                own = own.map { $0.restartingIfExited(in: view) }
+            }
             changes = own + inherited
             return own.map(\.write)
         }
@@ -206,10 +166,6 @@ extension CommandContext {
             or: changes.map { "\($0.name) " + ($0.isNoOp ? "unchanged" : target.acknowledgement) }
                 .joined(separator: "\n"))
     }
-}
-
-extension UnitWish {
-    fileprivate func isJob(_ name: UnitName) -> Bool { UnitSpec(text, of: name).isJob }
 }
 
 extension UnitTarget {
@@ -299,16 +255,15 @@ package struct UnitChangeArguments: ParsableArguments {
     package init() {}
 
     static let waiting = """
-        Without --timeout, the command waits for as long as systemd is starting or stopping the \
-        units, and otherwise gives up after 30 seconds without progress.
+        Without --timeout, the command waits for as long as an image is being pulled or systemd \
+        is starting or stopping the units, and otherwise gives up after 30 seconds without progress.
         """
 
-    /// Modifies the specs of the units, and waits until they have reached `goal`.
-    fileprivate func modify(
-        _ session: CommandContext, until goal: UnitGoal.Kind,
-        _ body: (UnitName, inout UnitWish) -> Void
-    ) throws(CommandError) {
-        let changes = try session.modifyUnits(try units.named(session).map(\.name), body)
+    /// Edits the units, and waits until they have reached `goal`.
+    fileprivate func apply(_ edit: UnitEdit, _ session: CommandContext, until goal: UnitGoal.Kind)
+        throws(CommandError)
+    {
+        let changes = try session.modifyUnits(try units.named(session).map(\.name)) { _ in edit }
         try session.finish(changes, goal, noBlock: noBlock)
     }
 }
@@ -327,12 +282,7 @@ package struct UnitStopVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try arguments.modify(session, until: .stopped) { name, desired in
-            // systemd may have started a loaded unit as a dependency; its machine needs a new assignment.
-            // A job would take that for a new run.
-            if desired.target == .loaded, !desired.isJob(name) { desired.restarts += 1 }
-            desired.target = .loaded
-        }
+        try arguments.apply(.stop, session, until: .stopped)
     }
 }
 
@@ -350,7 +300,7 @@ package struct UnitUnloadVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try arguments.modify(session, until: .unloaded) { $1.target = .inactive }
+        try arguments.apply(.unload, session, until: .unloaded)
     }
 }
 
@@ -371,10 +321,7 @@ package struct UnitRestartVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try arguments.modify(session, until: .restarted) {
-            $1.target = .launched
-            $1.restarts += 1
-        }
+        try arguments.apply(.restart, session, until: .restarted)
     }
 }
 
@@ -402,30 +349,12 @@ package struct UnitScaleVerb: Verb {
             throw .failed(
                 "unit '\(name)' not found. Submit it first: 'martlet unit submit \(name)'")
         }
-        _ = try session.modifyUnits([name]) { _, desired throws(CommandError) in
-            try check(desired, of: name)
-            desired.count = count
-            desired.target = count == 0 ? .inactive : .launched
-        }
+        _ = try session.modifyUnits([name]) { _ in .scale(count) }
         session.print(
             Rendering.object([
                 ("unit", .string(name.description)), ("count", .integer(Int64(count))),
             ]),
             or: "\(name) scaled to \(Formatting.count(Int(count), "instance"))")
-    }
-
-    private func check(_ desired: UnitWish, of name: UnitName) throws(CommandError) {
-        let spec = UnitSpec(desired.text, of: name)
-        guard !spec.isGlobal else {
-            throw .failed("cannot scale '\(name)': it runs on every machine (Global=)")
-        }
-        guard count > desired.instanceCount(spec) ?? 0 else { return }
-        do throws(UnitFault) {
-            try UnitCost.check(
-                desired.text, spec, of: name, instances: Int(count) + spec.update.surge)
-        } catch {
-            throw .failed("cannot scale '\(name)': \(error)")
-        }
     }
 }
 
@@ -446,34 +375,30 @@ package struct UnitDestroyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let names = try arguments.units.named(session).map(\.name)
         try session.confirm(yes, "stop and delete \(Formatting.names(names))")
-        var changes: [UnitChange] = []
+        var removals: [UnitRemoval] = []
         let what = "destroy \(Formatting.names(names))"
         for name in names { try requirePermission(for: name, what, session) }
         let scope = try session.scope(of: names)
         try session.commit(what) { () throws(CommandError) in
             let view = try session.clusterSnapshot(of: scope)
-            var writes: [GuardedWrite] = []
-            changes = []
+            removals = []
             for name in names {
-                let change = UnitChange(name: name, old: try session.storedUnit(name), new: nil)
-                writes += [change.write] + (try removals(for: change, view, of: scope, session))
-                changes.append(change)
+                let stored = try session.storedUnit(name)
+                let template = stored == nil ? try session.storedTemplate(of: name) : nil
+                removals.append(
+                    try planned { () throws(PlanRefusal) in
+                        try UnitRemoval(
+                            of: name, stored: stored, template: template, view,
+                            seesAssignments: scope == nil)
+                    })
             }
-            return writes
+            return removals.flatMap(\.writes)
         }
-        for change in changes { forgetDigests(of: change, session) }
-        try session.finish(changes, .destroyed, noBlock: arguments.noBlock)
-    }
-
-    /// A unit that is created again then gets the present image of its tag. A user who may change only a
-    /// namespace's units cannot delete them.
-    private func forgetDigests(of change: UnitChange, _ session: CommandContext) {
-        guard let text = change.old?.spec.text, text.contains("Image") else { return }
-        let prefix = SystemKeys.key(UnitImage.pinPrefix(of: change.name))
-        let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        let write = GuardedWrite(
-            key: prefix, operation: Operation(operation: .deleteRange(request)))
-        _ = try? session.commit("delete the image digests", [write])
+        // A user who may change only a namespace's units cannot delete the digests.
+        for write in removals.compactMap(\.digestDeletion) {
+            _ = try? session.commit("delete the image digests", [write])
+        }
+        try session.finish(removals.map(\.change), .destroyed, noBlock: arguments.noBlock)
     }
 
     /// The store audits writes but not reads, so it is a write that must be refused. This one
@@ -484,20 +409,5 @@ package struct UnitDestroyVerb: Verb {
         let key = SystemKeys.units + Array(name.description.utf8)
         if try session.mayRead(key, what) { return }
         _ = try session.commit(what, [GuardedWrite(key: key, revision: 0, operation: .delete(key))])
-    }
-
-    /// The writes that stop the copies which the scheduler has not assigned, as after a restore.
-    private func removals(
-        for change: UnitChange, _ view: ClusterView, of scope: String?, _ session: CommandContext
-    ) throws(CommandError) -> [GuardedWrite] {
-        if change.old == nil, let error = try session.managedByTemplate(change.name) { throw error }
-        // The snapshot of one namespace has no assignments, so there every copy looks unassigned.
-        guard change.old == nil || scope == nil else { return [] }
-        guard change.old != nil || !view.placedUnits(of: change.name).isEmpty else {
-            throw try session.notStored(change.name)
-        }
-        return view.removals(ofUnassigned: change.name).map {
-            GuardedWrite(key: $0.key, revision: nil, operation: .put($0.key, $0.value ?? []))
-        }
     }
 }

@@ -3,6 +3,7 @@ internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
+internal import Plans
 internal import UnitFiles
 internal import Wire
 
@@ -13,20 +14,9 @@ extension CommandContext {
         for goals: [UnitGoal], report: (UnitGoal, _ line: String, ClusterView) -> Void
     ) throws(CommandError) {
         guard !goals.isEmpty else { return }
-        let (view, results) = try watch(goals)
-        var failures: [String] = []
-        for (goal, progress) in zip(goals, results) {
-            switch progress {
-            case .reached(let line): report(goal, line, view)
-            case .failed(let message): failures.append(message)
-            case .waiting(_, let next): failures.append("'\(next)' is not \(goal.kind) yet")
-            }
-        }
-        guard !failures.isEmpty else { return }
-        let advice =
-            results.contains(where: \.isWaiting)
-            ? ". Timed out, but the cluster keeps trying: see 'martlet unit status'" : ""
-        throw .failed(failures.joined(separator: "; ") + advice)
+        let (view, wait) = try watch(goals)
+        for (goal, line) in wait.reached { report(goal, line, view) }
+        if let failure = wait.failure { throw .failed(failure) }
     }
 
     /// Waits for units to be loaded or started, and prints where they are.
@@ -50,54 +40,60 @@ extension CommandContext {
             or: names.map { "\($0) \(noBlock ? "will be " : "")\(kind)" }.joined(separator: "\n"))
     }
 
-    /// The last state of the cluster, and the goals' progress in it.
-    private func watch(_ goals: [UnitGoal]) throws(CommandError) -> (
-        ClusterView, [UnitGoal.Progress]
-    ) {
+    /// The last state of the cluster, and the wait that has ended in it.
+    private func watch(_ goals: [UnitGoal]) throws(CommandError) -> (ClusterView, UnitWait) {
         let scope = try scope(of: goals.map(\.name))
         var wait = UnitWait(goals, timeout: globalOptions.timeout?.span, at: loop.now)
         // A settle time ends without news from the store.
         let pulse = Timer(on: loop) { _ in }
         pulse.start(every: Limits.settleTick)
         defer { pulse.close() }
-        var shown = ""
+        var display = WaitDisplay(self)
         // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
         while true {
             let span = wait.deadline.since(loop.now)
             let (view, _) = try watchUnits(for: span, in: scope, withProgress: true) { view in
                 wait.step(view, at: loop.now)
-                if let bar = wait.summary, bar != shown {
-                    terminal.show(bar: bar)
-                    shown = bar
-                }
+                if let bar = wait.summary { display.show(bar, wait.pulls) }
                 return wait.isOver(at: loop.now)
             }
-            if wait.isOver(at: loop.now) || loop.isStopping { return (view, wait.results) }
+            if wait.isOver(at: loop.now) || loop.isStopping { return (view, wait) }
         }
     }
 }
 
-extension UnitGoal.Progress {
-    fileprivate var isWaiting: Bool { if case .waiting = self { true } else { false } }
+/// Shows the progress of a wait. Without a terminal, it only names each image that is pulled, once.
+struct WaitDisplay {
+    private let session: CommandContext
+    private var shown = ""
+    private var images: Set<String> = []
+
+    init(_ session: CommandContext) { self.session = session }
+
+    mutating func show(_ bar: String, _ pulls: [ImagePull]) {
+        if bar != shown { session.terminal.show(bar: bar) }
+        shown = bar
+        guard !session.terminal.err.isTerminal else { return }
+        for pull in pulls where images.insert(pull.image).inserted {
+            session.note("pulling \(pull.image.printable)")
+        }
+    }
 }
 
 extension ClusterView {
     /// What a command has not reached, although its goal is met.
     fileprivate func remarks(after goal: UnitGoal) -> [String] {
         var remarks: [String] = []
-        let named = desiredStates.keys.filter {
-            desiredStates[$0]?.target == .launched && (try? UnitName($0))?.template == goal.name
-        }
+        let named = goal.independentInstances(in: self)
         if !named.isEmpty {
             remarks.append(
                 "instances that were started by name are not affected: "
-                    + Formatting.names(named.sorted()))
+                    + Formatting.names(named))
         }
-        let places = placedUnits(of: goal.name).flatMap { locations[$0] ?? [] }
-        let offline = Set(places.map(\.machine)).filter { machines[$0] == nil }
+        let offline = goal.offlineMachines(in: self)
         if !offline.isEmpty {
             remarks.append(
-                "'\(goal.name)' may keep running on \(Formatting.names(offline.sorted())) while "
+                "'\(goal.name)' may keep running on \(Formatting.names(offline)) while "
                     + "offline")
         }
         return remarks

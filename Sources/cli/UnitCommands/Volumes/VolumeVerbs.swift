@@ -5,7 +5,7 @@ internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
-internal import Placement
+internal import Plans
 internal import Records
 internal import UnitFiles
 internal import Volumes
@@ -197,27 +197,12 @@ package struct VolumeAbandonVerb: Verb {
         for change: Abandonment, _ before: ClusterView, in namespace: String?,
         _ session: CommandContext
     ) throws(CommandError) {
-        let wanted = Set(before.units)
-        let units = change.units.filter { wanted.contains($0) && before.isStartedService($0) }
-        let place = { (unit: String, state: ClusterView) in
-            state.currentLocations(unit).map(\.machine).first { machine in
-                guard let id = state.machines[machine]?.id else { return false }
-                return !change.lost.contains { $0.machine == machine && $0.machineID == id }
-            }
-        }
+        let wait = AbandonmentWait(change, before: before)
         let span = session.globalOptions.timeout?.span ?? Limits.abandonment
         let scope = try session.mayRead(SystemKeys.assignments, "read the units") ? nil : namespace
-        let (after, _) = try session.watchUnits(for: span, in: scope) { state in
-            units.allSatisfy { unit in
-                let reason = state.verdicts[unit]?.reason
-                let isStuck =
-                    reason != before.verdicts[unit]?.reason
-                    && Placement.rulesOutAllMachines(reason ?? "")
-                return place(unit, state) != nil || isStuck
-            }
-        }
-        for unit in units {
-            guard let machine = place(unit, after) else {
+        let (after, _) = try session.watchUnits(for: span, in: scope, until: wait.isOver(in:))
+        for unit in wait.units {
+            guard let machine = wait.machine(of: unit, in: after) else {
                 let reason = after.verdicts[unit]?.reason ?? "the scheduler has not answered yet"
                 let undo = change.lost.first.map {
                     "; to take it back, run 'martlet volume abandon \(name) --use \($0.machine)'"
@@ -228,12 +213,5 @@ package struct VolumeAbandonVerb: Verb {
             }
             session.note("'\(unit)' is assigned to '\(machine)'".printable)
         }
-    }
-}
-
-extension ClusterView {
-    fileprivate func isStartedService(_ unit: String) -> Bool {
-        var specs = SpecCache(self)
-        return specs[unit].map { $0.desired.target == .launched && !$0.spec.isJob } ?? false
     }
 }

@@ -1,7 +1,5 @@
 internal import Base
 package import ClusterModel
-package import CommandBase
-internal import Records
 internal import UnitFiles
 internal import Wire
 
@@ -17,7 +15,7 @@ package struct MachineSelector {
     private var exclusions: [(text: String, glob: Glob)] = []
     private var requirements: [Requirement] = []
 
-    package init(_ text: String) throws(CommandError) {
+    package init(_ text: String) throws(PlanRefusal) {
         self.text = text
         let terms = text.split { $0 == "," || $0 == " " }.map(String.init)
         guard !terms.isEmpty else {
@@ -40,7 +38,7 @@ package struct MachineSelector {
 
     /// Sorted by name. A name or pattern that matches nothing is an error, because it may be misspelled.
     /// `provisioned` names further machines: the scheduler forgets one that is offline and has no units.
-    package func matches(in view: ClusterView, provisioned: [String]) throws(CommandError)
+    package func matches(in view: ClusterView, provisioned: [String]) throws(PlanRefusal)
         -> [Match]
     {
         let has = { (glob: Glob, name: String) in
@@ -61,8 +59,33 @@ package struct MachineSelector {
         }?.text
         guard unmatched == nil, !names.isEmpty else {
             throw .failed(
-                "no machine matches '\((unmatched ?? text).printable)'. Try 'martlet machine list'")
+                "no machine matches '\(TerminalText.escape(unmatched ?? text))'. Try 'martlet machine list'"
+            )
         }
         return names.map { Match(name: $0, isOnline: view.machines[$0] != nil) }
+    }
+
+    /// The order in which the machines get a cloud-config. Workers come first: a mistake then costs
+    /// no quorum. `isForMembers` is nil if the cloud-config has no role.
+    package static func rolloutOrder(
+        of machines: [Match], members: Set<String>, isForMembers: Bool?
+    )
+        throws(PlanRefusal) -> [String]
+    {
+        if let offline = machines.first(where: { !$0.isOnline }) {
+            let name = TerminalText.escape(offline.name)
+            throw .failed(
+                "machine '\(name)' is offline. Wait for it, or add '!\(name)' to --machines")
+        }
+        let names = machines.map(\.name)
+        // A worker must not even receive the CA's key.
+        if let isForMembers,
+            let other = names.first(where: { members.contains($0) != isForMembers })
+        {
+            throw .failed(
+                "the cloud-config is for a \(isForMembers ? "member" : "worker"), and "
+                    + "'\(TerminalText.escape(other))' is not one. Narrow --machines")
+        }
+        return names.filter { !members.contains($0) } + names.filter(members.contains)
     }
 }

@@ -4,7 +4,7 @@ import Testing
 import UnitFiles
 import Wire
 
-@testable import UnitCommands
+@testable import Plans
 
 /// How long a command waits, under a simulated clock.
 @Suite struct UnitWaitTests {

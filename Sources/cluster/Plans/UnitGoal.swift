@@ -1,14 +1,12 @@
 internal import Base
-internal import ClusterModel
-internal import ClusterQueries
-internal import CommandBase
+package import ClusterModel
 internal import Records
-internal import UnitFiles
+package import UnitFiles
 internal import Wire
 
 /// The state that a command has requested for a unit or template, and waits for.
-struct UnitGoal {
-    enum Kind {
+package struct UnitGoal {
+    package enum Kind: Sendable {
         case started
         case restarted
         case loaded
@@ -25,8 +23,8 @@ struct UnitGoal {
         case failed(String)
     }
 
-    let name: UnitName
-    let kind: Kind
+    package let name: UnitName
+    package let kind: Kind
     private let desired: UnitWish
     private let spec: UnitSpec
     private let hash: UInt64
@@ -35,13 +33,13 @@ struct UnitGoal {
     /// The unit itself, or the instances that a template's count creates.
     private let units: [String]
 
-    init(_ change: UnitChange, _ kind: Kind) {
+    package init(_ change: UnitChange, _ kind: Kind) {
         let (name, old) = (change.name, change.old?.spec)
         self.name = name
         self.kind = kind
         desired = change.new ?? UnitWish()
         spec = UnitSpec(desired.text, of: name)
-        hash = Hash64.of(Array(desired.text.utf8))
+        hash = desired.hash
         isUpdate =
             kind == .started && old?.target == .launched && old?.text != desired.text && !spec.isJob
         units =
@@ -51,7 +49,7 @@ struct UnitGoal {
     }
 
     /// How long the goal may make no progress.
-    var patience: Instant.Span {
+    var idleLimit: Instant.Span {
         let pause = isUpdate ? spec.update.deadline : spec.update.healthy
         let isRolling = isUpdate || kind == .restarted
         return Instant.Span(
@@ -91,6 +89,9 @@ struct UnitGoal {
         !isDeparture
             && places(in: state).compactMap(\.report).contains { isCurrent($0) && $0.awaitsRestart }
     }
+
+    /// The download that one of the goal's units waits for.
+    func pull(in view: ClusterView) -> ImagePull? { isDeparture ? nil : ImagePull(of: name, view) }
 
     private var isDeparture: Bool { [.stopped, .unloaded, .destroyed].contains(kind) }
 
@@ -139,7 +140,13 @@ struct UnitGoal {
             }
         }
         return next.map { .waiting(done: done, next: $0) }
-            ?? .reached("\(name) has \(Formatting.count(done, "instance")) \(kind)")
+            ?? .reached("\(name) has \(instances(done)) \(kind)")
+    }
+
+    /// Such as "1,200 instances". A template has at most 10,000.
+    private func instances(_ count: Int) -> String {
+        count < 1_000
+            ? counted(count, "instance") : "\(count / 1_000),\(String(count).suffix(3)) instances"
     }
 
     /// A global unit must arrive on all of its machines, and any other on one.
@@ -153,7 +160,7 @@ struct UnitGoal {
             let state = first.report?.ended == true ? "finished" : "\(kind)"
             return .reached("\(unit) \(state) on \(machines.joined(separator: ", "))")
         }
-        if let message = places.lazy.compactMap({ failure(of: unit, $0) }).first {
+        if let message = places.lazy.compactMap({ failure(of: unit, $0, view) }).first {
             return .failed(message)
         }
         let hasFile = places.contains {
@@ -169,17 +176,29 @@ struct UnitGoal {
         report.hash == hash && report.restarts == desired.restarts
     }
 
+    /// A unit in a crash loop is active for a moment after each restart, and has not started.
+    private func isInCrashLoop(_ report: UnitReport) -> Bool {
+        kind != .loaded && report.crashLoopSince != 0
+    }
+
     private func hasArrived(_ report: UnitReport) -> Bool {
         guard isCurrent(report), !report.hopeless, report.trouble.isEmpty else { return false }
+        if isInCrashLoop(report) { return false }
         if kind == .loaded || report.ended { return true }
         return isUpdate ? report.passesChecks : report.active == "active"
     }
 
-    private func failure(of unit: String, _ place: ClusterView.UnitLocation) -> String? {
+    private func failure(of unit: String, _ place: ClusterView.UnitLocation, _ view: ClusterView)
+        -> String?
+    {
         guard let report = place.report, isCurrent(report) else { return nil }
-        if report.hopeless || !report.trouble.isEmpty {
+        // A rolling update in progress has its own deadline, and may end in a rollback.
+        let keepsCrashing =
+            isInCrashLoop(report) && !(isUpdate && view.rolloutState(of: name, hash) == .running)
+        if report.hopeless || !report.trouble.isEmpty || keepsCrashing {
             let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
-            return "'\(unit)' on '\(place.machine)': \(why)"
+            let restarts = isInCrashLoop(report) ? report.restartSummary : nil
+            return "'\(unit)' on '\(place.machine)': \(why)" + (restarts.map { " (\($0))" } ?? "")
         }
         guard report.active == "failed" || (kind == .restarted && report.awaitsRestart) else {
             return nil
@@ -223,6 +242,21 @@ struct UnitGoal {
         .failed(
             "\(message). See 'martlet unit status \(name)'. "
                 + JobResult.retryAdvice(name.description))
+    }
+}
+
+/// What a request has not reached, although its goal is met.
+extension UnitGoal {
+    /// The instances of the template that were started by name, and do not follow it.
+    package func independentInstances(in view: ClusterView) -> [String] {
+        view.desiredStates.filter {
+            $1.target == .launched && (try? UnitName($0))?.template == name
+        }.keys.sorted()
+    }
+
+    /// The machines that have the unit and cannot be told.
+    package func offlineMachines(in view: ClusterView) -> [String] {
+        Set(places(in: view).map(\.machine)).filter { view.machines[$0] == nil }.sorted()
     }
 }
 

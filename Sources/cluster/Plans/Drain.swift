@@ -1,0 +1,67 @@
+internal import Base
+package import ClusterModel
+package import Placement
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// What the drain of a machine moves, what it refuses, and when there is nothing left to wait for.
+package struct Drain {
+    package enum Outcome: Equatable {
+        case drained
+        /// These units may still move. `reason` is why one of them has not.
+        case moving([String], reason: String?)
+        /// These units never move: all because of `MachineID=`, or else some because of their data.
+        case stuck([String], byMachineID: Bool)
+    }
+
+    private let machine: String
+    /// At a deadline the scheduler stops the units that cannot move, so they are waited for too.
+    private let hasDeadline: Bool
+    /// Nil if the machine is offline.
+    package let moves: [Placement.Move]?
+    /// The units that `MachineID=` pins to the machine.
+    package let pinned: [String]
+    private var immovable: Set<String>
+    private var explained: Set<String> = []
+
+    package init(_ machine: String, _ view: ClusterView, hasDeadline: Bool) throws(PlanRefusal) {
+        if let unit = view.toMove(from: machine).first(where: {
+            view.wouldLoseData($0, on: machine)
+        }) {
+            throw .failed(
+                "cannot drain '\(machine)': the leading scheduler is of an earlier release, and "
+                    + "would move '\(unit)' away from its data. Upgrade the cluster first")
+        }
+        self.machine = machine
+        self.hasDeadline = hasDeadline
+        moves = view.machines[machine].map {
+            view.placement().rehearse(
+                emptying: Machine($0, view.marks[machine], name: machine), at: .zero)
+        }
+        immovable = view.pinnedUnits(on: machine)
+        pinned = immovable.sorted()
+        for case .staysWithData(let unit, _) in moves ?? [] { immovable.insert(unit) }
+    }
+
+    /// The units that have found no other place so far. Each is returned only once.
+    package mutating func newlyBlocked(in view: ClusterView) -> [(unit: String, reason: String)] {
+        var blocked: [(unit: String, reason: String)] = []
+        for unit in view.toMove(from: machine) where !immovable.contains(unit) {
+            guard let reason = view.verdicts[unit]?.reason, explained.insert(unit).inserted else {
+                continue
+            }
+            blocked.append((unit, reason))
+        }
+        return blocked
+    }
+
+    package func outcome(in view: ClusterView) -> Outcome {
+        let left = view.toMove(from: machine)
+        guard !left.isEmpty else { return .drained }
+        guard !hasDeadline, left.allSatisfy(immovable.contains) else {
+            return .moving(left, reason: left.compactMap { view.verdicts[$0]?.reason }.first)
+        }
+        return .stuck(left, byMachineID: view.pinnedUnits(on: machine) == Set(left))
+    }
+}
