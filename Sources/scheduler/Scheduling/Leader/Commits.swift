@@ -25,8 +25,7 @@ struct Commits {
 }
 
 extension Dispatcher {
-    /// Holds only while this scheduler leads.
-    /// The condition under which this scheduler leads; nil if it does not.
+    /// A condition that holds only while this scheduler leads; nil if it does not.
     package var leadership: Compare? {
         guard case .leading(_, let key, let token) = phase else { return nil }
         return Compare(target: .create, key: key, number: token)
