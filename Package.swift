@@ -174,6 +174,18 @@ let package = Package(
             "cluster/Records",
             ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
+        library(
+            "cluster/UserOperations",
+            [
+                "Client", "ClusterModel", "ClusterOperations", "EventLoop", "Records", "Tickets",
+                "Timeline", "UnitFiles", "Wire", "Base",
+            ]),
+        library(
+            "cluster/UpdateOperations",
+            [
+                "Client", "ClusterModel", "ClusterOperations", "Daemon", "EventLoop", "Placement",
+                "Records", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire", "Base",
+            ]),
         // store
         library("store/Raft", ["Base"]),
         library("store/MVCC", ["Base"]),
@@ -252,7 +264,7 @@ let package = Package(
         library(
             "update/UpdateEngine",
             ["ClusterModel", "BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
-        library("update/OmahaServer", ["Omaha", "ReleaseBundle", "Wire", "Base"]),
+        library("update/OmahaServer", ["ClusterModel", "Omaha", "ReleaseBundle", "Wire", "Base"]),
         library(
             "update/Dashboard",
             ["ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles", "Wire", "Base"]),
@@ -269,9 +281,10 @@ let package = Package(
         program(
             "update/martlet-update-server",
             [
-                "ClusterModel", "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle",
-                "TLS", "CTLS", "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon",
-                "Prometheus", "Client", "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
+                "Records", "UpdateOperations", "UserOperations", "ClusterModel",
+                "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
+                "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client",
+                "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
@@ -304,8 +317,8 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "Timeline",
-                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base",
+                "UserOperations", "ClusterModel", "ClusterOperations", "CommandBase", "Join",
+                "Records", "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base",
             ]),
         library(
             "cli/StoreCommands",
@@ -322,9 +335,10 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
-                "ClusterOperations", "ClusterModel", "ClusterQueries", "CommandBase", "Daemon",
-                "Fleet", "Join", "Kubernetes", "Placement", "Records", "Templates", "Tickets",
-                "UnitFiles", "Volumes", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "UserOperations", "ClusterOperations", "ClusterModel", "ClusterQueries",
+                "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes", "Placement", "Records",
+                "Templates", "Tickets", "UnitFiles", "Volumes", "Client", "EventLoop", "Wire",
+                "Base", argumentParser,
             ]),
         library(
             "cli/ServiceCommands",
@@ -335,8 +349,8 @@ let package = Package(
         library(
             "cli/UpdateCommands",
             [
-                "UpdateEngine", "ClusterOperations", "ClusterModel", "ClusterQueries",
-                "CommandBase", "Daemon", "Omaha", "OmahaServer", "Placement", "Records",
+                "UserOperations", "UpdateOperations", "ClusterOperations", "ClusterModel",
+                "ClusterQueries", "CommandBase", "Daemon", "Omaha", "OmahaServer", "Records",
                 "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
@@ -424,7 +438,9 @@ let package = Package(
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
         tests("CompatTests", ["Compat", "Containers", "Base"]),
-        tests("TimelineTests", ["Timeline", "Dashboard", "Wire", "Base"]),
+        tests(
+            "TimelineTests",
+            ["Timeline", "ClusterModel", "OmahaServer", "Dashboard", "Wire", "Base"]),
         tests("YAMLTests", ["YAML"]),
         tests(
             "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Base"],
@@ -435,8 +451,8 @@ let package = Package(
         tests(
             "CommandTests",
             [
-                "Command", "ClusterOperations", "ClusterModel", "UnitFiles", "CommandBase",
-                "StoreCommands", "BackupCommands", "UnitCommands", "ServiceCommands",
+                "Command", "UpdateOperations", "ClusterOperations", "ClusterModel", "UnitFiles",
+                "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands", "ServiceCommands",
                 "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire", "Base", "Roff",
                 "Join", argumentParser,
             ],
@@ -457,7 +473,8 @@ let package = Package(
                 "Base",
             ],
             resources: ["Fixtures"]),
-        tests("OmahaTests", ["Omaha", "OmahaServer", "Wire"]),
+        tests("UpdateOperationsTests", ["UpdateOperations", "Base", "ClusterModel", "Wire"]),
+        tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),
         tests("HouseTests", []),
     ],

@@ -1,8 +1,7 @@
 import Client
 import EventLoop
 import Testing
-
-@testable import UpdateCommands
+import UpdateOperations
 
 /// What `martlet update` advises when it cannot connect to the local socket.
 @Suite struct UpdateTargetTests {

@@ -15,6 +15,7 @@ enum Layers {
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
+        "UserOperations",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems",
     ]
 

@@ -92,11 +92,14 @@ def test_the_server_refuses_what_a_user_may_not_do():
     assert api(token, "overview", "--header", "Host: attacker.example:2389")[0] == 421
     assert api(token, "overview", "--header", "Origin: http://attacker.example")[0] == 403
     assert api(token, "units/web@1")[1]["unit"] == "web@1.service"
+    assert api(token, "units/web@1/why")[1]["unit"] == "web@1.service"
+    assert api(token, "units/absent/why")[0] == api(token, "machines/absent/slots")[0] == 409
     assert api(token, "events?limit=many")[0] == 400
     token = sign_in("operator")[1]["token"]
     assert api(token, "files/..%2Fa", "-X", "PUT", "-d", "a")[0] == 400
     assert api(token, f"files/a?size={2**31}", "-X", "PUT", "-d", "a")[0] == 413
     assert api(token, "actions/plan", "--json", '{"file": "/etc/passwd"}')[0] == 404
+    assert api(token, "actions/pause-group", "--json", '{"group": "absent"}')[0] == 409
     assert curl(f"{URL}..%2F..%2FPackage.swift")[0] == 404
     assert "content-security-policy: default-src 'none'; script-src 'self';" in curl(URL, "--include")[1].lower()
 

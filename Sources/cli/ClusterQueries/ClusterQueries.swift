@@ -2,7 +2,8 @@
 ///
 /// - `clusterSnapshot` and `watchUnits` read a `ClusterView`, and `updateCluster` the updates.
 /// - `resolveMachine`, `unitName` and `MachineSelector` turn arguments into names.
-/// - `GuardedWrite` changes keys that nobody else has changed, and records who asked for it.
+/// - `commit` changes keys that nobody else has changed, and records who asked for it.
+/// - `OperationRunner` waits for an operation of the cluster layer.
 ///
-/// Imports: `CommandBase`, `Client`, and the libraries that define the records.
+/// Imports: `CommandBase`, `UserOperations`, `Client`, and the libraries that define the records.
 /// Never: a command, `RPC`, `Store`.

@@ -11,17 +11,6 @@ extension ClusterView {
         releaseRollout.map { "rollout of version \($0.version): \($0.summary(in: self))".printable }
     }
 
-    package func describeLock(of machine: String) -> String {
-        let lock = rebootLocks[machine] ?? RebootRecord()
-        let since = UTC.text(seconds: max(lock.granted, lock.asked) / 1_000_000_000)
-        let progress = updateRecords[machine].flatMap { $0.progress.isEmpty ? nil : $0.progress }
-        let state =
-            machines[machine] == nil
-            ? "is offline. If it will not come back, use 'martlet update unlock \(machine)'"
-            : "is \(progress ?? "online")"
-        return "'\(machine)' has had the reboot lock since \(since), and \(state)"
-    }
-
     private var versions: [(version: String, machines: [String])] {
         Set(updateRecords.values.map(\.version)).sorted().map { version in
             (version, machines { $0.version == version })
@@ -45,31 +34,6 @@ extension ClusterView {
         }
         return (activeRollout == nil ? [] : [rolloutLine!])
             + (lockHolders.map(describeLock) + machines).map(\.printable)
-    }
-
-    package var rolloutJSON: JSON {
-        guard let rollout = releaseRollout else { return .null }
-        let machines = rollout.machines.map {
-            Rendering.object([
-                ("machine", .string($0.name)), ("previous", .string($0.previous)),
-                ("version", .string(updateRecords[$0.name]?.version ?? "")),
-                ("progress", .string(updateRecords[$0.name]?.progress ?? "")),
-            ])
-        }
-        let phase =
-            switch rollout.phase {
-            case .running, .unrecognized: "running"
-            case .paused: "paused"
-            case .halted: "halted"
-            case .finished: "finished"
-            case .aborted: "aborted"
-            }
-        return Rendering.object([
-            ("version", .string(rollout.version)), ("phase", .string(phase)),
-            ("rolling_back", .bool(rollout.rollingBack)),
-            ("current", .string(rollout.current)), ("cause", .string(rollout.cause)),
-            ("halt", .string(rollout.halt)), ("machines", .array(machines)),
-        ])
     }
 
     package var statusJSON: [JSON.Member] {

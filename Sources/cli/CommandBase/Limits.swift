@@ -2,8 +2,6 @@ package import Base
 
 /// The size limits, intervals and default timeouts that the commands share.
 package enum Limits {
-    /// Letters of a machine's id that may stand for it, at least.
-    package static let shortID = 4
     /// Bytes that are read from a file or a pipe at once.
     package static let inputBlock = 256 * 1024
     /// The largest value or transaction that is read from a file or standard input.

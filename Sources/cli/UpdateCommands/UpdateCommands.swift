@@ -1,5 +1,5 @@
 /// The commands for releases of the operating system: `martlet update` with its rollouts,
 /// `update-server` and `release`.
 ///
-/// Imports: `CommandBase`, `ClusterQueries`, `Client`, the libraries of updates and the scheduler.
+/// Imports: `CommandBase`, `ClusterQueries`, `UpdateOperations`, `Client`, the libraries of updates.
 /// Never: `RPC`, `Store`, another target of commands.

@@ -5,6 +5,7 @@
 ///   units, jobs, rolling updates, machines and release rollouts.
 /// - `StoreReport` is what the store's members say about themselves.
 /// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
+/// - `RolloutControl` is an operator's change to a rollout, and `RequestError` why one is refused.
 ///
 /// Invariants:
 /// - Keys may be applied in any order.

@@ -2,6 +2,8 @@
 package enum Limits {
     /// Labels that an operator may set on one machine.
     package static let labels = 256
+    /// The shortest prefix of a machine's ID that may stand for it.
+    static let shortID = 4
     /// A voter that lags by more log entries cannot be counted on for the quorum.
     static let voterLag: UInt64 = 5_000
 }

@@ -50,3 +50,41 @@ extension Instant.Span {
         UInt32(clamping: nanoseconds / 1_000_000_000 + (nanoseconds % 1_000_000_000 == 0 ? 0 : 1))
     }
 }
+
+extension ClusterView {
+    package func describeLock(of machine: String) -> String {
+        let lock = rebootLocks[machine] ?? RebootRecord()
+        let since = UTC.text(seconds: max(lock.granted, lock.asked) / 1_000_000_000)
+        let progress = updateRecords[machine].flatMap { $0.progress.isEmpty ? nil : $0.progress }
+        let state =
+            machines[machine] == nil
+            ? "is offline. If it will not come back, use 'martlet update unlock \(machine)'"
+            : "is \(progress ?? "online")"
+        return "'\(machine)' has had the reboot lock since \(since), and \(state)"
+    }
+
+    package var rolloutJSON: JSON {
+        guard let rollout = releaseRollout else { return .null }
+        let machines = rollout.machines.map {
+            JSON([
+                "machine": .string($0.name), "previous": .string($0.previous),
+                "version": .string(updateRecords[$0.name]?.version ?? ""),
+                "progress": .string(updateRecords[$0.name]?.progress ?? ""),
+            ])
+        }
+        let phase =
+            switch rollout.phase {
+            case .running, .unrecognized: "running"
+            case .paused: "paused"
+            case .halted: "halted"
+            case .finished: "finished"
+            case .aborted: "aborted"
+            }
+        return JSON([
+            "version": .string(rollout.version), "phase": .string(phase),
+            "rolling_back": .bool(rollout.rollingBack),
+            "current": .string(rollout.current), "cause": .string(rollout.cause),
+            "halt": .string(rollout.halt), "machines": .array(machines),
+        ])
+    }
+}

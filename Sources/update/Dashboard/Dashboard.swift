@@ -1,7 +1,7 @@
 /// What the dashboard shows and allows; see docs/dashboard.md for its API.
 ///
 /// - `DashboardView` answers the API's queries from a `ClusterView` and the timeline.
-/// - `DashboardAction` turns a request into a command line of `martlet`.
+/// - `DashboardAction` parses a request to change something.
 /// - `SignInLimiter`, `SessionTable` and `RequestOrigin` decide which requests are refused.
 /// - `VersionHistory` is the number of machines for each version over time.
 ///

@@ -4,12 +4,15 @@
 /// `OmahaDatabase` mirrors the store's records of proto/omaha.proto. A check-in is answered from memory,
 /// and its changes are written behind, so the store is off the path of a request.
 ///
+/// `ApplicationEdit` is an operator's change, from the CLI or the dashboard.
+///
 /// Invariants:
 /// - A machine's place in a rollout is a hash of its ID and the version. Any number of servers give
 ///   the same answer, and a lost write loses no more than a count.
 /// - A halt ends only on an operator's order, or with another version.
 ///
-/// Imports: `Omaha`, `ReleaseBundle` (for versions), `Wire`, `Base`. Never: sockets, clocks, the store.
+/// Imports: `ClusterModel`, `Omaha`, `ReleaseBundle` (for versions), `Wire`, `Base`. Never: sockets,
+/// clocks, the store.
 internal import Base
 package import Wire
 

@@ -13,14 +13,17 @@ enum Limits {
     static let dashboardPort: UInt16 = 2389
     static let dashboardConnections = 200
     static let streams = 100
-    /// Commands that run at once, including those that follow a log.
-    static let commands = 24
+    /// Operations that run at once, including those that follow a log.
+    static let operations = 24
     /// For the repeated check of a session's password and permissions, which delays a page.
     static let permissionTimeout = Instant.Span.seconds(3)
     static let memberInterval = Instant.Span.seconds(2)
     static let changeInterval = Instant.Span.seconds(1)
     static let query = Instant.Span.seconds(15)
-    static let action = Instant.Span.seconds(600)
+    /// For each of an operation's calls to the store.
+    static let storeCall = Instant.Span.seconds(5)
+    /// The lines with which a log begins.
+    static let logLines: UInt32 = 200
     static let requestBody = 8 << 10
     /// Bytes of an uploaded file and of one of its parts, and the number of files.
     static let upload = 1 << 30

@@ -113,13 +113,14 @@ struct MartletUpdateServer: DaemonCommand {
             )
         }
         let server = try DashboardServer(at: address, certificates: certificates, client)
-        let sessions = Sessions(client) {
+        let connect = {
             Client(
                 on: context.loop, client.addresses, software: context.software, keyring: keyring,
                 credentials: $0)
         }
         server.api = DashboardAPI(
-            DashboardMirror(client, mirror), sessions, CommandRunner(settings, on: context.loop),
+            DashboardMirror(client, mirror), Sessions(client, connect: connect),
+            DashboardOperations(client, connect: connect),
             Uploads(folder: packages), on: context.loop)
         return server
     }

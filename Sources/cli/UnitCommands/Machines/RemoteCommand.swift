@@ -1,10 +1,12 @@
 internal import Base
 internal import Client
 internal import ClusterModel
+internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
 internal import Glibc
 internal import Tickets
+internal import UserOperations
 internal import Wire
 
 /// A command on a machine, with our terminal or our pipes as its own.
@@ -31,7 +33,7 @@ final class RemoteCommand {
         self.what = what
         self.machine = machine
         client = try session.client()
-        address = try session.address(of: machine, view)
+        address = try CommandError.mapping(view.agentAddress(of: machine))
         hasTerminal =
             wantsTerminal && session.terminal.inputIsTerminal && session.terminal.out.isTerminal
     }
@@ -42,19 +44,19 @@ final class RemoteCommand {
     }
 
     /// Its exit code is ours.
-    func run(_ errand: Ticket.Purpose, _ arguments: [String]) throws(CommandError) {
-        let paper = CallTicket(
+    func run(_ purpose: Ticket.Purpose, _ arguments: [String]) throws(CommandError) {
+        let ticket = CallTicket(
             arguments: arguments,
             terminal: hasTerminal ? session.variable("TERM") ?? "dumb" : "")
-        if let fault = paper.fault { throw .usage(fault) }
+        if let fault = ticket.fault { throw .usage(fault) }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
-        let excursion = TicketedCall(
-            client, to: address, errand, on: machine, paper, hasTerminal ? window : nil,
+        let call = TicketedCall(
+            client, to: address, purpose, on: machine, ticket, hasTerminal ? window : nil,
             onOutput: { [weak self] in self?.show($0) }, then: { [weak self] in self?.outcome = $0 }
         )
-        self.remoteCall = excursion
-        excursion.onStart = { [weak self] in self?.begin() }
+        self.remoteCall = call
+        call.onStart = { [weak self] in self?.begin() }
         interrupt.onCome = { [weak self, unowned interrupt] in self?.pass(interrupt.number) }
         defer { end() }
         while outcome == nil, !hasLeft {
@@ -67,7 +69,7 @@ final class RemoteCommand {
         end()
         guard let outcome else {
             remoteCall?.cancel()
-            // The farewell still has to leave.
+            // The cancellation still has to be sent.
             _ = session.loop.run(for: .milliseconds(50)) { false }
             throw CommandError(.exited(130), "")
         }
@@ -75,7 +77,7 @@ final class RemoteCommand {
         case .success(0): return
         case .success(let code): throw CommandError(.exited(Int32(truncatingIfNeeded: code)), "")
         case .failure(let failure):
-            throw session.commandError(what, on: machine, address, failure)
+            throw CommandError(.agent(what, on: machine, address, failure), session)
         }
     }
 
@@ -87,7 +89,7 @@ final class RemoteCommand {
         if hasTerminal { session.terminal.endRaw() }
     }
 
-    // MARK: There and back
+    // MARK: Input and output
 
     private func show(_ output: MachineOutput) {
         let terminal = session.terminal

@@ -8,6 +8,7 @@ internal import EventLoop
 internal import Records
 internal import Tickets
 internal import UnitFiles
+internal import UserOperations
 internal import Wire
 
 package struct UnitJournalVerb: Verb {
@@ -39,8 +40,8 @@ package struct UnitJournalVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try session.clusterSnapshot(with: [.jobs])
         let name = try session.resolveUnit(unit, view)
-        let paper = CallTicket(lines: lines, follow: follow, json: session.isJSON)
-        let reader = try JournalReader(session, name, paper) { text in
+        let ticket = CallTicket(lines: lines, follow: follow, json: session.isJSON)
+        let reader = JournalReader(try OperationRunner(session).caller(), name, ticket) { text in
             let shown =
                 session.isJSON ? text : Array(TerminalText.escape(text, keepingLayout: true).utf8)
             session.terminal.print(shown)
@@ -58,24 +59,11 @@ package struct UnitJournalVerb: Verb {
         }
         func isOver() -> Bool {
             interrupt.came || !reader.failures.isEmpty || session.terminal.writeError != nil
+                || (reader.isDone && !follow)
         }
-        if follow {
-            // What was lost is looked for again though nothing is heard.
-            let pulse = Timer(on: session.loop) { _ in }
-            pulse.start(every: .seconds(1))
-            defer { pulse.close() }
-            while !isOver() {
-                _ = try session.watchUnits(for: .seconds(3_600), in: session.namespace) { view in
-                    reader.connect(at: view, on: machine)
-                    return isOver()
-                }
-            }
-        } else {
-            while !isOver(), !reader.isDone {
-                _ = session.loop.run(for: .seconds(3_600)) { isOver() || reader.isDone }
-            }
-        }
-        if let failure = reader.failures.first { throw .failed(failure) }
+        if follow { reader.follow(in: session.namespace, on: machine) }
+        while !isOver() { _ = session.loop.run(for: .seconds(3_600), until: isOver) }
+        if let failure = reader.failures.first { throw CommandError(failure, session) }
     }
 }
 
@@ -164,7 +152,8 @@ package struct UnitExecVerb: Verb {
         var errors: [UInt8] = []
         var outcome: Result<UInt32, ClientFailure>?
         let call = TicketedCall(
-            try session.client(), to: try session.address(of: machine, state), .exec(name),
+            try session.client(), to: try CommandError.mapping(state.agentAddress(of: machine)),
+            .exec(name),
             on: machine, CallTicket(arguments: probe.arguments),
             onOutput: { errors += $0.errors.prefix(Limits.probeOutput - errors.count) },
             then: { outcome = $0 })

@@ -120,14 +120,7 @@ package struct UnitListFilesVerb: Verb {
 extension CommandContext {
     func resolveUnit(_ unit: String, _ view: ClusterView) throws(CommandError) -> UnitName {
         let name = try unitName(unit)
-        let all = Set(view.units).union(view.desiredStates.keys).sorted()
-        guard all.contains(name.description) || !view.jobResults(of: name.description).isEmpty
-        else {
-            let near = Suggestion.nearest(to: name.description, among: all)
-            throw .failed(
-                "unit '\(name)' not found. "
-                    + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet unit list'"))
-        }
+        try CommandError.mapping(view.requireUnit(name))
         return name
     }
 }

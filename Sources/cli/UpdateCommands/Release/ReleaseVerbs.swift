@@ -1,7 +1,9 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterQueries
 package import CommandBase
 internal import ReleaseBundle
+internal import UpdateOperations
 
 package struct ReleaseNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
@@ -117,7 +119,10 @@ package struct ReleaseDeltaVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         try check(level: level)
         let key = try globalOptions.signingKey()
-        let (base, release) = (try BundleFile.unpack(old), try BundleFile.unpack(new))
+        let (base, release) = (
+            try CommandError.mapping(BundleFile.unpack(old)),
+            try CommandError.mapping(BundleFile.unpack(new))
+        )
         let (from, to) = (base.header.manifest, release.header.manifest)
         guard from.version != to.version else {
             throw .failed("both bundles have version \(to.version)")
@@ -151,7 +156,9 @@ package struct ReleaseSignVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let key = try globalOptions.signingKey()
-        let (header, bytes) = (try BundleFile(file).header, try BundleFile.readWhole(file))
+        let (header, bytes) = (
+            try CommandError.mapping(BundleFile(file)).header, try BundleFile.readWhole(file)
+        )
         try BundleFile.write(to: file, session) { () throws(BundleError) in
             try header.signing(bytes, with: key)
         }
@@ -190,9 +197,11 @@ package struct ReleaseInspectVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let keys = try trust.map(Self.publicKey)
-        let header = try BundleFile(
-            file, trust: keys.isEmpty ? .anySigner : .keys(keys),
-            base: try base.map(BundleFile.unpack)
+        let unpacked = try CommandError.mapping(base.map(BundleFile.unpack))
+        let header = try CommandError.mapping(
+            BundleFile(
+                file, trust: keys.isEmpty ? .anySigner : .keys(keys),
+                base: unpacked)
         ).header
         session.print(header.json(file: file), or: header.text(file: file))
         if let version = header.manifest.baseVersion, base == nil {

@@ -3,9 +3,7 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import EventLoop
-internal import Records
-internal import Wire
+internal import UpdateOperations
 
 package struct UpdatePauseVerb: Verb {
     package static let examples = [
@@ -23,9 +21,7 @@ package struct UpdatePauseVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.changeActiveRollout("pause the rollout") { rollout, _ in
-            if rollout.phase == .running { rollout.phase = .paused }
-        }
+        try RolloutControl.pause.perform(session)
     }
 }
 
@@ -48,18 +44,7 @@ package struct UpdateResumeVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.changeActiveRollout("resume the rollout") {
-            rollout, cluster throws(CommandError) in
-            if let name = skip.first(where: { !rollout.machines.map(\.name).contains($0) }) {
-                throw .usage("'\(name)' is not in the rollout")
-            }
-            if let dead = cluster.lockHolders.first(where: { cluster.machines[$0] == nil }),
-                rollout.phase == .halted
-            {
-                throw .failed("cannot resume the rollout: \(cluster.describeLock(of: dead))")
-            }
-            rollout.resume(skipping: skip, at: Loop.wallClock)
-        }
+        try RolloutControl.resume(skipping: skip).perform(session)
     }
 }
 
@@ -83,47 +68,13 @@ package struct UpdateAbortVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try session.changeActiveRollout("abort the rollout") { rollout, _ in
-            guard rollBack else {
-                rollout.phase = .aborted
-                return
-            }
-            if !rollout.rollingBack {
-                (rollout.rollingBack, rollout.cause) = (true, "an operator aborted it")
-            }
-            rollout.resume(skipping: [], at: Loop.wallClock)
-        }
+        try (rollBack ? RolloutControl.rollBack : .abort).perform(session)
     }
 }
 
-extension CommandContext {
-    func changeRollout(
-        _ what: String, to next: (ClusterView) throws(CommandError) -> ReleaseRollout
-    ) throws(CommandError) {
-        try commit(what) { () throws(CommandError) in
-            let cluster = try updateCluster()
-            let key = SystemKeys.releaseRollout
-            return [
-                GuardedWrite(
-                    key: key, revision: cluster.rolloutRevision,
-                    operation: .put(key, try next(cluster).encoded))
-            ]
-        }
-    }
-
-    fileprivate func changeActiveRollout(
-        _ what: String, _ change: (inout ReleaseRollout, ClusterView) throws(CommandError) -> Void
-    ) throws(CommandError) {
-        var changed = ClusterView()
-        try changeRollout(what) { cluster throws(CommandError) in
-            guard var rollout = cluster.activeRollout else {
-                throw .failed("cannot \(what): none is in progress")
-            }
-            try change(&rollout, cluster)
-            changed = cluster
-            changed.releaseRollout = rollout
-            return rollout
-        }
-        print(changed.rolloutJSON, or: changed.rolloutLine!)
+extension RolloutControl {
+    fileprivate func perform(_ session: CommandContext) throws(CommandError) {
+        let changed = try OperationRunner(session).run { Rollouts($0).control(self, then: $1) }
+        session.print(changed.rolloutJSON, or: changed.rolloutLine!)
     }
 }

@@ -1,12 +1,11 @@
 package import ArgumentParser
 internal import Base
-internal import Client
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import ReleaseBundle
-internal import Wire
+internal import UpdateOperations
 
 /// The flags that `plan` and `rollout` share.
 package struct RolloutFlags: ParsableArguments {
@@ -30,65 +29,22 @@ package struct RolloutFlags: ParsableArguments {
         {
             return []
         }
-        let files = try words.map { path throws(CommandError) in
-            try BundleFile(path, depth: .stored)
-        }
-        let full = files.filter { $0.header.manifest.baseVersion == nil }
-        guard full.count == 1 else {
-            throw .usage("specify one full bundle, and any number of its deltas")
-        }
-        let manifest = full[0].header.manifest
-        if let other = files.first(where: {
-            ($0.header.manifest.version, $0.header.manifest.content) != (
-                manifest.version, manifest.content
-            )
-        }) {
-            throw .usage("'\(other.path)' is not a delta of '\(full[0].path)'")
-        }
-        return full + files.filter { $0.header.manifest.baseVersion != nil }
+        return try CommandError.mapping(BundleFile.release(words))
     }
 
-    /// A record outlives its daemon, so each is asked.
-    private func unreachable(_ cluster: ClusterView, _ session: CommandContext)
-        throws(CommandError) -> [String: String]
-    {
-        let targets = cluster.machines { !$0.address.isEmpty }.map {
-            UpdateTarget($0, cluster.machines[$0])
-        }
-        var reasons: [String: String] = [:]
-        for answer in try UpdateTargetFlags.ask(
-            targets, session,
-            { $0.updateStatus(within: min($1, UpdateLimits.pollTimeout), then: $2) })
-        {
-            if case .failure(let error) = answer.result {
-                reasons[answer.target.machine] = error.message
-            }
-        }
-        return reasons
-    }
-
+    /// `word` is the version if there is no bundle.
     func plan(
-        _ version: String, _ bundle: BundleFile?, _ cluster: ClusterView,
+        _ word: String, _ bundle: BundleFile?, rebootTimeout: Instant.Span? = nil,
         _ session: CommandContext
     ) throws(CommandError) -> RolloutPlan {
-        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
-        let skipped = try skip.map { name throws(CommandError) in
-            try session.resolveMachineOrRecord(name, view)
+        let release = bundle.map(RolloutPlan.Release.init) ?? RolloutPlan.Release(version: word)
+        var options = RolloutPlan.Options(allowsDowngrade: allowDowngrade, ignoresWindows: now)
+        options.skipped = skip
+        (options.drainTimeout, options.rebootTimeout) = (drainTimeout?.span, rebootTimeout)
+        return try OperationRunner(session).run {
+            Rollouts($0, timeout: session.globalOptions.timeout?.span).plan(
+                release, options, then: $1)
         }
-        var survey = RebootSurvey()
-        survey.voters = RebootSurvey.voters(
-            try session.call("list the members") { $0.voters(then: $1) }, machines: view.machines)
-        try session.scan(SystemKeys.services, "read the services") {
-            if let instance = try? Instance(decoding: $0.value.span) {
-                survey.instances.append(instance)
-            }
-        }
-        let request = RolloutPlan.Request(
-            version: version, signers: bundle?.header.signers.map(\.fingerprint) ?? [],
-            skipped: skipped, unreachable: try unreachable(cluster, session),
-            allowsDowngrade: allowDowngrade, ignoresWindows: now,
-            hasDrainTimeout: drainTimeout != nil)
-        return RolloutPlan(request, cluster, view, survey)
     }
 }
 
@@ -112,9 +68,7 @@ package struct UpdatePlanVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let bundle = try RolloutFlags.bundles([release]).first
-        let plan = try flags.plan(
-            bundle?.header.manifest.version ?? release, bundle, try session.updateCluster(), session
-        )
+        let plan = try flags.plan(release, bundle, session)
         session.print(plan.json, or: plan.text)
         guard plan.blockers.isEmpty else { throw CommandError(.silent, "") }
     }
@@ -160,77 +114,31 @@ package struct UpdateRolloutVerb: Verb {
             throw .usage("did you mean 'martlet update \(word)'?")
         }
         let files = try RolloutFlags.bundles(release)
-        let cluster = try session.updateCluster()
-        let version = files.first?.header.manifest.version ?? word
-        let plan = try flags.plan(version, files.first, cluster, session)
+        let plan = try flags.plan(word, files.first, rebootTimeout: rebootTimeout?.span, session)
         if !session.isJSON || plan.steps.isEmpty || !plan.blockers.isEmpty {
             session.print(plan.json, or: plan.text)
         }
         session.terminal.flush()
-        guard plan.blockers.isEmpty else {
-            throw .failed(
-                "cannot roll out version \(version): \(counted(plan.blockers.count, "blocker")); nothing was changed"
-            )
-        }
-        guard !plan.steps.isEmpty else { return }
-        let content =
-            files.isEmpty
-            ? try cachedContent(of: version, in: cluster) : files[0].header.manifest.content
+        guard try CommandError.mapping(plan.rollout(at: Loop.wallClock)) != nil else { return }
         try session.confirm(
-            yes, "reboot \(counted(plan.steps.count, "machine")) into version \(version)")
-        try upload(files, to: plan.steps.last!.machine, cluster, session)
-        try start(plan, content: content, session)
+            yes,
+            "reboot \(counted(plan.steps.count, "machine")) into version \(plan.release.version)")
+        try start(plan, files, session)
         try RolloutFollower(session).run(waits: !noBlock)
     }
 
-    private func cachedContent(of version: String, in cluster: ClusterView) throws(CommandError)
-        -> String
-    {
-        let bundles = cluster.updateRecords.values.flatMap(\.bundles).filter {
-            $0.version == version && $0.baseVersion.isEmpty
-        }
-        let contents = Set(bundles.map(\.content))
-        guard contents.count == 1 else {
-            throw .failed(
-                "cannot roll out version \(version): "
-                    + (contents.isEmpty
-                        ? "no machine has its full bundle"
-                        : "the machines have different builds of it") + ". Specify the file")
-        }
-        return contents.first!
-    }
-
-    private func upload(
-        _ files: [BundleFile], to machine: String, _ cluster: ClusterView,
-        _ session: CommandContext
-    ) throws(CommandError) {
-        let target = UpdateTarget(machine, cluster.machines[machine])
-        // The deltas first, so that no machine takes the full bundle only because it hears of that sooner.
-        for file in files.reversed() {
-            do {
-                _ = try BundleUpload(file.path, installs: false).send(to: target, session)
-            } catch {
-                throw .failed("cannot send '\(file.path)' to \(target.name): \(error.message)")
-            }
-        }
-    }
-
-    private func start(_ plan: RolloutPlan, content: String, _ session: CommandContext)
+    private func start(_ plan: RolloutPlan, _ files: [BundleFile], _ session: CommandContext)
         throws(CommandError)
     {
-        let time = Loop.wallClock.nanoseconds
-        let rollout = ReleaseRollout(
-            attempt: time, version: plan.request.version, content: content,
-            machines: plan.steps.map { RolloutMachine(name: $0.machine, previous: $0.version) },
-            allowDowngrade: flags.allowDowngrade, ignoreWindows: flags.now,
-            drainSeconds: flags.drainTimeout?.span.wholeSeconds ?? 0,
-            rebootSeconds: (rebootTimeout?.span ?? UpdateLimits.reboot).wholeSeconds,
-            since: time / 1_000_000_000)
-        try session.changeRollout("start the rollout") { cluster throws(CommandError) in
-            guard cluster.activeRollout == nil else {
-                throw .failed("another rollout has just started")
+        let runner = OperationRunner(session)
+        let rollouts = Rollouts(try runner.caller(), timeout: globalOptions.timeout?.span)
+        let progress =
+            files.isEmpty
+            ? nil
+            : ProgressReporter(session, "uploading", unit: .bytes) {
+                (rollouts.upload?.sent ?? 0, rollouts.upload?.size, 0)
             }
-            return rollout
-        }
+        defer { progress?.end() }
+        _ = try runner.wait { rollouts.start(plan, files: files, then: $0) }
     }
 }

@@ -4,6 +4,7 @@ internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
+internal import UpdateOperations
 internal import Wire
 
 /// What one machine answered.
@@ -14,7 +15,8 @@ struct UpdateAnswer {
 
 /// One request to the machine of the flags, or to all machines.
 extension UpdateTargetFlags {
-    typealias Call = (MachineConnection, Instant.Span, @escaping (UpdateResult) -> Void) -> Void
+    typealias Call = (MachineConnection, Instant.Span, @escaping Client.Then<UpdateStatusResponse>)
+        -> Void
 
     /// The machines by name; an offline one has no address.
     func resolveAll(_ session: CommandContext) throws(CommandError) -> [UpdateTarget] {
@@ -32,23 +34,13 @@ extension UpdateTargetFlags {
         throws(CommandError) -> [UpdateAnswer]
     {
         let timeout = session.globalOptions.timeout?.span ?? UpdateLimits.request
-        var answers = targets.map {
-            UpdateAnswer(target: $0, result: .failure(.failed("the machine is offline")))
+        let client = try targets.client(session)
+        let results = try OperationRunner(session).wait { then in
+            targets.ask(through: client, { call($0, timeout, $1) }, then: { then(.success($0)) })
         }
-        var lines: [MachineConnection] = []
-        var open = 0
-        defer { for line in lines { line.close() } }
-        for (index, target) in targets.enumerated() where target.address != nil {
-            lines.append(try target.connect(session))
-            open += 1
-            call(lines.last!, timeout) { result in
-                answers[index].result = result.mapError { .failed(target.reason($0)) }
-                open -= 1
-            }
+        return zip(targets, results).map { target, result in
+            UpdateAnswer(target: target, result: result.mapError { CommandError($0, session) })
         }
-        // Each call ends by its own timeout.
-        _ = session.loop.run(for: CommandBase.Limits.maximumTimeout) { open == 0 }
-        return answers
     }
 
     /// Prints the answers, and fails if a machine has. `what` and a machine's name follow "cannot".

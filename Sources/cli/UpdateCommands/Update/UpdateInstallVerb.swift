@@ -1,7 +1,8 @@
 package import ArgumentParser
 internal import Base
-internal import Client
+internal import ClusterQueries
 package import CommandBase
+internal import UpdateOperations
 internal import Wire
 
 package struct UpdateInstallVerb: Verb {
@@ -27,11 +28,13 @@ package struct UpdateInstallVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let upload = try BundleUpload(file, installs: true, allowsDowngrade: allowDowngrade)
+        let upload = try CommandError.mapping(
+            BundleUpload(file, installs: true, allowsDowngrade: allowDowngrade))
         let answers = try target.resolveAll(session).map { machine in
             UpdateAnswer(
                 target: machine,
-                result: Result { () throws(CommandError) in try upload.send(to: machine, session) })
+                result: Result { () throws(CommandError) in try send(upload, to: machine, session) }
+            )
         }
         try target.report(answers, "install '\(file)' on", session) {
             $0.text {
@@ -39,62 +42,18 @@ package struct UpdateInstallVerb: Verb {
             }
         }
     }
-}
 
-/// Sends a local file to a machine in parts, for its passive slot or for its cache.
-struct BundleUpload {
-    private let file: String
-    private let size: Int64
-    private let installs: Bool
-    private let allowsDowngrade: Bool
-
-    init(_ file: String, installs: Bool, allowsDowngrade: Bool = false) throws(CommandError) {
-        let descriptor = try Descriptor.openToRead(file)
-        defer { Descriptor.close(descriptor) }
-        guard let size = Descriptor.size(of: descriptor) else {
-            throw .failed("cannot install '\(file)': it is not a regular file")
-        }
-        self.file = file
-        self.size = size
-        self.installs = installs
-        self.allowsDowngrade = allowsDowngrade
-    }
-
-    /// The error has only the reason.
-    func send(to target: UpdateTarget, _ session: CommandContext) throws(CommandError)
-        -> UpdateStatusResponse
+    private func send(_ upload: BundleUpload, to machine: UpdateTarget, _ session: CommandContext)
+        throws(CommandError) -> UpdateStatusResponse
     {
-        let descriptor = try Descriptor.openToRead(file)
-        defer { Descriptor.close(descriptor) }
-        let line = try target.connect(session)
-        defer { line.close() }
-        var sent: Int64 = 0
-        let progress = ProgressReporter(
-            session, installs ? "installing" : "uploading", unit: .bytes
-        ) { (sent, size, 0) }
-        defer { progress.end() }
-        let timeout = session.globalOptions.timeout?.span ?? UpdateLimits.installPart
-        while true {
-            let bytes = try read(descriptor, remaining: size - sent)
-            let part = UpdateInstallRequest(
-                offset: UInt64(sent), bytes: bytes, size: UInt64(size),
-                allowDowngrade: allowsDowngrade)
-            let status = try session.awaitUpdate {
-                (installs ? line.install : line.upload)(part, timeout, $0)
-            }
-            .mapError { CommandError.failed(target.reason($0)) }.get()
-            sent += Int64(bytes.count)
-            if sent == size { return status }
+        let client = try [machine].client(session)
+        let timeout = globalOptions.timeout?.span ?? UpdateLimits.installPart
+        let progress = ProgressReporter(session, "installing", unit: .bytes) {
+            (upload.sent, upload.size, 0)
         }
-    }
-
-    private func read(_ descriptor: Int32, remaining: Int64) throws(CommandError) -> [UInt8] {
-        guard remaining > 0 else { return [] }
-        let bytes = try Descriptor.read(
-            from: descriptor, limit: min(UpdateLimits.part, Int(remaining))
-        )
-        .mapError { CommandError.failed("cannot read the file: \($0.message)") }.get()
-        guard !bytes.isEmpty else { throw .failed("the file shrank while it was read") }
-        return bytes
+        defer { progress.end() }
+        return try OperationRunner(session).wait {
+            upload.send(to: machine, through: client, partTimeout: timeout, then: $0)
+        }
     }
 }

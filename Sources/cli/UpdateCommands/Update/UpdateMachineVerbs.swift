@@ -4,6 +4,7 @@ internal import Client
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import UpdateOperations
 internal import Wire
 
 package struct UpdateCheckVerb: Verb {

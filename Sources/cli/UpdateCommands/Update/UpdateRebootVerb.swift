@@ -4,6 +4,7 @@ internal import Client
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
+internal import UpdateOperations
 internal import Wire
 
 package struct UpdateRebootVerb: Verb {
@@ -90,12 +91,12 @@ package struct UpdateRebootVerb: Verb {
     ) throws(CommandError) -> UpdateStatusResponse {
         let deadline = session.loop.now + (globalOptions.timeout?.span ?? UpdateLimits.reboot)
         while true {
-            let line = try target.connect(session)
             let timeout = min(
                 UpdateLimits.pollTimeout, globalOptions.timeout?.span ?? UpdateLimits.reboot)
-            let result = session.awaitUpdate { line.updateStatus(within: timeout, then: $0) }
-            line.close()
-            let status = try? result.get()
+            let answers = try UpdateTargetFlags.ask([target], session) {
+                $0.updateStatus(within: timeout, then: $2)
+            }
+            let status = try? answers[0].result.get()
             switch RebootOutcome(before: before, now: status) {
             case .confirmed:
                 session.terminal.eraseBar()
@@ -134,7 +135,7 @@ enum RebootOutcome: Equatable {
             return
         }
         guard now.activity != "verifying-boot", now.activity != "rebooting" else {
-            self = .pending(now.activityText)
+            self = .pending(now.activityText.printable)
             return
         }
         let running = now.runningSlot?.title ?? "no slot"

@@ -4,6 +4,7 @@ internal import Client
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import UpdateOperations
 internal import Wire
 
 package struct UpdateStatusVerb: Verb {
@@ -101,42 +102,11 @@ extension UpdateStatusResponse {
         return Rendering.object([("machine", .string(machine)), ("history", .array(events))])
     }
 
-    private var reasons: [String] {
-        guard let record else {
-            return [detail.isEmpty ? "its martlet-update is too old to explain" : detail]
-        }
-        var lines =
-            activity != "idle"
-            ? ["it is \(activityText)"] : detail.isEmpty ? [] : ["it is \(detail)"]
-        if source.isEmpty {
-            lines.append(
-                "it has no 'server' or 'source' in /etc/martlet/update.conf, so only a rollout or an installation updates it"
-            )
-        } else {
-            lines += [
-                "its source is \(source)",
-                "last check: \(lastCheck.isEmpty ? "none since the daemon started" : lastCheck)",
-            ]
-        }
-        if !record.windows.isEmpty {
-            lines.append(
-                "it reboots only in these windows: \(record.windows.joined(separator: "; "))")
-        }
-        return lines + problems
-    }
-
     fileprivate var explanation: String {
         let log =
             failureLog.isEmpty
             ? [] : ["  the end of the failed boot's log:"] + failureLog.map { "    " + $0 }
         let title = machine + (runningSlot.map { " runs version \($0.version)" } ?? "")
         return Rendering.escapedLines([title] + reasons.map { "  " + $0 } + log)
-    }
-
-    fileprivate var explanationJSON: JSON {
-        Rendering.object([
-            ("machine", .string(machine)), ("reasons", .array(reasons.map(JSON.string))),
-            ("failure_log", .array(failureLog.map(JSON.string))),
-        ])
     }
 }

@@ -1,30 +1,10 @@
 package import ArgumentParser
 internal import Base
 internal import Client
-internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
-internal import Daemon
 internal import EventLoop
-internal import Wire
-
-enum UpdateLimits {
-    static let port: UInt16 = 2387
-    static let socket = "/run/martlet-update/update.sock"
-    /// Bytes of a bundle in one request.
-    static let part = 1 << 20
-    /// Defaults of --timeout. They leave room for an emulated machine.
-    static let request = Instant.Span.seconds(30)
-    /// Longer than a source may stay silent.
-    static let check = Instant.Span.seconds(90)
-    /// For one part; the answer to some waits until the whole slot is read back.
-    static let installPart = Instant.Span.seconds(600)
-    /// For `reboot --wait`: three tries and the fallback.
-    static let reboot = Instant.Span.seconds(1_200)
-    static let poll = Instant.Span.milliseconds(250)
-    /// For one poll of a machine that may be down.
-    static let pollTimeout = Instant.Span.seconds(10)
-}
+internal import UpdateOperations
 
 /// The flags that choose a machine, or all.
 package struct UpdateTargetFlags: ParsableArguments {
@@ -63,82 +43,19 @@ package struct UpdateTargetFlags: ParsableArguments {
                 throw .usage("invalid --address '\(text)': \(error)")
             }
         case (let name?, nil):
-            let view = try session.clusterSnapshot(of: nil)
-            let known = try session.resolveMachineOrRecord(name, view)
-            guard let record = view.machines[known] else {
-                throw .failed(
-                    "machine '\(known)' is offline. To connect to it directly, use --address")
-            }
-            return UpdateTarget(known, record)
+            return try OperationRunner(session).run { UpdateTarget.find(name, as: $0, then: $1) }
         }
     }
 }
 
-/// One machine's martlet-update.
-struct UpdateTarget {
-    /// For messages: "this machine", or a name in quotes.
-    var name: String
-    /// Nil for a machine that is offline.
-    var address: Address?
-    /// Its name in the cluster, if it was found there.
-    var machine = ""
-
-    var isLocal: Bool { if case .unix? = address { true } else { false } }
-
-    /// The unix socket needs no certificates, so it works even if they cannot be loaded.
-    func connect(_ session: CommandContext) throws(CommandError) -> MachineConnection {
-        guard let address else { throw .failed("the machine is offline") }
-        guard isLocal else { return try session.client().machine(at: address) }
-        let client = Client(on: session.loop, [address], software: "martlet/\(Program.version)")
-        defer { client.close() }
-        return client.machine(at: address)
-    }
-
-    func reason(_ failure: ClientFailure) -> String {
-        switch failure {
-        case .refused(let error, _): error.message.printable
-        case .unreachable(let tried) where isLocal && tried.contains(where: \.isPermissionDenied):
-            "permission denied on \(address!). Run this command as root"
-        case .unreachable where isLocal:
-            "\(failure.message). Check that martlet-update is running on this machine, "
-                + "or choose another with --machine"
-        case .unreachable:
-            "\(failure.message). Check 'systemctl status martlet-update' on that machine; it opens its "
-                + "port only in a cluster with certificates"
-        default: failure.message
-        }
-    }
-}
-
-extension UpdateTarget {
-    /// Uses the address that the machine's scheduler gives to others. A machine without certificates
-    /// gives its loopback address, and can only be reached from itself.
-    init(_ machine: String, _ record: MachineRecord?) {
-        self.init(name: "'\(machine.printable)'", machine: machine)
-        guard let record else { return }
-        let isOwn = (try? Address(record.listen))?.isLoopback == true && record.id == ThisMachine.id
-        address =
-            isOwn
-            ? .unix(UpdateLimits.socket) : .host(record.reachableHost, port: UpdateLimits.port)
-    }
-}
-
-extension ClientFailure.Unreached {
-    fileprivate var isPermissionDenied: Bool {
-        why.contains(LoopFailure.Reason.notPermitted.description)
-    }
-}
-
-typealias UpdateResult = Result<UpdateStatusResponse, ClientFailure>
-
-extension CommandContext {
-    /// Runs the loop until the call, which has a timeout of its own, has ended.
-    func awaitUpdate(_ call: (@escaping (UpdateResult) -> Void) -> Void) -> UpdateResult {
-        var result: UpdateResult?
-        call { result = $0 }
-        while result == nil, !loop.isStopping {
-            _ = loop.run(for: .seconds(3_600)) { result != nil }
-        }
-        return result ?? .failure(.cancelled)
+extension [UpdateTarget] {
+    /// The client whose certificates reach these machines. The unix socket needs none, so it works
+    /// even if they cannot be loaded.
+    func client(_ session: CommandContext) throws(CommandError) -> Client {
+        guard allSatisfy({ $0.isLocal || $0.address == nil }) else { return try session.client() }
+        let client = Client(
+            on: session.loop, [.unix(UpdateLimits.socket)], software: "martlet/\(Program.version)")
+        client.close()
+        return client
     }
 }

@@ -1,18 +1,7 @@
 package import ArgumentParser
-internal import Base
-internal import ClusterModel
+internal import ClusterQueries
 package import CommandBase
-internal import Wire
-
-extension OmahaGroup {
-    init(following channel: String, name: String) {
-        self.init(name: name, channel: channel, maxFailurePercent: 10)
-    }
-
-    var stagesText: String {
-        (stages.map { "\($0.percent)%:\($0.soakSeconds)s" } + ["100%"]).joined(separator: ",")
-    }
-}
+internal import OmahaServer
 
 package struct SetGroupVerb: Verb {
     package static let examples = [
@@ -48,45 +37,10 @@ package struct SetGroupVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        for name in [group, channel ?? group] {
-            try OmahaApplication.requireName(name, of: "a name")
-        }
-        guard maxFailures ?? 0 <= 100 else { throw .usage("--max-failures must be 0 to 100") }
-        let stages = try stages.map(Self.parse)
-        try application.change(session) { application in
-            var changed =
-                application.groups.first { $0.name == group }
-                ?? OmahaGroup(following: group, name: group)
-            changed.channel = channel ?? changed.channel
-            changed.stages = stages ?? changed.stages
-            changed.maxFailurePercent = maxFailures ?? changed.maxFailurePercent
-            application.groups = (application.groups.filter { $0.name != group } + [changed]).sorted
-            { $0.name < $1.name }
-            let isEmpty = !application.channels.contains { $0.name == changed.channel }
-            return
-                "group '\(group)' follows channel '\(changed.channel)'\(isEmpty ? ", which has no release yet," : "") in the stages \(changed.stagesText)"
-        }
-    }
-
-    private static func parse(_ text: String) throws(CommandError) -> [OmahaStage] {
-        let items = text.split(separator: ",").map { $0.filter { $0 != " " } }.filter {
-            $0 != "none" && $0 != "100%"
-        }
-        let stages = items.compactMap { item -> OmahaStage? in
-            let halves = item.split(separator: "%:")
-            guard halves.count == 2, let percent = UInt32(halves[0]), (1..<100).contains(percent),
-                let soak = Quantity.span(String(halves[1]))
-            else { return nil }
-            return OmahaStage(percent: percent, soakSeconds: soak.wholeSeconds)
-        }
-        guard stages.count == items.count,
-            zip(stages, stages.dropFirst()).allSatisfy({ $0.percent < $1.percent })
-        else {
-            throw .usage(
-                "invalid --stages '\(text)': use rising percentages below 100 with soak times, as in '5%:1h,25%:4h'"
-            )
-        }
-        return stages
+        let edit = try CommandError.mapping(
+            ApplicationEdit.group(group, channel: channel, stages: stages, maxFailures: maxFailures)
+        )
+        try application.change(edit, session)
     }
 }
 
@@ -108,12 +62,7 @@ package struct PinGroupVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try application.changeGroup(group, session) { group, application throws(CommandError) in
-            if let release { try application.requireRelease(release) }
-            group.pin = release ?? ""
-            return release.map { "is pinned to version \($0)" }
-                ?? "follows channel '\(group.channel)'"
-        }
+        try application.change(.pin(group: group, version: release), session)
     }
 }
 
@@ -133,10 +82,7 @@ package struct PauseGroupVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try application.changeGroup(group, session) { group, _ in
-            group.paused = true
-            return "is paused"
-        }
+        try application.change(.pause(group: group), session)
     }
 }
 
@@ -156,9 +102,6 @@ package struct ResumeGroupVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try application.changeGroup(group, session) { group, _ in
-            (group.paused, group.resumes) = (false, group.resumes + 1)
-            return "is resumed"
-        }
+        try application.change(.resume(group: group), session)
     }
 }

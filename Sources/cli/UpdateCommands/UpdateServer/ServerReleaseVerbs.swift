@@ -5,7 +5,7 @@ package import CommandBase
 internal import Omaha
 internal import OmahaServer
 internal import Records
-internal import ReleaseBundle
+internal import UpdateOperations
 internal import Wire
 
 package struct AddAppVerb: Verb {
@@ -28,8 +28,8 @@ package struct AddAppVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let application = OmahaApplication(id: Omaha.normalize(id: id), name: name)
-        try OmahaApplication.requireName(name, of: "the name")
-        try OmahaApplication.requireName(application.id, of: "the ID")
+        try CommandError.mapping(OmahaApplication.requireName(name, of: "the name"))
+        try CommandError.mapping(OmahaApplication.requireName(application.id, of: "the ID"))
         let taken = try session.omahaApplications().map(\.application.name) + ["martlet"]
         let write = GuardedWrite(
             key: application.key, revision: 0, operation: .put(application.key, application.encoded)
@@ -80,56 +80,9 @@ package struct AddReleaseVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard url.isEmpty || url.hasPrefix("http://") || url.hasPrefix("https://") else {
-            throw .usage("--url must be an http or https URL")
-        }
-        let package = try describeFile()
-        try application.change(session) { application throws(CommandError) in
-            application.packages.removeAll {
-                ($0.version, $0.baseVersion, $0.board) == (
-                    package.version, package.baseVersion, package.board
-                )
-            }
-            if let other = application.packages.first(where: {
-                $0.name == package.name && $0.url == package.url
-            }) {
-                throw .failed(
-                    "'\(package.name)' is already the file of version \(other.version). Rename it, or use another --url"
-                )
-            }
-            application.packages.append(package)
-            return "added "
-                + (package.baseVersion.isEmpty
-                    ? "" : "the delta from version \(package.baseVersion) to ")
-                + "version \(package.version)"
-                + (url.isEmpty
-                    ? "; the server reads it from /var/lib/martlet/update-server/\(package.name)"
-                    : "")
-        }
-    }
-
-    private func describeFile() throws(CommandError) -> OmahaPackage {
-        let name = String(file.split(separator: "/").last ?? "")
-        var package = OmahaPackage(
-            version: payloadVersion ?? "", board: board, name: name,
-            url: url.isEmpty || url.hasSuffix("/") ? url : url + "/")
-        if payloadVersion == nil {
-            let manifest = try BundleFile(file, depth: .stored).header.manifest
-            (package.version, package.baseVersion, package.board) = (
-                manifest.version, manifest.baseVersion ?? "", manifest.architecture
-            )
-        }
-        try OmahaApplication.requireName(package.version, of: "the version")
-        try OmahaApplication.requireName(name, of: "the file's name")
-        let hash = SHA256()
-        try BundleFile.forEachBlock(of: file) { block in
-            hash.update(block)
-            package.size += UInt64(block.count)
-            return true
-        }
-        guard package.size > 0 else { throw .failed("'\(file)' is empty") }
-        package.sha256 = hash.finish()
-        return package
+        let package = try CommandError.mapping(
+            OmahaPackage(describing: file, payloadVersion: payloadVersion, board: board, url: url))
+        try application.change(try CommandError.mapping(ApplicationEdit.release(package)), session)
     }
 }
 
@@ -152,20 +105,8 @@ package struct SetChannelVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try OmahaApplication.requireName(channel, of: "the channel's name")
-        try application.change(session) { application throws(CommandError) in
-            try application.requireRelease(release)
-            var added = ""
-            if !application.channels.contains(where: { $0.name == channel }),
-                !application.groups.contains(where: { $0.name == channel || $0.channel == channel })
-            {
-                application.groups.append(OmahaGroup(following: channel, name: channel))
-                added = "; added the group '\(channel)', which follows it"
-            }
-            application.channels.removeAll { $0.name == channel }
-            application.channels.append(OmahaChannel(name: channel, version: release))
-            return "channel '\(channel)' is at version \(release)\(added)"
-        }
+        let edit = try CommandError.mapping(ApplicationEdit.channel(channel, version: release))
+        try application.change(edit, session)
     }
 }
 
@@ -189,26 +130,12 @@ package struct ServerRemoveVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard kind != .app else { return try removeApplication(session) }
-        try application.change(session) { application throws(CommandError) in
-            if let user = user(in: application) {
-                throw .failed("cannot remove \(kind) '\(name)': \(user) uses it")
-            }
-            let before = application
-            if kind == .release { application.packages.removeAll { $0.version == name } }
-            if kind == .channel { application.channels.removeAll { $0.name == name } }
-            if kind == .group { application.groups.removeAll { $0.name == name } }
-            guard application != before else { throw .failed("\(kind) '\(name)' not found") }
-            return "removed \(kind) '\(name)'"
+        switch kind {
+        case .app: try removeApplication(session)
+        case .release: try application.change(.remove(.release, name), session)
+        case .channel: try application.change(.remove(.channel, name), session)
+        case .group: try application.change(.remove(.group, name), session)
         }
-    }
-
-    private func user(in application: OmahaApplication) -> String? {
-        let channel = application.channels.first { kind == .release && $0.version == name }
-        let group = application.groups.first {
-            kind == .release ? $0.pin == name : kind == .channel && $0.channel == name
-        }
-        return channel.map { "channel '\($0.name)'" } ?? group.map { "group '\($0.name)'" }
     }
 
     private func removeApplication(_ session: CommandContext) throws(CommandError) {

@@ -34,7 +34,7 @@ package struct ServerStatusVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let (found, database) = (
-            try application.find(session).application, try session.omahaDatabase()
+            try application.find(session), try session.omahaDatabase()
         )
         let groups = session.tabulate(
             [
@@ -101,7 +101,7 @@ package struct ServerMachinesVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let prefix = try application.find(session).application.id + "/"
+        let prefix = try application.find(session).id + "/"
         let instances = try session.omahaDatabase().instances.filter { $0.key.hasPrefix(prefix) }
             .sorted { ($0.value.alias, $0.key) < ($1.value.alias, $1.key) }
         let rows = instances.map { id, instance in

@@ -54,18 +54,18 @@ final class DashboardAPI {
 
     private let mirror: DashboardMirror
     private let sessions: Sessions
-    private let commands: CommandRunner
+    private let operations: DashboardOperations
     private let uploads: Uploads
     private var currentUpload: String?
     private var streams: [EventStream] = []
     private var timer: Timer?
 
     init(
-        _ mirror: DashboardMirror, _ sessions: Sessions, _ commands: CommandRunner,
+        _ mirror: DashboardMirror, _ sessions: Sessions, _ operations: DashboardOperations,
         _ uploads: Uploads, on loop: Loop
     ) {
-        (self.mirror, self.sessions, self.commands, self.uploads) = (
-            mirror, sessions, commands, uploads
+        (self.mirror, self.sessions, self.operations, self.uploads) = (
+            mirror, sessions, operations, uploads
         )
         timer = Timer(on: loop) { [unowned self] _ in tick() }
         timer?.start(every: Limits.changeInterval)
@@ -114,20 +114,16 @@ final class DashboardAPI {
         case ("machines", 2, _): exchange.answer(try found(view.machine(name), "machine", name))
         case ("units", 2, _): exchange.answer(try found(view.unit(fullName(name)), "unit", name))
         case ("machines", 3, "slots"), ("machines", 3, "why"):
-            let verb = path[2] == "why" ? "why" : "status"
-            commands.run(["update", verb, "--machine=\(name)"], as: session, timeout: Limits.query)
-            { exchange.answer($0) }
-        case ("units", 3, "why"):
-            commands.run(["unit", "why", "--", name], as: session, timeout: Limits.query) {
+            try operations.updateStatus(of: name, explains: path[2] == "why", as: session) {
                 exchange.answer($0)
             }
+        case ("units", 3, "why"):
+            try operations.explain(unit: name, as: session) { exchange.answer($0) }
         case ("units", 3, "log"):
             guard session.password != nil || session.mayWrite else {
                 throw Refusal(403, "guests cannot read logs; sign in with 'martlet dashboard'")
             }
-            try commands.follow(
-                ["unit", "journal", "--follow", "--lines=200", "--", name], as: session
-            ) {
+            try operations.followLogs(of: name, as: session) {
                 () throws(Refusal) in try open(request, isOfChanges: false)
             }
         case ("releases", 1, _):
@@ -162,9 +158,10 @@ final class DashboardAPI {
         guard session.mayWrite else { throw Refusal(403, "'\(session.user)' may only read") }
         switch (exchange.method, path.first ?? "", path.count) {
         case ("POST", "actions", 2):
-            let arguments = try DashboardAction.arguments(
+            let action = try DashboardAction(
                 path[1], try request.json(), files: uploads.names, in: uploads.folder)
-            return commands.run(arguments, as: session) { exchange.answer($0) }
+            let verb = DashboardAction.verb(of: path[1])
+            return try operations.perform(action, verb: verb, as: session) { exchange.answer($0) }
         case ("PUT", "files", 2):
             try uploads.append(
                 exchange.body, to: path[1], at: request.number("offset") ?? 0,

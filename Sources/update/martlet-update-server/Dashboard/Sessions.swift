@@ -11,7 +11,7 @@ import Wire
 final class Sessions {
     final class Session {
         let user: String
-        /// Nil after a sign-in with a ticket; commands then run as this server.
+        /// Nil after a sign-in with a ticket; operations then run as this server.
         let password: String?
         fileprivate(set) var mayWrite: Bool
 

@@ -1,15 +1,14 @@
 internal import Base
-internal import Client
-internal import ClusterModel
-internal import CommandBase
-internal import EventLoop
-internal import Tickets
-internal import Wire
+package import Client
+package import ClusterModel
+package import EventLoop
+package import Tickets
+package import Wire
 
 /// One call to a machine's agent: writes a ticket to the store, presents it to the agent, and
 /// forwards the output.
-final class TicketedCall {
-    typealias Then = (Result<UInt32, ClientFailure>) -> Void
+package final class TicketedCall {
+    package typealias Then = (Result<UInt32, ClientFailure>) -> Void
 
     private let client: Client
     private let connection: MachineConnection
@@ -17,13 +16,13 @@ final class TicketedCall {
     private var then: Then?
     private var lease: Int64 = 0
     /// Set when the first output arrives.
-    private(set) var call: MachineCall?
+    package private(set) var call: MachineCall?
     private var pending: MachineCall?
-    var onStart: () -> Void = {}
+    package var onStart: () -> Void = {}
 
     /// Starts the call described by `ticket`, whose secret is generated here. `then` receives the
     /// command's exit code.
-    init(
+    package init(
         _ client: Client, to address: Address, _ kind: Ticket.Purpose, on machine: String,
         _ ticket: CallTicket, _ window: Window? = nil,
         onOutput: @escaping (MachineOutput) -> Void, then: @escaping Then
@@ -43,13 +42,13 @@ final class TicketedCall {
     }
 
     private func writeTicket(_ key: [UInt8], _ ticket: CallTicket, _ request: MachineCallRequest) {
-        let patience = CallPolicy(timeout: CommandBase.Limits.timeout)
-        client.grant(LeaseGrantRequest(ttl: Tickets.Limits.life), patience) { [weak self] outcome in
+        let policy = CallPolicy(timeout: Limits.ticketTimeout)
+        client.grant(LeaseGrantRequest(ttl: Tickets.Limits.life), policy) { [weak self] outcome in
             guard let self, then != nil else { return }
             guard case .success(let granted) = outcome else { return fail(outcome.map { _ in }) }
             lease = granted.id
             let put = PutRequest(key: key, value: ticket.encoded, lease: granted.id)
-            client.put(put, patience) { [weak self] outcome in
+            client.put(put, policy) { [weak self] outcome in
                 guard let self, then != nil else { return }
                 guard case .success = outcome else { return fail(outcome.map { _ in }) }
                 startCall(request)
@@ -82,7 +81,7 @@ final class TicketedCall {
     }
 
     /// Cancels the call, which hangs up the remote command.
-    func cancel() {
+    package func cancel() {
         guard then != nil else { return }
         then = nil
         pending?.cancel()
@@ -91,10 +90,10 @@ final class TicketedCall {
     }
 }
 
-extension CommandContext {
-    /// Where a machine can be asked.
-    func address(of machine: String, _ view: ClusterView) throws(CommandError) -> Address {
-        guard let record = view.machines[machine] else {
+extension ClusterView {
+    /// The address of the machine's agent.
+    package func agentAddress(of machine: String) throws(RequestError) -> Address {
+        guard let record = machines[machine] else {
             throw .failed("machine '\(machine)' is not online. Try 'martlet machine list'")
         }
         guard let address = try? Address(record.listen) else {
@@ -105,13 +104,13 @@ extension CommandContext {
         }
         return address
     }
+}
 
-    /// With what somebody can do about it.
-    func commandError(
+extension OperationError {
+    /// A failed `TicketedCall`, with advice if the agent cannot be reached.
+    package static func agent(
         _ what: String, on machine: String, _ address: Address, _ failure: ClientFailure
-    )
-        -> CommandError
-    {
+    ) -> OperationError {
         if case .unreachable = failure, address.isLoopback {
             return .failed(
                 "cannot \(what): martlet-scheduler on '\(machine)' is stopped, or listens "
@@ -119,6 +118,6 @@ extension CommandContext {
                     + "certificates (--cert-file) or an address (--listen)"
             )
         }
-        return commandError(what, failure)
+        return .call(what, failure)
     }
 }

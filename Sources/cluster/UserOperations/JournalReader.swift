@@ -1,50 +1,48 @@
 internal import Base
 internal import Client
-internal import ClusterModel
-internal import CommandBase
+package import ClusterModel
+internal import ClusterOperations
 internal import EventLoop
 internal import Tickets
-internal import UnitFiles
-internal import Wire
+package import UnitFiles
+package import Wire
 
-/// What units say, wherever they are, and wherever they go.
-final class JournalReader {
+/// Reads a unit's logs from the machines that run it.
+package final class JournalReader {
     private struct Place: Hashable {
         var unit: String
         var machine: String
     }
 
-    private let session: CommandContext
-    private let client: Client
+    private let caller: Caller
     private let name: UnitName
     private let ticket: CallTicket
     private let onLine: ([UInt8]) -> Void
     private var open: [Place: TicketedCall] = [:]
-    /// Where it was read to the end, or the line was lost: when that was, in microseconds since 1970.
+    /// When each finished or lost call ended, in microseconds since 1970.
     private var left: [Place: UInt64] = [:]
     private var parts: [Place: [UInt8]] = [:]
     private var pauses: [Place: Instant] = [:]
-    private(set) var failures: [String] = []
+    /// The failures that are not retried.
+    package private(set) var failures: [OperationError] = []
+    package var onFailure: (OperationError) -> Void = { _ in }
     private var isFirst = true
+    private var mirror: ClusterMirror?
+    private var timer: Timer?
 
     /// `onLine` gets whole lines.
-    init(
-        _ session: CommandContext, _ name: UnitName, _ paper: CallTicket,
+    package init(
+        _ caller: Caller, _ name: UnitName, _ ticket: CallTicket,
         onLine: @escaping ([UInt8]) -> Void
-    ) throws(CommandError) {
-        self.session = session
-        self.name = name
-        self.ticket = paper
-        self.onLine = onLine
-        client = try session.client()
+    ) {
+        (self.caller, self.name, self.ticket, self.onLine) = (caller, name, ticket, onLine)
     }
 
-    var isDone: Bool { open.isEmpty }
-    var hasRead: Bool { !left.isEmpty }
+    package var isDone: Bool { open.isEmpty }
 
-    /// Goes to each machine where it is and was not yet asked for. A template stands for its instances.
+    /// Calls each of the unit's machines that has no call yet. A template stands for its instances.
     /// A finished job is read on the machine of its last attempt.
-    func connect(at view: ClusterView, on machine: String? = nil) {
+    package func connect(at view: ClusterView, on machine: String? = nil) {
         for unit in units(view) {
             let machines = machine.map { [$0] } ?? view.currentLocations(unit).map(\.machine)
             for machine in machines { begin(Place(unit: unit, machine: machine), view) }
@@ -58,6 +56,23 @@ final class JournalReader {
         isFirst = false
     }
 
+    /// After `connect`, follows the unit to other machines and restores lost calls, until `close`.
+    package func follow(in namespace: String?, on machine: String? = nil) {
+        let reconnect = { [weak self] in
+            guard let self, let mirror, mirror.isLoaded else { return }
+            connect(at: mirror.view, on: machine)
+        }
+        mirror = ClusterMirror(caller.client, RecordKind.scheduling, in: namespace)
+        mirror?.onNotice = { _ in reconnect() }
+        timer = Timer(on: caller.client.loop) { _ in reconnect() }
+        timer?.start(every: Limits.journalPause)
+    }
+
+    private func fail(_ error: OperationError) {
+        failures.append(error)
+        onFailure(error)
+    }
+
     private func units(_ view: ClusterView) -> [String] {
         guard name.isTemplate else { return [name.description] }
         return view.units.filter { (try? UnitName($0))?.template == name }
@@ -65,37 +80,36 @@ final class JournalReader {
 
     private func begin(_ place: Place, _ view: ClusterView) {
         guard open[place] == nil, ticket.follow || left[place] == nil,
-            session.loop.now >= pauses[place] ?? .zero, let unit = try? UnitName(place.unit)
+            caller.client.loop.now >= pauses[place] ?? .zero, let unit = try? UnitName(place.unit)
         else { return }
         let address: Address
-        do throws(CommandError) {
-            address = try session.address(of: place.machine, view)
+        do throws(RequestError) {
+            address = try view.agentAddress(of: place.machine)
         } catch {
-            if !ticket.follow || isFirst { failures.append(error.message) }
-            if ticket.follow { pauses[place] = session.loop.now + JournalReader.pause }
+            if !ticket.follow || isFirst { fail(.request(error)) }
+            if ticket.follow { pauses[place] = caller.client.loop.now + Limits.journalPause }
             return
         }
-        var paper = ticket
-        // What it has said elsewhere, or before the line was lost, is known.
+        var request = ticket
+        // Earlier entries have been read on another machine, or before the connection was lost.
         if let since = left[place] ?? (isFirst ? nil : began) {
-            paper.sinceUs = since
-            paper.lines = Tickets.Limits.lines
+            request.sinceUs = since
+            request.lines = Tickets.Limits.lines
         }
         open[place] = TicketedCall(
-            client, to: address, .journal(unit), on: place.machine, paper,
+            caller.client, to: address, .journal(unit), on: place.machine, request,
             onOutput: { [weak self] in self?.receive($0, place) },
             then: { [weak self] in self?.ended($0, place, address) })
     }
 
     private let began = JournalReader.now
     private static var now: UInt64 { Loop.wallClock.nanoseconds / 1_000 }
-    private static let pause = Instant.Span.seconds(1)
 
     private func receive(_ output: MachineOutput, _ place: Place) {
         if !output.errors.isEmpty {
-            session.note(
+            caller.note(
                 "machine '\(place.machine)': "
-                    + Formatting.line(Array(output.errors.prefix { $0 != 0x0A })))
+                    + TerminalText.escape(Array(output.errors.prefix { $0 != 0x0A })))
         }
         // Lines of several machines do not mix.
         guard let end = output.output.lastIndex(of: 0x0A) else {
@@ -110,35 +124,22 @@ final class JournalReader {
     {
         open[place] = nil
         left[place] = JournalReader.now
-        pauses[place] = session.loop.now + JournalReader.pause
+        pauses[place] = caller.client.loop.now + Limits.journalPause
         guard case .failure(let failure) = outcome, failure != .cancelled else { return }
-        let complaint = session.commandError(
+        let error = OperationError.agent(
             "read the logs of '\(place.unit)' on '\(place.machine)'", on: place.machine, address,
             failure)
         if ticket.follow, failure.code == nil {
-            session.note("\(complaint.message); retrying")
+            caller.note("\(error.message); retrying")
         } else {
-            failures.append(complaint.message)
+            fail(error)
         }
     }
 
-    func close() {
-        for excursion in open.values { excursion.cancel() }
+    package func close() {
+        for call in open.values { call.cancel() }
         open = [:]
-    }
-}
-
-extension CommandContext {
-    /// A unit's most recent log lines from each of its machines that accepts remote calls.
-    func lastLines(_ name: UnitName, _ count: UInt32, _ view: ClusterView) throws(CommandError)
-        -> [String]
-    {
-        var text: [UInt8] = []
-        let reader = try JournalReader(self, name, CallTicket(lines: count)) { text += $0 }
-        defer { reader.close() }
-        reader.connect(at: view)
-        _ = loop.run(for: CommandBase.Limits.memberTimeout) { reader.isDone }
-        for failure in reader.failures { note(failure) }
-        return String(decoding: text, as: UTF8.self).split(separator: "\n").map(String.init)
+        mirror.take()?.close()
+        timer.take()?.close()
     }
 }

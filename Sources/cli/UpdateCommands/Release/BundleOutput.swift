@@ -1,69 +1,9 @@
 internal import Base
 internal import CommandBase
 internal import ReleaseBundle
+internal import UpdateOperations
 
-/// A release bundle on this machine's disk.
-struct BundleFile {
-    let path: String
-    let header: BundleHeader
-    /// The content of each part, if it was asked for.
-    let parts: [String: [UInt8]]
-
-    /// Verifies the whole file. A delta's content is verified only with its `base`.
-    init(
-        _ path: String, trust: BundleHeader.Trust = .anySigner,
-        depth: BundleReader.Depth = .content,
-        base: BundleFile? = nil, keepsContent: Bool = false
-    ) throws(CommandError) {
-        var reader = BundleReader(trust: trust, depth: depth, base: base?.join)
-        var parts: [String: [UInt8]] = [:]
-        var failure: BundleError?
-        try Self.forEachBlock(of: path) { block in
-            var input = block[...]
-            do throws(BundleError) {
-                while let item = try reader.next(from: &input) {
-                    if keepsContent, case .segment(let part, _, let content) = item {
-                        parts[part, default: []] += content
-                    }
-                }
-            } catch {
-                failure = error
-            }
-            return failure == nil
-        }
-        let result =
-            failure.map(Result.failure) ?? Result { () throws(BundleError) in try reader.finish() }
-        header = try result.mapError { CommandError.failed("cannot verify '\(path)': \($0)") }.get()
-        self.path = path
-        self.parts = parts
-    }
-
-    /// A full bundle with its content.
-    static func unpack(_ path: String) throws(CommandError) -> BundleFile {
-        let file = try BundleFile(path, keepsContent: true)
-        guard file.header.manifest.baseVersion == nil else {
-            throw .failed("'\(path)' is a delta, and a full bundle is needed")
-        }
-        return file
-    }
-
-    private func join(_ part: String, _ extents: [Range<Int>]) -> [UInt8]? {
-        guard let content = parts[part], extents.allSatisfy({ $0.upperBound <= content.count })
-        else { return nil }
-        return extents.reduce(into: []) { $0 += content[$1] }
-    }
-
-    /// Until the end of the file, or until `body` returns false.
-    static func forEachBlock(of path: String, _ body: ([UInt8]) -> Bool) throws(CommandError) {
-        let descriptor = try Descriptor.openToRead(path)
-        defer { Descriptor.close(descriptor) }
-        while true {
-            let block = try Descriptor.read(from: descriptor, limit: CommandBase.Limits.inputBlock)
-                .mapError { CommandError.failed("cannot read '\(path)': \($0.message)") }.get()
-            guard !block.isEmpty, body(block) else { return }
-        }
-    }
-
+extension BundleFile {
     static func readWhole(_ path: String) throws(CommandError) -> [UInt8] {
         let file = try Descriptor.openToRead(path)
         defer { Descriptor.close(file) }

@@ -1,0 +1,36 @@
+package import Client
+package import Wire
+
+/// A user on whose behalf an operation runs. The store authorizes each call of `client`.
+package struct Caller {
+    package enum Origin: Equatable, Sendable {
+        /// With the name of the local account, if it is known.
+        case commandLine(String?)
+        /// With the name of the signed-in user.
+        case dashboard(String)
+
+        /// The user's name in the timeline.
+        package func requester(_ status: AuthStatusResponse) -> String {
+            switch self {
+            case .dashboard(let user): "\(user) (dashboard)"
+            case .commandLine(let user): status.caller.isEmpty ? user ?? "anonymous" : status.caller
+            }
+        }
+    }
+
+    package let client: Client
+    package let policy: CallPolicy
+    let origin: Origin
+    /// The last word of the command that the user has given, for the timeline.
+    let verb: String
+    /// Receives diagnostics that do not end the operation.
+    let note: (String) -> Void
+
+    package init(
+        _ client: Client, _ policy: CallPolicy, from origin: Origin, verb: String,
+        note: @escaping (String) -> Void
+    ) {
+        (self.client, self.policy, self.origin) = (client, policy, origin)
+        (self.verb, self.note) = (verb, note)
+    }
+}

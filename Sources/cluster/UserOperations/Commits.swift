@@ -1,0 +1,79 @@
+internal import Base
+internal import Client
+package import ClusterModel
+internal import EventLoop
+package import Records
+package import Wire
+
+extension Caller {
+    /// Completes with false, and nothing changed, if another client has written first.
+    package func commit(_ what: String, _ writes: [GuardedWrite], then: @escaping Completion<Bool>)
+    {
+        let (requests, time) = (GuardedWrite.transactions(writes), Loop.wallClock)
+        if requests.count > 1 {
+            note("the change is too large for one transaction, and is made in \(requests.count)")
+        }
+        let keys = writes.filter { $0.operation != nil }.map(\.key)
+        let record: Completion<Bool> = onSuccess(else: then) { isCommitted in
+            guard isCommitted else { return then(.success(false)) }
+            recordRequest(what, changing: keys, at: time) { then(.success(true)) }
+        }
+        transact(what, requests[...], then: record)
+    }
+
+    private func transact(
+        _ what: String, _ requests: ArraySlice<TxnRequest>, then: @escaping Completion<Bool>
+    ) {
+        guard let request = requests.first else { return then(.success(true)) }
+        let next: Client.Then<TxnResponse> = onSuccess(of: what, else: then) {
+            answer throws(RequestError) in
+            if answer.succeeded { return transact(what, requests.dropFirst(), then: then) }
+            guard requests.startIndex > 0 else { return then(.success(false)) }
+            throw .failed(
+                "cannot \(what): another client made a conflicting change after "
+                    + "\(requests.startIndex) of \(requests.endIndex) transactions. "
+                    + "Check 'martlet unit list-files'")
+        }
+        client.transact(request, policy, then: next)
+    }
+
+    /// Writes the pair that `plan` yields, if its key is still at the pair's mod revision. Otherwise
+    /// it plans again. Completes with the value that came with the written pair.
+    package func replace<Value>(
+        _ what: String, attempts: Int = Limits.commitAttempts,
+        planning plan: @escaping (@escaping Completion<(KeyValue, Value)>) -> Void,
+        then: @escaping Completion<Value>
+    ) {
+        guard attempts > 0 else { return then(.failure(.conflicts(what))) }
+        plan(
+            onSuccess(else: then) { (planned: (KeyValue, Value)) in
+                let (pair, value) = planned
+                let write = GuardedWrite(
+                    key: pair.key, revision: pair.modRevision, operation: .put(pair.key, pair.value)
+                )
+                let next: Completion<Bool> = onSuccess(else: then) { isCommitted in
+                    guard !isCommitted else { return then(.success(value)) }
+                    replace(what, attempts: attempts - 1, planning: plan, then: then)
+                }
+                commit(what, [write], then: next)
+            })
+    }
+
+    /// The same for a decision that depends only on the keys below `prefix`.
+    package func replace<Value>(
+        _ what: String, below prefix: [UInt8],
+        deciding decide: @escaping Decision<[KeyValue], (KeyValue, Value)>,
+        then: @escaping Completion<Value>
+    ) {
+        let range = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        func plan(_ planned: @escaping Completion<(KeyValue, Value)>) {
+            var pairs: [KeyValue] = []
+            client.scan(
+                range, policy, onPart: { pairs += $0.kvs },
+                then: onSuccess(of: what, else: planned) { _ throws(RequestError) in
+                    planned(.success(try decide(pairs)))
+                })
+        }
+        replace(what, planning: plan, then: then)
+    }
+}

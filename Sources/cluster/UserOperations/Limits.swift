@@ -1,0 +1,13 @@
+internal import Base
+
+/// The limits and timeouts of this target.
+package enum Limits {
+    /// How often a change is planned before it fails because of other clients' writes.
+    package static let commitAttempts = 5
+    /// For each call that records a request in the timeline.
+    static let recordTimeout = Instant.Span.seconds(2)
+    /// For each call that writes a ticket.
+    static let ticketTimeout = Instant.Span.seconds(5)
+    /// The pause before a machine is asked for a unit's logs again.
+    static let journalPause = Instant.Span.seconds(1)
+}
