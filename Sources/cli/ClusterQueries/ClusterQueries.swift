@@ -3,7 +3,8 @@
 /// - `clusterSnapshot` and `watchUnits` read a `ClusterView`, and `updateCluster` the updates.
 /// - `resolveMachine` and `unitName` turn arguments into names.
 /// - `planned` turns the refusal of a plan into the command's error.
-/// - `GuardedWrite` changes keys that nobody else has changed, and records who asked for it.
+/// - `commit` changes keys that nobody else has changed, and records who asked for it.
+/// - `OperationRunner` waits for an operation of the cluster layer.
 ///
-/// Imports: `CommandBase`, `Client`, and the libraries that define the records.
+/// Imports: `CommandBase`, `UserOperations`, `Client`, and the libraries that define the records.
 /// Never: a command, `RPC`, `Store`.
