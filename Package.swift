@@ -275,7 +275,10 @@ let package = Package(
         library("update/OmahaServer", ["ClusterModel", "Omaha", "ReleaseBundle", "Wire", "Base"]),
         library(
             "update/Dashboard",
-            ["ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles", "Wire", "Base"]),
+            [
+                "Problems", "ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library(
             "update/UpdateConfig",
             [
@@ -328,14 +331,15 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "UserOperations", "Plans", "ClusterModel", "ClusterOperations", "CommandBase",
-                "Join", "Records", "UnitFiles", "Client", "EventLoop", "Wire", "Base",
+                "Problems", "TLS", "UserOperations", "Plans", "ClusterModel", "ClusterOperations",
+                "CommandBase", "Join", "Records", "UnitFiles", "Client", "EventLoop", "Wire",
+                "Base",
             ]),
         library(
             "cli/StoreCommands",
             [
-                "ClusterQueries", "ClusterOperations", "ClusterModel", "CommandBase", "Fetch",
-                "KeyImport", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "Problems", "ClusterQueries", "ClusterOperations", "ClusterModel", "CommandBase",
+                "Fetch", "KeyImport", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/BackupCommands",
@@ -346,10 +350,10 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
-                "UserOperations", "Plans", "ClusterOperations", "ClusterModel", "ClusterQueries",
-                "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes", "Placement", "Records",
-                "Templates", "Tickets", "UnitFiles", "Volumes", "Client", "EventLoop", "Wire",
-                "Base", argumentParser,
+                "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
+                "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
+                "Placement", "Records", "Templates", "Tickets", "UnitFiles", "Volumes", "Client",
+                "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ServiceCommands",
@@ -367,10 +371,10 @@ let package = Package(
         library(
             "cli/ClusterCommands",
             [
-                "Plans", "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig", "Daemon",
-                "DataSources", "Installer", "Join", "Provisioner", "Records", "ReleaseBundle",
-                "Templates", "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
-                argumentParser,
+                "Problems", "Plans", "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig",
+                "Daemon", "DataSources", "Installer", "Join", "Provisioner", "Records",
+                "ReleaseBundle", "Templates", "Timeline", "UnitFiles", "Client", "EventLoop", "TLS",
+                "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/Command",

@@ -1,6 +1,7 @@
 // Sign-in, navigation, and the stream of changes.
 
 import { call, follow, session, signIn } from "./api.js";
+import { application } from "./applications.js";
 import { machine, machines } from "./machines.js";
 import { overview } from "./overview.js";
 import { Page } from "./page.js";
@@ -12,7 +13,7 @@ import { code, field, h, timeText } from "./view.js";
 const silenceLimit = 5000;
 const $ = (selector) => document.querySelector(selector);
 const pages = new Map([["machines", [machines, machine]], ["units", [units, unit]], ["releases", [releases]],
-  ["timeline", [timeline, timeline]]]);
+  ["timeline", [timeline, timeline]], ["applications", [units, application]]]);
 const live = { changes: -1, heard: Date.now(), fresh: Date.now(), stale: null, stream: null };
 let page = new Page();
 
@@ -34,7 +35,7 @@ function navigate() {
   let title = "Overview";
   for (const item of document.querySelectorAll("nav a")) {
     item.removeAttribute("aria-current");
-    if (item.hash !== `#/${section}`) continue;
+    if (item.hash !== `#/${section === "applications" ? "units" : section}`) continue;
     item.setAttribute("aria-current", "page");
     title = item.textContent;
   }

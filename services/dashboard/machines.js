@@ -46,5 +46,5 @@ export function machine(page, name) {
     why.failure_log.length > 0 && h("pre", { tabIndex: 0 }, why.failure_log.join("\n")),
   ]);
   return [h("h1", {}, name), h("div.columns", {}, card("Machine", details), card("Slots", slots)),
-    card("Events", page.region(() => get("events", { machine: name, limit: 50 }), events))];
+    card("Events", page.region(() => get("events", { machine: name, limit: 50, fold: 1 }), events))];
 }

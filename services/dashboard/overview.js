@@ -1,21 +1,21 @@
 import { get } from "./api.js";
+import { applicationTable } from "./applications.js";
+import { problemList } from "./problems.js";
 import { versionChart } from "./version-chart.js";
 import { rolloutSummary } from "./releases.js";
-import { badge, bar, card, counted, empty, events, h, link, list, muted, number, tone } from "./view.js";
+import { badge, bar, card, code, counted, empty, events, h, link, list, muted, number, tone } from "./view.js";
 
 function banner(data) {
   const title = data.problem_count ? `${counted(data.problem_count, "problem")} in the cluster` : "The cluster is healthy";
-  const subject = ({ kind, name }) => {
-    if (kind === "machine" || kind === "unit") return link(`${kind}s`, name);
-    if (kind === "store") return h("strong", {}, name);
-    return h("a", { href: kind === "rollout" ? "#/releases" : "#/units" }, name);
-  };
-  const problems = data.problems.slice(0, 8).map((problem) => [
-    badge(problem.critical ? "critical" : "warning"), " ", subject(problem), " ", problem.text]);
-  const more = data.problem_count - problems.length;
+  const more = data.problem_count - data.problems.length;
   return h(`section.card.banner.${tone(data.health)}`, {}, h("h1", {}, title),
-    problems.length ? list(problems) : muted("Every machine is online, the store has its quorum, and nothing is failing."),
+    data.problems.length ? problemList(data.problems) : muted("Nothing is wrong with the applications, the machines or the store."),
     more > 0 && muted(`and ${number(more)} more`));
+}
+
+function applications(data) {
+  return card(["Applications", data.application_count > 0 && h("a", { href: "#/units" }, `All ${number(data.application_count)}`)],
+    data.applications.length ? applicationTable(data.applications) : empty("Start one with ", code("martlet run IMAGE"), "."));
 }
 
 function tile(label, { good, total }, href) {
@@ -43,8 +43,8 @@ function store(data) {
 export function overview(page) {
   const chart = versionChart(page);
   return page.region(() => get("overview"), (data) => [
-    banner(data),
-    h("div.tiles", {}, tile("Machines online", data.machines, "#/machines"), tile("Units running", data.units, "#/units"),
+    banner(data), applications(data),
+    h("div.tiles", {}, tile("Machines online", data.machines, "#/machines"), tile("Units healthy", data.units, "#/units"),
       tile("Services available", data.services, "#/units"), tile("Store members", data.store)),
     data.rollout && data.rollout.active && card([`Rollout of version ${data.rollout.version}`,
       h("a", { href: "#/releases" }, "Details")], rolloutSummary(data.rollout)),

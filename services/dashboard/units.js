@@ -1,26 +1,22 @@
 import { follow, get } from "./api.js";
+import { applicationTable, unitTable } from "./applications.js";
 import { searchBox } from "./page.js";
-import { badge, bytes, card, code, empty, events, h, link, list, muted, number, table, time } from "./view.js";
+import { badge, bytes, card, code, empty, events, h, link, list, muted, number, table } from "./view.js";
 
 const logLines = 1000;
 
-const unitTable = (rows) => table({
-  Unit: (row) => link("units", row.unit), Machine: (row) => (row.machine ? link("machines", row.machine) : "–"),
-  State: (row) => badge(row.state), Detail: (row) => muted(row.detail), Since: (row) => time(row.since_ms),
-}, rows);
-
 function serviceTable(rows) {
   const state = (row) => (row.healthy === row.total ? "healthy" : row.healthy ? "warning" : "failing");
-  const instance = (one) => [one.unit, " on ", link("machines", one.machine), " ", code(`${one.address}:${one.port}`),
+  const instance = (one) => [link("units", one.unit), " on ", link("machines", one.machine), " ", h("code.name", {}, `${one.address}:${one.port}`),
     !one.healthy && h("span.error", {}, ` ${one.reason || "not healthy"}`)];
   return table({
-    Service: (row) => row.service, Healthy: (row) => badge(`${row.healthy} of ${row.total}`, state(row)),
+    Service: (row) => h("span.name", {}, row.service), Healthy: (row) => badge(`${row.healthy} of ${row.total}`, state(row)),
     Instances: (row) => list(row.instances.map(instance)),
   }, rows);
 }
 
 const volumeTable = (rows) => table({
-  Volume: (row) => [row.namespace && row.kind !== "sticky" && muted(`${row.namespace}:`), row.name],
+  Volume: (row) => [row.namespace && row.kind !== "sticky" && muted(`${row.namespace}:`), h("span.name", {}, row.name)],
   Machine: (row) => [link("machines", row.machine), !row.online && [" ", badge("offline")]],
   Size: (row) => (row.size === null ? "–" : bytes(row.size)),
   State: (row) => badge(row.state, row.state === "current" ? "good" : "warning"),
@@ -28,12 +24,12 @@ const volumeTable = (rows) => table({
 }, rows);
 
 export function units(page) {
-  const search = searchBox("Search by name, machine or state");
+  const search = searchBox("Search by name, image, machine or state");
   const section = (path, title, render, ...advice) => page.list(search, (query) => get(path, query), (data) => card(
     `${title} (${number(data.total)})`, data.rows.length ? render(data.rows) : empty(search.value ? "Nothing matches." : advice)));
   return [
-    h("div.row", {}, h("h1", {}, "Units and services"), search),
-    section("units", "Units", unitTable, "Start one with ", code("martlet run IMAGE"), " or ", code("martlet unit start FILE"), "."),
+    h("div.row", {}, h("h1", {}, "Applications and services"), search),
+    section("applications", "Applications", applicationTable, "Start one with ", code("martlet run IMAGE"), " or ", code("martlet unit start FILE"), "."),
     section("services", "Services", serviceTable, "A unit with an ", code("[X-Service]"), " section registers one."),
     section("volumes", "Volumes", volumeTable, "A unit with a named volume or ", code("StateDirectory="), " has one."),
   ];
@@ -53,12 +49,13 @@ function log(page, path) {
 
 export function unit(page, name) {
   const path = `units/${encodeURIComponent(name)}`;
-  const places = page.region(() => get(path), ({ rows }) => (rows.length ? unitTable(rows) : empty("It has no instances.")));
+  const places = page.region(() => get(path), ({ rows, application }) => [
+    rows.length ? unitTable(rows) : empty("It has no instances."), h("p", {}, muted("Application: "), link("applications", application))]);
   const why = page.region(() => get(`${path}/why`), ({ reason }) => h("pre", {}, reason));
   return [
-    h("h1", {}, name), h("div.columns", {}, card("Where it runs", places), card("Why", why)),
+    h("h1", {}, name), card("Where it runs", places), card("Why", why),
     card(["Events", h("a", { href: `#/timeline/${encodeURIComponent(name)}` }, "All")],
-      page.region(() => get("events", { unit: name, limit: 15 }), events)),
+      page.region(() => get("events", { unit: name, limit: 15, fold: 1 }), events)),
     card("Live log", log(page, path)),
   ];
 }
@@ -68,7 +65,7 @@ export function timeline(page, name) {
   const until = h("input", { type: "datetime-local", "aria-label": "Show events before" });
   const region = page.region(() => get("events", {
     unit: filters.unit.value && (/\.[a-z]+$/.test(filters.unit.value) ? filters.unit.value : `${filters.unit.value}.service`),
-    machine: filters.machine.value, before: until.value && new Date(until.value).getTime(),
+    machine: filters.machine.value, before: until.value && new Date(until.value).getTime(), fold: 1,
   }), events);
   for (const input of [filters.unit, filters.machine, until]) input.oninput = region.load;
   return [h("div.row", {}, h("h1", {}, "Timeline"), filters.unit, filters.machine, h("label.check", {}, muted("Before"), until)),

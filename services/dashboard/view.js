@@ -13,10 +13,10 @@ export function h(tag, properties, ...children) {
 }
 
 const tones = {
-  good: ["ready", "running", "healthy", "updated", "complete", "leader", "follower", "good"],
-  bad: ["offline", "failing", "failed", "halted", "unreachable", "critical", "bad"],
-  warn: ["pending", "paused", "cordoned", "draining", "rolling back", "rolled back", "warning", "trial"],
-  busy: ["updating", "rebooting", "starting", "offered", "downloading", "downloaded", "installed", "request"],
+  good: ["ready", "running", "healthy", "updated", "complete", "leader", "follower", "good", "succeeded"],
+  bad: ["offline", "failing", "failed", "halted", "unreachable", "critical", "bad", "error", "crash-loop", "unhealthy"],
+  warn: ["pending", "paused", "cordoned", "draining", "rolling back", "rolled back", "warning", "trial", "not-ready", "exited", "unknown", "candidate"],
+  busy: ["updating", "rebooting", "starting", "offered", "downloading", "downloaded", "installed", "request", "pulling"],
 };
 
 export const tone = (state) => Object.keys(tones).find((name) => tones[name].includes(state)) || "idle";
@@ -26,7 +26,7 @@ export const code = (text) => h("code", {}, text);
 export const empty = (...children) => h("p.empty", {}, children);
 export const list = (items) => h("ul", {}, items.map((item) => h("li", {}, item)));
 export const chips = (items) => h("span.chips", {}, items);
-export const link = (kind, name) => h("a", { href: `#/${kind}/${encodeURIComponent(name)}` }, name);
+export const link = (kind, name) => h("a.name", { href: `#/${kind}/${encodeURIComponent(name)}` }, name);
 export const number = (value) => value.toLocaleString("en");
 export const counted = (value, noun) => `${number(value)} ${noun}${value === 1 ? "" : "s"}`;
 
@@ -72,7 +72,7 @@ export function events(rows) {
   };
   return h("ul.events", {}, rows.map((event) => h("li", {},
     time(event.time_ms), badge(event.kind, event.warning ? "warning" : event.kind),
-    h("span", {}, subject(event), " ", event.text))));
+    h("span", {}, subject(event), " ", event.text, event.count > 1 && muted(` (${event.count} times since ${timeText(event.first_time_ms)})`)))));
 }
 
 // A button that is disabled while `action` runs, and shows its error.

@@ -11,4 +11,8 @@ enum Limits {
     /// How long certificates are valid, unless told otherwise: an authority's, and all others.
     static let authorityDays = 3_650
     static let certificateDays = 365
+    /// Between two looks of `health --watch` and `--wait`.
+    static let healthInterval = Instant.Span.seconds(1)
+    /// How long `webhook set` waits for the first request, which may itself take 10 seconds.
+    static let webhookWait = Instant.Span.seconds(20)
 }

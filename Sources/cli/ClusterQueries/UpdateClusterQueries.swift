@@ -28,12 +28,11 @@ extension ClusterView {
 
     /// What an operator should know of, a line each.
     package var notices: [String] {
-        let machines = updateRecords.sorted { $0.key < $1.key }.flatMap { name, record in
-            (record.hold.isEmpty ? [] : ["'\(name)' is on hold: \(record.hold)"])
-                + record.alarms.map { "alarm on '\(name)': \($0)" }
+        let holds = machines { !$0.hold.isEmpty }.map {
+            "'\($0)' is on hold: \(updateRecords[$0]!.hold)"
         }
         return (activeRollout == nil ? [] : [rolloutLine!])
-            + (lockHolders.map(describeLock) + machines).map(\.printable)
+            + (lockHolders.map(describeLock) + holds).map(\.printable)
     }
 
     package var statusJSON: [JSON.Member] {

@@ -19,7 +19,7 @@ package struct Martlet: ParsableCommand {
 
                 EXAMPLES:
                   # Check the health of the cluster
-                  martlet status
+                  martlet health
                   # Start a unit and follow its logs
                   martlet unit start web.service
                   martlet unit journal -f web.service
@@ -35,13 +35,15 @@ package struct Martlet: ParsableCommand {
             CommandGroup(
                 name: "Cluster",
                 subcommands: [
-                    StatusVerb.self, ClusterTopVerb.self, EventsVerb.self, DashboardVerb.self,
+                    HealthVerb.self, StatusVerb.self, ClusterTopVerb.self, EventsVerb.self,
+                    DashboardVerb.self, WebhookNoun.self,
                     ClusterNoun.self, MachineNoun.self,
                 ]),
             CommandGroup(
                 name: "Workload",
                 subcommands: [
-                    RunVerb.self, UnitNoun.self, VolumeNoun.self, SecretNoun.self,
+                    RunVerb.self, ApplicationListVerb.self, UnitNoun.self, VolumeNoun.self,
+                    SecretNoun.self,
                     TemplateNoun.self,
                 ]),
             CommandGroup(

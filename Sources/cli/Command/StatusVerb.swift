@@ -11,141 +11,101 @@ internal import Wire
 
 package struct StatusVerb: Verb {
     package static let examples = [
-        Example("Check cluster health", "martlet status"),
+        Example("Check the store and the cluster", "martlet status"),
         Example(
-            "Wait up to a minute for the cluster to become healthy",
+            "Wait up to a minute for the store to become healthy",
             "martlet status --wait --timeout 1m"),
         Example("Print the status as JSON", "martlet status --json"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "status", "Show cluster health.",
+            "status", "Show the cluster's problems and the state of its store.",
             more: """
-                Queries every member. The cluster is healthy if it has a leader, every member is \
-                reachable and no alarm is active. It is degraded if it has a leader but a member \
-                is unreachable or an alarm is active, unavailable if it has no leader or no member \
-                is reachable, and inconsistent if two members have different data at the same log \
+                Begins with the first problems of 'martlet health', and then lists the store's \
+                members. The store is healthy if it has a leader, every member is reachable, \
+                follows the leader and applies new entries, and no alarm is active. With a leader \
+                it is otherwise degraded. It is unavailable if it has no leader or no member is \
+                reachable, and inconsistent if two members have different data at the same log \
                 index.
 
-                Exits with 0 if the cluster is healthy and 1 otherwise. Pending and failed units \
-                are counted, but do not affect the exit code. Nor do the lines about updates, or the \
-                warning about members that listen on the network without TLS.
+                Exits with 0 if the store is healthy and 1 otherwise. Other problems do not affect \
+                the exit code; that of 'martlet health' covers them.
                 """)
     }
 
     @Flag(
         help: ArgumentHelp(
-            "Wait until the cluster is healthy and the members in the config file have joined, for "
+            "Wait until the store is healthy and the members in the config file have joined, for "
                 + "up to --timeout (1m by default)."))
     package var wait = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let report = try wait ? waited(session) : look(session)
-        let counts = report.leader == nil ? nil : UnitCounts(session)
-        let updates = counts == nil ? nil : try? session.updateCluster()
-        if session.isJSON {
-            session.print(report.json.adding((counts?.json ?? []) + (updates?.statusJSON ?? [])))
-        } else {
-            session.terminal.print(report.text(session.terminal.paint))
-            if let counts { session.terminal.print(counts.summary(session)) }
-            if let versions = updates?.versionsLine { session.terminal.print(versions) }
-            for line in updates?.notices ?? [] { session.terminal.print(line) }
-            if report.condition == .unreachable, try session.hosts() == [.unix(Program.socket)] {
-                session.note(
-                    "if this machine should be part of a cluster, see 'martlet provision "
-                        + "status'; to connect to a remote cluster, use --config or --host"
-                )
-            }
+        if wait { try waitForStore(session) }
+        let health = try ClusterHealth(session, in: nil)
+        session.print(
+            health.store.json.adding(
+                counts(health.view) + health.view.statusJSON
+                    + (health.isUnreadable ? [] : health.json)),
+            or: lines(health, session.terminal.paint).joined(separator: "\n"))
+        if !session.isJSON, health.store.condition == .unreachable,
+            try session.hosts() == [.unix(Program.socket)]
+        {
+            session.note(
+                "if this machine should be part of a cluster, see 'martlet provision "
+                    + "status'; to connect to a remote cluster, use --config or --host"
+            )
         }
-        guard report.condition == .healthy else { throw CommandError(.silent, "") }
+        guard health.store.condition == .healthy else { throw CommandError(.silent, "") }
     }
 
-    private func look(_ session: CommandContext) throws(CommandError) -> StoreReport {
-        try StoreSurvey.findings(session).report
-    }
-
-    private func waited(_ session: CommandContext) throws(CommandError) -> StoreReport {
+    private func waitForStore(_ session: CommandContext) throws(CommandError) {
         let loop = session.loop
         let deadline = loop.now + (globalOptions.timeout?.span ?? CommandBase.Limits.wait)
-        var said = ""
+        var shown = ""
         while true {
-            let collector = try StoreSurvey.findings(session)
-            let report = collector.report
-            let isJoining = session.usesConfiguredHosts && collector.isMemberJoining
-            let isHealthy = report.condition == .healthy
-            if (isHealthy && !isJoining) || loop.now >= deadline { return report }
-            let reason = isHealthy ? "not all members have joined yet" : report.headline()
-            if reason != said { session.note("waiting: \(reason)") }
-            said = reason
+            let findings = try StoreSurvey.findings(session)
+            let isJoining = session.usesConfiguredHosts && findings.isMemberJoining
+            let isHealthy = findings.report.condition == .healthy
+            if (isHealthy && !isJoining) || loop.now >= deadline { return }
+            let reason = isHealthy ? "not all members have joined yet" : findings.report.headline()
+            if reason != shown { session.note("waiting: \(reason)") }
+            shown = reason
             _ = loop.run(for: CommandBase.Limits.pollInterval) { false }
         }
     }
-}
 
-/// The number of machines and units in the cluster.
-private struct UnitCounts {
-    private var machines: Int64 = 0
-    private var units: Int64 = 0
-    /// Units that the scheduler cannot place as desired. Some are still assigned to a machine.
-    private var waiting: Int64 = 0
-
-    /// Fails if there are no machines or the user may not read the counts.
-    init?(_ session: CommandContext) {
-        func count(_ prefix: [UInt8]) -> Int64? {
-            let request = RangeRequest(
-                key: prefix, rangeEnd: SystemKeys.end(of: prefix), countOnly: true)
-            let answer: RangeResponse? = try? session.call("count") {
-                $0.range(request, session.retryPolicy, then: $1)
-            }
-            return answer?.count
-        }
-        guard let machines = count(SystemKeys.machines), machines > 0,
-            let units = count(SystemKeys.units), let waiting = count(SystemKeys.pendingReasons)
-        else { return nil }
-        (self.machines, self.units, self.waiting) = (machines, units, waiting)
+    private func lines(_ health: ClusterHealth, _ paint: (String, Terminal.Colour) -> String)
+        -> [String]
+    {
+        let view = health.view
+        return [health.store.text(health.problems, isWhole: health.gap == nil, paint)]
+            + [summary(view), view.versionsLine, health.gap].compactMap { $0 } + view.notices
     }
 
     /// The totals, then the pending and failed units as `martlet unit list` selects them.
-    func summary(_ session: CommandContext) -> String {
-        var parts = [
-            "\(Formatting.count(units, "unit file")), \(Formatting.count(machines, "machine"))"
-        ]
-        guard waiting > 0 || hasFailedReport(session),
-            let view = try? session.clusterSnapshot(of: nil)
-        else { return parts[0] }
-        let places = view.units.map(view.currentLocations)
-        let pending = places.count(where: \.isEmpty)
-        let failed = places.count { $0.contains { $0.report?.active == "failed" } }
-        for (count, state) in [(pending, "pending"), (failed, "failed")] where count > 0 {
-            parts.append(
-                "\(Formatting.count(count)) \(state) (see 'martlet unit list --state \(state)')")
+    private func summary(_ view: ClusterView) -> String? {
+        guard !view.machines.isEmpty else { return nil }
+        let totals =
+            "\(Formatting.count(view.desiredStates.count, "unit file")), \(Formatting.count(view.machines.count, "machine"))"
+        let units = view.listedUnits
+        let states = ["pending", "failed"].compactMap { state in
+            let count = units.count { view.isListed($0, state: state) }
+            return count == 0
+                ? nil
+                : "\(Formatting.count(count)) \(state) (see 'martlet unit list --state \(state)')"
         }
-        return parts.joined(separator: "; ")
+        return ([totals] + states).joined(separator: "; ")
     }
 
-    /// Reads only the reports, so that the unit files are not fetched when nothing is wrong.
-    private func hasFailedReport(_ session: CommandContext) -> Bool {
-        let prefix = SystemKeys.reports
-        let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        var isFound = false
-        let _: RangeResponse? = try? session.call("read unit states") { client, then in
-            client.scan(
-                request, session.retryPolicy,
-                onPart: { part in
-                    for pair in part.kvs where !isFound {
-                        isFound = (try? UnitReport(decoding: pair.value.span))?.active == "failed"
-                    }
-                }, then: then)
-        }
-        return isFound
-    }
-
-    var json: [JSON.Member] {
-        [
-            .init("machines", .integer(machines)), .init("units", .integer(units)),
-            .init("units_waiting", .integer(waiting)),
+    private func counts(_ view: ClusterView) -> [JSON.Member] {
+        guard !view.machines.isEmpty else { return [] }
+        return [
+            .init("machines", .count(view.machines.count)),
+            .init("units", .count(view.desiredStates.count)),
+            .init("units_waiting", .count(view.verdicts.count)),
+            .init("units_pending", .count(view.verdicts.count)),
         ]
     }
 }

@@ -35,6 +35,9 @@ extension ClusterView {
         case scheduled
         case succeeded
         case failed
+
+        /// The corresponding active state of systemd.
+        package var activeState: String { self == .failed ? "failed" : "inactive" }
     }
 
     /// The record of a started job, unless it is about an earlier file or restart.

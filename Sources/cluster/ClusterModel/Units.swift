@@ -28,6 +28,25 @@ extension ClusterView {
         }
     }
 
+    /// `units`, and the jobs that have finished.
+    package var listedUnits: [String] {
+        unsortedUnits.union(jobs.keys.filter { jobState(of: $0) != nil }).sorted()
+    }
+
+    /// Whether the unit passes the filters of `martlet unit list`. `state` is one of systemd's active
+    /// states, "pending", or the state of a job.
+    package func isListed(_ unit: String, state: String?, on machine: String? = nil) -> Bool {
+        let places = currentLocations(unit).filter { (machine ?? $0.machine) == $0.machine }
+        guard places.isEmpty else {
+            return state == nil || places.contains { $0.report?.active == state }
+        }
+        guard let job = jobState(of: unit) else {
+            return machine == nil && (state ?? "pending") == "pending"
+        }
+        return [nil, jobResults(of: unit).first?.machine].contains(machine)
+            && [nil, job.activeState, job.rawValue].contains(state)
+    }
+
     /// The units that follow the desired state stored under `name`: the unit itself, or those
     /// instances of a template that have no desired state of their own. Only units that are
     /// assigned or reported are listed.

@@ -23,15 +23,12 @@ package struct Application: Equatable, Sendable {
     package fileprivate(set) var units: [String] = []
 
     package var json: JSON {
-        let time = { (time: Instant?) in
-            time.map { JSON.string(UTC.text(seconds: $0.seconds)) } ?? .null
-        }
-        return JSON([
+        JSON([
             "name": .string(name), "image": image.map(JSON.string) ?? .null,
             "state": .string(state),
             "healthy": .count(healthy), "desired": .count(desired), "restarts": .count(restarts),
-            "since": time(since), "update": update.map(JSON.string) ?? .null,
-            "job": .bool(job != nil), "last_run": time(job?.last), "next_run": time(job?.next),
+            "since": .time(since), "update": update.map(JSON.string) ?? .null,
+            "job": .bool(job != nil), "last_run": .time(job?.last), "next_run": .time(job?.next),
         ])
     }
 }
@@ -54,7 +51,9 @@ extension ClusterView {
         var application = Application(name: name)
         application.units = members.filter { !$0.isTemplateName }
         application.image =
-            members.filter { desiredStates[$0] != nil }.compactMap { specs[$0]?.spec.image }.first
+            members.filter { desiredStates[$0] != nil }.compactMap {
+                specs[$0]?.spec.image ?? quadletImage(of: $0)
+            }.first
         application.job = jobTimes(of: name)
         application.update = updateProgress(of: name, members)
         var seen: Set<UnitCondition> = []
@@ -68,6 +67,11 @@ extension ClusterView {
         application.desired = desiredCount(of: members, isJob: application.job != nil, &specs)
         application.state = state(of: application, seen)
         return application
+    }
+
+    /// An image that the scheduler does not pull is only in this section.
+    private func quadletImage(of unit: String) -> String? {
+        UnitFile(desiredStates[unit]?.text ?? "").value("Container", "Image")
     }
 
     private func desiredCount(of members: [String], isJob: Bool, _ specs: inout SpecCache) -> Int {

@@ -8,6 +8,19 @@ package struct JobTimes: Equatable, Sendable {
     /// The end of the last run, or the start of one that is under way; nil if that is unknown.
     package let last: Instant?
     package let next: Instant?
+
+    package var json: [JSON.Member] {
+        [.init("last_run", .time(last)), .init("next_run", .time(next))]
+    }
+
+    /// Empty if neither is known.
+    package var summary: String {
+        [
+            last.map { "last run \(UTC.text(seconds: $0.seconds))" },
+            next.map { "next run \(UTC.text(seconds: $0.seconds))" },
+        ]
+        .compactMap { $0 }.joined(separator: ", ")
+    }
 }
 
 extension ClusterView {

@@ -101,7 +101,7 @@ package struct Problem: Equatable, Sendable {
         JSON([
             "id": .string(id), "kind": .string(kind.rawValue),
             "severity": .string(severity.rawValue), "subject_kind": .string(subject.kind.rawValue),
-            "subject": .string(subject.name), "since": .string(UTC.text(seconds: since.seconds)),
+            "subject": .string(subject.name), "since": .time(since),
             "cause": .string(cause), "command": .string(command),
         ])
     }
@@ -152,6 +152,13 @@ extension [Problem] {
 
 extension Instant {
     var seconds: UInt64 { nanoseconds / 1_000_000_000 }
+}
+
+extension JSON {
+    /// RFC 3339, or null.
+    static func time(_ time: Instant?) -> JSON {
+        time.map { .string(UTC.text(seconds: $0.seconds)) } ?? .null
+    }
 }
 
 extension String {

@@ -26,6 +26,14 @@ extension ClusterView {
         findings(at: now).compactMap { problem(for: $0, at: now) }.sorted()
     }
 
+    /// What is under way and not a problem yet, such as a unit that starts or a machine that reboots.
+    package func transitions(at now: Instant) -> [Problem] {
+        findings(at: now).filter {
+            $0.problem.kind != .jobFailed && problem(for: $0, at: now) == nil
+        }
+        .map(\.problem).sorted()
+    }
+
     /// Without a quorum the other records are out of date, and nothing follows from them.
     func findings(at now: Instant) -> [Finding] {
         if let outage = store?.outage { return [outage] }

@@ -139,7 +139,7 @@ private struct Notice {
     var json: JSON {
         let state = JSON([
             "status": .string(ended == nil ? "firing" : "resolved"),
-            "ended": ended.map { .string(UTC.text(seconds: $0.seconds)) } ?? .null,
+            "ended": .time(ended),
         ])
         return .object((state.members ?? []) + (problem.json.members ?? []))
     }

@@ -4,7 +4,7 @@
 ///   store's revisions.
 /// - `TimelineRecorder` turns changes of the cluster's keys into events.
 /// - `TimelineBacklog` holds events until they are written.
-/// - `Timeline.select` chooses the events of a machine or a unit.
+/// - `Timeline.select` chooses the events of a machine or a unit, and `Timeline.entries` folds repeats.
 ///
 /// Invariant: a change has the same key whoever records it, so recording it twice adds nothing.
 ///

@@ -16,12 +16,14 @@ package struct DashboardView: Sendable {
 
     /// The newest first. `before` is in milliseconds since 1970.
     package func timeline(
-        machine: String? = nil, unit: String? = nil, before: Int64 = .max, limit: Int
+        machine: String? = nil, unit: String? = nil, before: Int64 = .max, limit: Int,
+        isFolded: Bool = false
     ) -> JSON {
         let ordered = events.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
         let chosen = Timeline.select(ordered, machine: machine, unit: unit).filter {
             $0.time < before
         }
-        return .array(chosen.suffix(limit).reversed().map(\.json))
+        return .array(
+            Timeline.entries(chosen, isFolded: isFolded).suffix(limit).reversed().map(\.json))
     }
 }

@@ -1,44 +1,54 @@
 package import Base
 internal import ClusterModel
+internal import Problems
 internal import Wire
 
 extension DashboardView {
     struct UnitRow {
         var unit: String
         var machine = ""
-        /// "running", "starting", "stopped", "pending" or "failing".
-        var state: String
+        /// A `UnitCondition`, "pending", or the state of a job.
+        var health: String
         var detail: String
+        var restarts: UInt32 = 0
         var since: UInt64 = 0
+
+        /// The coarser states that the API had first.
+        var state: String {
+            switch UnitCondition(rawValue: health) {
+            case .healthy?, .unchecked?: "running"
+            case .pulling?, .starting?: "starting"
+            case .unhealthy?, .crashLoop?, .failed?: "failing"
+            case .exited?, .stopped?, .unknown?: "stopped"
+            case nil: health == "pending" ? health : "stopped"
+            }
+        }
     }
 
     var unitRows: [UnitRow] {
-        var rows = cluster.locations.flatMap { unit, places in
-            places.compactMap { place -> UnitRow? in
-                guard let report = place.report else { return nil }
-                let machine = place.machine
-                let isFailing =
-                    report.hopeless || report.active == "failed" || report.sub == "auto-restart"
-                    || !report.trouble.isEmpty
-                let usual = ["active": "running", "reloading": "running", "activating": "starting"]
+        let conditions = UnitConditions(cluster)
+        var rows = cluster.locations.keys.flatMap { unit in
+            cluster.currentLocations(unit).map { place in
+                let (report, detail) = (
+                    place.report ?? UnitReport(), conditions.detail(of: unit, place)
+                )
                 return UnitRow(
-                    unit: unit, machine: machine,
-                    state: isFailing ? "failing" : usual[report.active] ?? "stopped",
-                    detail: report.trouble.isEmpty
-                        ? "\(report.active) (\(report.sub))" : report.trouble,
-                    since: report.since / 1_000_000)
+                    unit: unit, machine: place.machine,
+                    health: conditions.condition(of: unit, place).rawValue,
+                    detail: detail.isEmpty && place.report != nil
+                        ? "\(report.active) (\(report.sub))" : detail,
+                    restarts: report.automaticRestarts, since: report.since / 1_000_000)
             }
         }
-        rows += cluster.verdicts.map { UnitRow(unit: $0, state: "pending", detail: $1.reason) }
-        rows += cluster.desiredStates.filter {
-            !$0.key.contains("@.") && cluster.locations[$0.key] == nil
-                && cluster.verdicts[$0.key] == nil
-        }
-        .map {
-            UnitRow(
-                unit: $0, state: "stopped",
-                detail: $1.target == .inactive ? "not started" : "not on a machine")
-        }
+        rows += cluster.verdicts.map { UnitRow(unit: $0, health: "pending", detail: $1.reason) }
+        let placed = Set(rows.map(\.unit))
+        rows += cluster.desiredStates.filter { !$0.key.isTemplateName && !placed.contains($0.key) }
+            .map { unit, desired in
+                UnitRow(
+                    unit: unit, health: cluster.jobState(of: unit)?.rawValue ?? "stopped",
+                    detail: cluster.jobSummary(of: unit)
+                        ?? (desired.target == .inactive ? "not started" : "not on a machine"))
+            }
         return rows.sorted { ($0.unit, $0.machine) < ($1.unit, $1.machine) }
     }
 
@@ -48,19 +58,19 @@ extension DashboardView {
     }
 
     package func unit(_ name: String) -> JSON? {
-        let stem = name.contains("@.") ? name.prefix { $0 != "@" } + "@" : nil
-        let rows = unitRows.filter { row in row.unit == name || stem.map(row.unit.hasPrefix) == true
-        }
+        let rows = unitRows.filter { $0.unit == name || $0.unit.templateName == name }
         guard !rows.isEmpty || cluster.desiredStates[name] != nil else { return nil }
         return JSON([
-            "unit": .string(name), "rows": .array(rows.prefix(Page.size).map(DashboardView.json)),
+            "unit": .string(name), "application": .string(name.templateName ?? name),
+            "rows": .array(rows.prefix(Page.size).map(DashboardView.json)),
         ])
     }
 
-    private static func json(_ row: UnitRow) -> JSON {
+    static func json(_ row: UnitRow) -> JSON {
         JSON([
             "unit": .string(row.unit), "machine": .string(row.machine), "state": .string(row.state),
             "detail": .string(row.detail), "since_ms": .count(row.since),
+            "health": .string(row.health), "restarts": .count(row.restarts),
         ])
     }
 

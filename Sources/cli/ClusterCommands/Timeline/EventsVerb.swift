@@ -19,7 +19,9 @@ package struct EventsVerb: Verb {
             more: """
                 The timeline has the last 10,000 updates, configuration changes, placements, health \
                 changes and requests. The events of a unit include those of its template or \
-                instances, and those of the machines that it was on. With --json, each event is one line.
+                instances, and those of the machines that it was on. Repeated changes of a unit's \
+                health or placement are folded into one line. With --json, each event is one line, \
+                and none is folded.
                 """)
     }
     @Option(help: "Show only the events of this machine.") package var machine: String?
@@ -42,8 +44,12 @@ package struct EventsVerb: Verb {
             events.append(event)
         }
         try session.scan(Timeline.prefix, "read the timeline", each: add)
-        let recent = Timeline.select(events, machine: machine, unit: name).suffix(Int(lines))
-        for event in recent { show(event, session) }
+        let entries = {
+            Timeline.entries(
+                Timeline.select(events, machine: machine, unit: name), isFolded: !session.isJSON)
+        }
+        let recent = entries().suffix(Int(lines))
+        for entry in recent { show(entry, session) }
         guard follow else {
             return recent.isEmpty && !session.isJSON
                 ? session.terminal.print("no events found") : ()
@@ -61,9 +67,12 @@ package struct EventsVerb: Verb {
                 })
             let new = events[known...]
             let earliest = new.map(\.time).min() ?? .max
-            for event in Timeline.select(events, machine: machine, unit: name)
-            where event.time >= earliest && new.contains(event) {
-                show(event, session)
+            // An event that keeps repeating is shown again each time that its count has doubled.
+            for entry in entries()
+            where entry.event.time >= earliest && new.contains(entry.event)
+                && entry.count.nonzeroBitCount == 1
+            {
+                show(entry, session)
             }
             events.removeFirst(max(0, events.count - Timeline.capacity))
             session.terminal.flush()
@@ -74,12 +83,13 @@ package struct EventsVerb: Verb {
         {}
     }
 
-    private func show(_ event: TimelineEvent, _ session: CommandContext) {
+    private func show(_ entry: FoldedEvent, _ session: CommandContext) {
+        let event = entry.event
         let names = [event.units.joined(separator: ", "), event.machine].filter { !$0.isEmpty }
         let subject = event.kind == .request ? event.user : names.joined(separator: " on ")
         let kind =
             event.kind.rawValue + String(repeating: " ", count: 13 - event.kind.rawValue.count)
-        let words = [UTC.text(seconds: UInt64(event.time / 1_000)), kind, subject, event.text]
+        let words = [UTC.text(seconds: UInt64(event.time / 1_000)), kind, subject, entry.text]
         session.print(
             event.json, or: TerminalText.escape(words.filter { !$0.isEmpty }.joined(separator: " "))
         )

@@ -1,23 +1,32 @@
 package import Base
 package import ClusterModel
+internal import ClusterQueries
 package import CommandBase
+package import Problems
 internal import Wire
 
 // MARK: Text
 
 extension StoreReport {
-    package func text(_ paint: (String, Terminal.Colour) -> String) -> String {
+    /// `isWhole` is false if only the store could be examined.
+    package func text(
+        _ problems: [Problem], isWhole: Bool, _ paint: (String, Terminal.Colour) -> String
+    ) -> String {
         guard !statuses.isEmpty else {
-            return ([headline(paint)] + members.map(unreachableLine))
-                .joined(separator: "\n")
+            return ([headline(paint)] + members.map(unreachableLine)).joined(separator: "\n")
         }
-        let raised = alarms.alarms.map {
-            "  " + paint(Rendering.plainText($0, at: alarms.clusterTime), .red)
+        var first = (isWhole || condition != .healthy ? "" : "the store of ") + headline(paint)
+        if condition == .healthy, !problems.isEmpty {
+            first =
+                "\(name) has \(paint(problems.summary, problems.colour)); store: \(count)\(leads)"
         }
-        let warnings = (plaintextWarnings + diskSpaceWarnings).map { "  " + paint($0, .yellow) }
-        return ([headline(paint)] + raised + warnings + ["", table, "", tail]).joined(
-            separator: "\n")
+        let warnings = plaintextWarnings.map { "  " + paint($0, .yellow) }
+        return ([first] + problems.briefLines(limit: 10, paint) + warnings + ["", table, "", tail])
+            .joined(separator: "\n")
     }
+
+    private var name: String { "cluster \(Hex.id(clusterID ?? 0))" }
+    private var leads: String { leading.map { ", leader '\($0.name)'" } ?? "" }
 
     private var plaintextWarnings: [String] {
         let addresses = statuses.filter { !$0.unencrypted.isEmpty }.map {
@@ -30,34 +39,24 @@ extension StoreReport {
         ]
     }
 
-    /// A warning for each member that, according to the leader, lacks the space for a snapshot.
-    private var diskSpaceWarnings: [String] {
-        (leader?.withoutRoom ?? []).map { name in
-            "member '\(name)' has too little disk space to receive a snapshot; free some "
-                + "space there, and the transfer is retried automatically"
-        }
-    }
-
-    /// Summarizes the health in one line.
+    /// Summarizes the store's condition in one line.
     package func headline(_ paint: (String, Terminal.Colour) -> String = { text, _ in text })
         -> String
     {
-        let cluster = "cluster \(Hex.id(clusterID ?? 0))"
-        let leads = leading.map { ", leader '\($0.name)'" } ?? ""
         switch condition {
-        case .healthy: return "\(cluster) is \(paint("healthy", .green)): \(count)\(leads)"
-        case .degraded: return "\(cluster) is \(paint("degraded", .yellow)): \(count)\(leads)"
+        case .healthy: return "\(name) is \(paint("healthy", .green)): \(count)\(leads)"
+        case .degraded: return "\(name) is \(paint("degraded", .yellow)): \(count)\(leads)"
         case .leaderless:
             return
-                "\(cluster) is \(paint("unavailable", .red)): no leader, so writes fail; \(count)"
+                "\(name) is \(paint("unavailable", .red)): no leader, so writes fail; \(count)"
         case .inconsistent(let one, let other):
             return
-                "\(cluster) is \(paint("inconsistent", .red)): members '\(one)' and "
+                "\(name) is \(paint("inconsistent", .red)): members '\(one)' and "
                 + "'\(other)' have different data. Stop all writes and keep both data "
                 + "directories"
         case .alarmed:
             let count = Formatting.count(alarms.alarms.count, "active alarm")
-            return "\(cluster) is \(paint("degraded", .yellow)): \(count), \(self.count)\(leads)"
+            return "\(name) is \(paint("degraded", .yellow)): \(count), \(self.count)\(leads)"
         case .unreachable: return "cluster is \(paint("unavailable", .red)): no member is reachable"
         }
     }
@@ -123,6 +122,8 @@ extension StoreReport {
     package var json: JSON {
         Rendering.object([
             ("well", .bool(condition == .healthy)), ("state", .string(state)),
+            ("store_healthy", .bool(condition == .healthy)),
+            ("store_state", .string(standardState)),
             ("cluster", clusterID.map { .string(Hex.id($0)) } ?? .null),
             ("leader", leading.map { .string(Hex.id($0.id)) } ?? .null),
             ("leader_name", leading.map { .string($0.name) } ?? .null),
@@ -132,6 +133,15 @@ extension StoreReport {
             ("without_room", .array((leader?.withoutRoom ?? []).map { .string($0) })),
             ("members", .array(members.map(json))),
         ])
+    }
+
+    private var standardState: String {
+        switch condition {
+        case .healthy: "healthy"
+        case .degraded, .alarmed: "degraded"
+        case .leaderless, .unreachable: "unavailable"
+        case .inconsistent: "inconsistent"
+        }
     }
 
     private var state: String {
@@ -149,15 +159,18 @@ extension StoreReport {
         var fields: [(String, JSON)] = [
             ("id", .string(Hex.id(member.id))), ("name", .string(member.name)),
         ]
+        let isReachable = JSON.bool(member.status != nil)
+        fields += [("answers", isReachable), ("reachable", isReachable)]
         switch member.response {
         case .unreachable(let reason):
-            fields += [("answers", .bool(false)), ("why", .string(reason))]
+            fields += [("why", .string(reason)), ("error", .string(reason))]
         case .behindTLS:
-            fields += [("answers", .bool(false)), ("why", .string("it requires TLS"))]
-            fields.append(("connected", .bool(true)))
+            fields += [
+                ("why", "it requires TLS"), ("error", "it requires TLS"),
+                ("connected", .bool(true)),
+            ]
         case .status(let status, let address):
-            fields += [("answers", .bool(true)), ("address", .string(address))]
-            fields += facts(member, status)
+            fields += [("address", .string(address))] + facts(member, status)
         }
         return Rendering.object(fields)
     }

@@ -16,10 +16,9 @@ package struct ClusterTopVerb: Verb {
         entry(
             "top", "Show a live view of machines and units.",
             more: """
-                Shows each machine's load average, memory usage, and CPU and memory pressure (the \
-                share of time in which tasks were stalled). Pending and failed units are listed \
-                below, with the reason. Press 'q' to quit. For the store, see 'martlet store \
-                top'.
+                Shows the problems of 'martlet health', and then each machine's load average, \
+                memory usage, and CPU and memory pressure (the share of time in which tasks were \
+                stalled). Press 'q' to quit. For the store, see 'martlet store top'.
                 """)
     }
     @Flag(help: "Print one sample and exit.") package var once = false
@@ -36,12 +35,14 @@ package struct ClusterTopVerb: Verb {
         let screen = LiveScreen(session, every: (interval ?? every)?.span ?? .seconds(1))
         defer { screen.end() }
         try screen.run(once: once) { stop throws(CommandError) in try survey.sample(stop) }
+        if once, !survey.hasLeader { throw CommandError(.silent, "") }
     }
 }
 
 /// Reads the units and machines from the store, and polls each machine for its resource usage.
 private final class MachinePoller {
     private let session: CommandContext
+    private(set) var hasLeader = true
     private var connections: [String: MachineConnection] = [:]
 
     /// The most machines polled per sample. The others are shown without resource usage.
@@ -50,13 +51,16 @@ private final class MachinePoller {
     init(_ session: CommandContext) { self.session = session }
 
     func sample(_ stop: () -> Bool) throws(CommandError) -> MachinesReport {
-        let view = try session.clusterSnapshot()
+        let health = try ClusterHealth(session, in: session.namespace)
+        if let gap = health.gap, health.isUnreadable { throw .failed(gap) }
+        let view = health.view
+        hasLeader = health.store.leading != nil
         var answers: [String: MachineStatusResponse] = [:]
         var open = 0
         for name in view.machines.keys.sorted().prefix(MachinePoller.maximumMachines) {
-            guard let line = try connection(to: name, view) else { continue }
+            guard let connection = try self.connection(to: name, view) else { continue }
             open += 1
-            line.status(within: .seconds(1)) { outcome in
+            connection.status(within: .seconds(1)) { outcome in
                 open -= 1
                 answers[name] = try? outcome.get()
             }
@@ -64,21 +68,23 @@ private final class MachinePoller {
         while open > 0, !stop() {
             _ = session.loop.run(for: CommandBase.Limits.keyEvery) { open == 0 }
         }
-        return MachinesReport(view, answers)
+        return MachinesReport(view, health.problems, answers)
     }
 
     private func connection(to machine: String, _ view: ClusterView) throws(CommandError)
         -> MachineConnection?
     {
         let address = view.machines[machine].flatMap { try? Address($0.listen) }
-        if let line = connections[machine], line.address == address { return line }
+        if let connection = connections[machine], connection.address == address {
+            return connection
+        }
         connections[machine]?.close()
         connections[machine] = nil
         guard let address else { return nil }
-        let line = try session.client().machine(at: address)
-        connections[machine] = line
-        return line
+        let connection = try session.client().machine(at: address)
+        connections[machine] = connection
+        return connection
     }
 
-    func close() { for line in connections.values { line.close() } }
+    func close() { for connection in connections.values { connection.close() } }
 }

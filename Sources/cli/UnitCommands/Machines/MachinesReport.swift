@@ -2,21 +2,26 @@ package import Base
 package import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+package import Problems
 internal import Records
 package import Wire
 
-/// The cluster's machines and units at one moment: who carries how much, and what does not run.
+/// The cluster's problems and the load of its machines at one moment.
 package struct MachinesReport: LiveReport {
     private let view: ClusterView
+    private let problems: [Problem]
     /// What each machine says of itself; nil when it does not answer.
     private let answers: [String: MachineStatusResponse]
 
-    package init(_ view: ClusterView, _ answers: [String: MachineStatusResponse]) {
+    package init(
+        _ view: ClusterView, _ problems: [Problem], _ answers: [String: MachineStatusResponse]
+    ) {
         self.view = view
+        self.problems = problems
         self.answers = answers
     }
 
-    private var here: Int { view.machines.count }
+    private var online: Int { view.machines.count }
 
     /// Places of units, and those of them where it runs.
     private var places: (all: Int, up: Int) {
@@ -24,8 +29,8 @@ package struct MachinesReport: LiveReport {
         return (all.count, all.count { $0.report?.active == "active" })
     }
 
-    /// What waits or fails, and why.
-    private func troubles(pendingLabel: String) -> [(unit: String, machine: String, why: String)] {
+    /// The units that are not active, for the JSON field that preceded `problems`.
+    private var troubles: [(unit: String, machine: String, why: String)] {
         view.units.flatMap { unit -> [(String, String, String)] in
             let failing = view.currentLocations(unit).compactMap {
                 place -> (String, String, String)? in
@@ -37,7 +42,7 @@ package struct MachinesReport: LiveReport {
                 return (unit, place.machine, why)
             }
             guard let reason = view.verdicts[unit]?.reason else { return failing }
-            return failing + [(unit, "-", "\(pendingLabel): \(reason)")]
+            return failing + [(unit, "-", "waits: \(reason)")]
         }
     }
 
@@ -46,37 +51,29 @@ package struct MachinesReport: LiveReport {
     package func lines(
         columns: Int, rows: Int, _ paint: (String, Terminal.Colour) -> String
     ) -> [String] {
-        let troubles = troubles(pendingLabel: "pending")
+        // Problems get a third of the screen at most.
+        var lines =
+            [headline] + problems.briefLines(limit: min(max(1, rows / 3), 200)) { text, _ in text }
+            + [""]
         let machines = machineLines
-        let colour: Terminal.Colour =
-            here < view.machineNames.count ? .red : troubles.isEmpty ? .green : .yellow
-        var lines = [headline(troubles.count), ""]
-        // At least a third is for what is not well.
-        let share = troubles.isEmpty ? rows : max(4, rows / 3 * 2)
-        let shown = machines.prefix(max(2, share == .max ? .max : share - lines.count))
+        let shown = machines.prefix(max(2, rows - lines.count))
         lines += shown
         if shown.count < machines.count {
             lines[lines.count - 1] = "and \(machines.count - shown.count + 1) more machines"
         }
-        if !troubles.isEmpty {
-            var table = Table(["UNIT", "MACHINE", "STATE"])
-            for trouble in troubles.prefix(200) {
-                table.add([trouble.unit, trouble.machine, trouble.why])
-            }
-            lines += [""] + table.text.split(separator: "\n").map(String.init)
-        }
         return lines.prefix(max(1, rows)).enumerated().map { index, line in
             let cut = String(line.prefix(max(1, columns)))
-            return index == 0 ? paint(cut, colour) : cut
+            return index == 0 ? paint(cut, problems.colour) : cut
         }
     }
 
-    private func headline(_ troubles: Int) -> String {
+    private var headline: String {
         let (all, up) = places
-        let away = view.machineNames.count - here
-        return Formatting.count(here, "machine") + (away > 0 ? " online, \(away) offline" : "")
+        let offline = view.machineNames.count - online
+        return Formatting.count(online, "machine")
+            + (offline > 0 ? " online, \(offline) offline" : "")
             + ", \(Formatting.count(up)) of \(Formatting.count(all, "unit")) active"
-            + (troubles > 0 ? ", \(Formatting.count(troubles, "problem"))" : "")
+            + (problems.isEmpty ? "" : "; \(problems.summary)")
     }
 
     private var machineLines: [String] {
@@ -118,21 +115,22 @@ package struct MachinesReport: LiveReport {
             (
                 "troubles",
                 .array(
-                    troubles(pendingLabel: "waits").map {
+                    troubles.map {
                         Rendering.object([
                             ("unit", .string($0.unit)), ("machine", .string($0.machine)),
                             ("is", .string($0.why)),
                         ])
                     })
             ),
-        ])
+        ]).adding(problems.jsonMembers)
     }
 
     private func json(_ machine: String) -> JSON {
         let answer = answers[machine]
         return Rendering.object([
             ("machine", .string(machine)), ("is", .string(Rendering.state(machine, view))),
-            ("answers", .bool(answer != nil)),
+            ("state", .string(Rendering.stateLabel(machine, view))),
+            ("answers", .bool(answer != nil)), ("reachable", .bool(answer != nil)),
             ("units", .integer(Int64(view.units(on: machine).count))),
             ("load", .number(MachinesReport.hundredths(answer?.load ?? 0))),
             ("memory", .integer(Int64(clamping: answer?.memory ?? 0))),

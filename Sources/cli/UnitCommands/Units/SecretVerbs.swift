@@ -11,9 +11,9 @@ extension CommandContext {
         let words = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         for word in words {
             var faults: [UnitFault] = []
-            let wish = UnitFile("[X-Martlet]\nSecret=\(word)")
+            let file = UnitFile("[X-Martlet]\nSecret=\(word)")
             guard let unit = try? UnitName("any"),
-                UnitSpec(wish, of: unit, &faults).secrets == [String(word)]
+                UnitSpec(file, of: unit, &faults).secrets == [String(word)]
             else {
                 throw .usage(
                     "invalid secret name '\(name)': use letters, digits and '-', "
@@ -86,7 +86,9 @@ package struct SecretListVerb: Verb {
         let answer: RangeResponse = try session.call("list secrets") {
             $0.range(request, session.retryPolicy, then: $1)
         }
-        let names = answer.kvs.filter { !$0.key.starts(with: SystemKeys.changeTexts) }.map {
+        let names = answer.kvs.filter {
+            !$0.key.starts(with: SystemKeys.changeTexts) && $0.key != SystemKeys.webhookURL
+        }.map {
             String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
         }
         session.print(

@@ -42,7 +42,7 @@ package struct UnitListVerb: Verb {
             "List the failed units of one machine", "martlet unit list --state failed --machine m1"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("list", "List units and where they run.", aliases: ["ls"])
+        entry("list", "List units with their machines, health and restarts.", aliases: ["ls"])
     }
     @OptionGroup package var filter: UnitFilter
     @Option(help: "List only units on this machine.") package var machine: String?
@@ -55,26 +55,18 @@ package struct UnitListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let view = try session.clusterSnapshot(with: [.jobs])
+        let view = try session.clusterSnapshot(with: [.jobs, .services])
         let machine = try machine.map { name throws(CommandError) in
             try session.resolveMachine(name, view)
         }
         // "waits" is a hidden alias of "pending".
-        let wantsPending = [nil, "pending", "waits"].contains(state)
-        let all = Set(view.units).union(view.jobs.keys.filter { view.jobState(of: $0) != nil })
-        let names = try filter.names(all.sorted(), session).filter { name in
-            let places = view.currentLocations(name).filter {
-                (machine ?? $0.machine) == $0.machine
-            }
-            if places.isEmpty, let job = view.jobState(of: name) {
-                return [nil, view.jobResults(of: name).first?.machine].contains(machine)
-                    && [nil, job.activeState, job.rawValue].contains(state)
-            }
-            if places.isEmpty { return machine == nil && wantsPending }
-            return state == nil || places.contains { $0.report?.active == state }
+        let state = state == "waits" ? "pending" : state
+        let names = try filter.names(view.listedUnits, session).filter {
+            view.isListed($0, state: state, on: machine)
         }
+        let renderer = UnitRenderer(view)
         session.print(
-            .array(names.map { Rendering.json($0, view) }), or: Rendering.plainText(names, view))
+            .array(names.map { renderer.json($0) }), or: renderer.table(names))
     }
 }
 
@@ -139,13 +131,13 @@ package struct UnitStatusVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let view = try session.clusterSnapshot(with: [.jobs])
+        let view = try session.clusterSnapshot(with: [.jobs, .services])
         let name = try session.resolveUnit(unit, view)
-        let said = lines == 0 ? [] : try session.lastLines(name, lines, view)
+        let log = lines == 0 ? [] : try session.lastLines(name, lines, view)
         session.print(
-            Rendering.json(name.description, view, saying: said),
-            or: ([Rendering.plainText(name.description, view)] + (said.isEmpty ? [] : [""])
-                + said.map { TerminalText.escape($0, keepingLayout: true) })
+            UnitRenderer(view).json(name.description, log: log),
+            or: ([UnitRenderer(view).status(name.description)] + (log.isEmpty ? [] : [""])
+                + log.map { TerminalText.escape($0, keepingLayout: true) })
                 .joined(separator: "\n"))
     }
 }

@@ -2,14 +2,10 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
+internal import Problems
 internal import Records
 internal import UnitFiles
 internal import Wire
-
-extension ClusterView.JobState {
-    /// The corresponding active state of systemd.
-    var activeState: String { self == .failed ? "failed" : "inactive" }
-}
 
 extension Rendering {
     /// The first seven hex digits of the hash, as in fleetctl.
@@ -18,138 +14,104 @@ extension Rendering {
         return String((String(repeating: "0", count: 16 - digits.utf8.count) + digits).prefix(7))
     }
 
-    static func json(_ unit: String, _ view: ClusterView, saying lines: [String]? = nil) -> JSON {
-        let log = lines.map { [("log", JSON.array($0.map { .string($0) }))] } ?? []
-        let job = view.jobState(of: unit).map { [("job", JSON.string($0.rawValue))] } ?? []
+}
+
+/// Shows units as `unit list` and `unit status` do.
+struct UnitRenderer {
+    private let view: ClusterView
+    private let conditions: UnitConditions
+
+    init(_ view: ClusterView) { (self.view, conditions) = (view, UnitConditions(view)) }
+
+    func json(_ unit: String, log: [String]? = nil) -> JSON {
+        let reason = JSON.string(view.verdicts[unit]?.reason ?? "")
+        var fields: [(String, JSON)] = [
+            ("unit", .string(unit)), ("waits", reason), ("pending_reason", reason),
+            ("machines", .array(view.currentLocations(unit).map { json(unit, $0) })),
+        ]
+        if let job = view.jobState(of: unit) { fields.append(("job", .string(job.rawValue))) }
         let results = view.jobResults(of: unit).map(\.json)
-        let finished = results.isEmpty ? [] : [("results", JSON.array(results))]
-        return object(
-            [
-                ("unit", .string(unit)), ("waits", .string(view.verdicts[unit]?.reason ?? "")),
-                (
-                    "machines",
-                    .array(
-                        view.currentLocations(unit).map { place in
-                            object([
-                                ("machine", .string(place.machine)),
-                                ("active", .string(place.report?.active ?? "")),
-                                ("sub", .string(place.report?.sub ?? "")),
-                                ("trouble", .string(place.report?.trouble ?? "")),
-                            ])
-                        })
-                ),
-            ] + job + finished + log)
+        if !results.isEmpty { fields.append(("results", .array(results))) }
+        if let times = view.jobTimes(of: unit) { fields += times.json.map { ($0.name, $0.value) } }
+        if let log { fields.append(("log", .strings(log))) }
+        return Rendering.object(fields)
     }
 
-    static func plainText(_ units: [String], _ view: ClusterView) -> String {
-        guard !units.isEmpty else {
-            return view.units.isEmpty ? "no units found" : "no units match"
-        }
-        var table = Table(["UNIT", "MACHINE", "ACTIVE", "SUB"])
-        for unit in units {
-            let places = view.currentLocations(unit)
-            for place in places {
-                let isUnmanaged = place.assignment == nil && view.desiredState(of: unit) == nil
-                table.add([
-                    unit, place.machine, place.report?.active ?? "-",
-                    (place.report?.sub ?? "-")
-                        + (isUnmanaged ? " (no unit file in the cluster)" : ""),
-                ])
-            }
-            if places.isEmpty, let job = view.jobState(of: unit) {
-                let result = view.jobResults(of: unit).first
-                let reason = TerminalText.escape(result?.reason ?? "")
-                table.add([
-                    unit, result?.machine ?? "-", job.activeState,
-                    job.rawValue + (reason.isEmpty ? "" : " (\(reason))"),
-                ])
-            } else if places.isEmpty {
-                table.add([unit, "-", "pending", view.verdicts[unit]?.reason ?? "-"])
-            }
-        }
-        return table.text
-    }
-
-    static func plainText(_ unit: String, _ view: ClusterView) -> String {
-        let instances = view.units.filter { (try? UnitName($0))?.template?.description == unit }
-        if unit.contains("@."), !instances.isEmpty { return plainText(instances, view) }
-        var lines = [unit]
-        for place in view.currentLocations(unit) {
-            let report = place.report
-            let since = report.map { " since \(UTC.text(Instant(nanoseconds: $0.since)))" } ?? ""
-            let state = report.map { "\($0.active) (\($0.sub))" } ?? "no status reported yet"
-            lines.append("  on \(place.machine): \(state)\(since)")
-            if let trouble = report?.trouble, !trouble.isEmpty { lines.append("  \(trouble)") }
-            if report?.health == .unproven { lines.append("  its health check does not pass yet") }
-        }
-        if let reason = view.verdicts[unit]?.reason { lines.append("  pending: \(reason)") }
-        if let summary = view.jobSummary(of: unit) { lines.append("  job \(summary)") }
-        lines += view.jobDetails(of: unit)
-        if lines.count == 1 { lines.append("  not assigned to a machine") }
-        return escapedLines(lines)
-    }
-
-    static func json(machine name: String, _ view: ClusterView) -> JSON {
-        let record = view.machines[name]
-        let mark = view.marks[name]
-        let labels = (record ?? MachineRecord()).labels(marked: mark)
-        return object([
-            ("machine", .string(name)), ("there", .bool(record != nil)),
-            ("address", .string(record?.address ?? "")),
-            ("labels", .array(labels.map { .string("\($0.name)=\($0.value)") })),
-            ("cpu", .integer(Int64(record?.cpu ?? 0))),
-            ("memory", .integer(Int64(clamping: record?.memory ?? 0))),
-            ("cordoned", .bool(mark?.cordoned ?? false)),
-            ("draining", .bool(mark?.draining ?? false)),
-            ("units", .array(view.units(on: name).map { .string($0) })),
+    private func json(_ unit: String, _ place: ClusterView.UnitLocation) -> JSON {
+        let report = place.report ?? UnitReport()
+        return JSON([
+            "machine": .string(place.machine), "active": .string(report.active),
+            "sub": .string(report.sub),
+            "trouble": .string(report.trouble), "error": .string(report.trouble),
+            "health": .string(conditions.condition(of: unit, place).rawValue),
+            "restarts": .count(report.automaticRestarts), "last_exit": .string(report.lastExit),
+            "pulling": .string(report.pulling),
         ])
     }
 
-    /// A machine's state in text output.
-    static func stateLabel(_ name: String, _ view: ClusterView) -> String {
-        guard view.machines[name] != nil else { return "offline" }
-        let mark = view.marks[name]
-        if mark?.draining == true {
-            return view.toMove(from: name).isEmpty ? "drained" : "draining"
+    func table(_ units: [String]) -> String {
+        guard !units.isEmpty else {
+            return view.units.isEmpty ? "no units found" : "no units match"
         }
-        return mark?.cordoned == true ? "cordoned" : "ready"
-    }
-
-    /// A machine's state in JSON.
-    static func state(_ name: String, _ view: ClusterView) -> String {
-        guard view.machines[name] != nil else { return "gone" }
-        let mark = view.marks[name]
-        return mark?.draining == true ? "drained" : mark?.cordoned == true ? "cordoned" : "there"
-    }
-
-    static func plainText(machinesOf view: ClusterView, versions: [String: String]) -> String {
-        guard !view.machineNames.isEmpty else { return "no machines have joined yet" }
         var table = Table(
-            ["MACHINE", "ADDRESS", "STATE", "UNITS", "VERSION", "LABELS"], right: [3])
-        for name in view.machineNames {
-            let record = view.machines[name]
-            let labels = (record ?? MachineRecord()).labels(marked: view.marks[name])
-            table.add([
-                name, record?.address ?? "-", stateLabel(name, view),
-                Formatting.count(view.units(on: name).count), versions[name] ?? "-",
-                labels.isEmpty
-                    ? "-"
-                    : labels.map { TerminalText.escape("\($0.name)=\($0.value)") }.joined(
-                        separator: ","),
-            ])
+            ["UNIT", "MACHINE", "ACTIVE", "SUB", "HEALTH", "RESTARTS", "NOTE"], right: [5])
+        for unit in units {
+            let places = view.currentLocations(unit)
+            for place in places { table.add(row(unit, place)) }
+            if places.isEmpty { table.add(rowWithoutMachine(unit)) }
         }
         return table.text
     }
 
-    static func plainText(machine name: String, _ view: ClusterView) -> String {
-        let record = view.machines[name]
-        var lines = ["\(name): \(stateLabel(name, view))"]
-        if let record {
-            lines.append("  address  \(record.address)")
-            lines.append("  cpu      \(record.cpu) millicores")
-            lines.append("  memory   \(record.memory >> 20) MiB")
+    private func row(_ unit: String, _ place: ClusterView.UnitLocation) -> [String] {
+        let isUnmanaged = place.assignment == nil && view.desiredState(of: unit) == nil
+        return [
+            unit, place.machine, place.report?.active ?? "-", place.report?.sub ?? "-",
+            conditions.condition(of: unit, place).rawValue,
+            "\(place.report?.automaticRestarts ?? 0)",
+            isUnmanaged ? "no unit file in the cluster" : conditions.detail(of: unit, place),
+        ]
+    }
+
+    private func rowWithoutMachine(_ unit: String) -> [String] {
+        guard let job = view.jobState(of: unit) else {
+            return [unit, "-", "pending", "-", "-", "-", view.verdicts[unit]?.reason ?? ""]
         }
-        for unit in view.units(on: name) { lines.append("  unit     \(unit)") }
-        return escapedLines(lines)
+        let result = view.jobResults(of: unit).first
+        let notes = [result?.reason ?? "", view.jobTimes(of: unit)?.summary ?? ""].filter {
+            !$0.isEmpty
+        }
+        return [
+            unit, result?.machine ?? "-", job.activeState, job.rawValue, "-", "-",
+            notes.joined(separator: "; "),
+        ]
+    }
+
+    func status(_ unit: String) -> String {
+        let instances = view.units.filter { $0.templateName == unit }
+        guard instances.isEmpty else { return table(instances) }
+        var lines = view.currentLocations(unit).flatMap { status(unit, $0) }
+        if let reason = view.verdicts[unit]?.reason { lines.append("  pending: \(reason)") }
+        if let summary = view.jobSummary(of: unit) { lines.append("  job \(summary)") }
+        if let times = view.jobTimes(of: unit)?.summary, !times.isEmpty {
+            lines.append("  \(times)")
+        }
+        lines += view.jobDetails(of: unit)
+        return Rendering.escapedLines(
+            [unit] + (lines.isEmpty ? ["  not assigned to a machine"] : lines))
+    }
+
+    private func status(_ unit: String, _ place: ClusterView.UnitLocation) -> [String] {
+        guard let report = place.report else {
+            return ["  on \(place.machine): no status reported yet"]
+        }
+        let since = UTC.text(Instant(nanoseconds: report.since))
+        let details = [
+            report.crashLoopSince == 0 ? report.restartSummary : "in a crash loop",
+            conditions.detail(of: unit, place),
+            report.health == .unproven ? "its health check does not pass yet" : nil,
+        ]
+        return ["  on \(place.machine): \(report.active) (\(report.sub)) since \(since)"]
+            + details.compactMap { $0 }.filter { !$0.isEmpty }.map { "  \($0)" }
     }
 }

@@ -22,7 +22,7 @@ extension CommandContext {
     /// Waits for units to be loaded or started, and prints where they are.
     func waitForArrival(_ goals: [UnitGoal]) throws(CommandError) {
         try wait(for: goals) { goal, line, view in
-            print(Rendering.json(goal.name.description, view), or: TerminalText.escape(line))
+            print(UnitRenderer(view).json(goal.name.description), or: TerminalText.escape(line))
         }
     }
 

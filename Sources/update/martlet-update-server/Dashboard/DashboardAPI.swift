@@ -108,6 +108,9 @@ final class DashboardAPI {
         case ("overview", 1, _): exchange.answer(view.overview(mirror.database, mirror.history))
         case ("machines", 1, _): exchange.answer(view.machines(request.page))
         case ("clients", 1, _): exchange.answer(mirror.database.clients(request.page))
+        case ("applications", 1, _): exchange.answer(view.applications(request.page))
+        case ("applications", 2, _):
+            exchange.answer(try found(view.application(fullName(name)), "application", name))
         case ("units", 1, _): exchange.answer(view.units(request.page))
         case ("services", 1, _): exchange.answer(view.services(request.page))
         case ("volumes", 1, _): exchange.answer(view.volumes(request.page))
@@ -137,7 +140,8 @@ final class DashboardAPI {
                 view.timeline(
                     machine: request.query["machine"], unit: request.query["unit"].map(fullName),
                     before: Int64(request.number("before") ?? .max),
-                    limit: min(max(1, request.number("limit") ?? 200), 1_000)))
+                    limit: min(max(1, request.number("limit") ?? 200), 1_000),
+                    isFolded: request.query["fold"] != nil))
         default: throw Refusal(404, "there is no such route")
         }
     }

@@ -1,0 +1,13 @@
+import { badge, code, h, link, list, muted, time } from "./view.js";
+
+const pages = { service: "#/units", volume: "#/units", rollout: "#/releases" };
+
+function subject({ subject_kind: kind, subject: name }) {
+  if (kind === "machine" || kind === "unit") return link(`${kind}s`, name);
+  if (kind in pages) return [`${kind} `, h("a.name", { href: pages[kind] }, name)];
+  return h("strong", {}, kind === "member" ? `store member ${name}` : `the ${name}`);
+}
+
+export const problemList = (problems) => list(problems.map((problem) => h("div.problem", { title: problem.id },
+  h("div", {}, badge(problem.severity), " ", subject(problem), " ", problem.cause),
+  h("small", {}, muted("Since "), time(Date.parse(problem.since)), muted(". Next: "), code(problem.command)))));
