@@ -452,6 +452,7 @@ let package = Package(
         tests(
             "PlansTests",
             ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
+        tests("ProblemsTests", ["Problems", "ClusterModel", "Prometheus", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
@@ -469,10 +470,10 @@ let package = Package(
         tests(
             "CommandTests",
             [
-                "Command", "UpdateOperations", "ClusterOperations", "ClusterModel", "UnitFiles",
-                "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands", "ServiceCommands",
-                "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire", "Base", "Roff",
-                "Join", argumentParser,
+                "Command", "Problems", "UpdateOperations", "ClusterOperations", "ClusterModel",
+                "UnitFiles", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
+                "ServiceCommands", "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire",
+                "Base", "Roff", "Join", argumentParser,
             ],
             resources: ["Golden"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),

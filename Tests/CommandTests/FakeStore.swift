@@ -618,6 +618,6 @@ final class FakeStore {
             leaderID: leader, commitIndex: 12, appliedIndex: 12, durableIndex: 12,
             compactedRevision: compacted, keys: Int64(pairs.count), leases: Int64(leases.count),
             watchers: Int64(watches.count), diskBytes: 67_108_864, residentBytes: residentBytes,
-            proposals: 9, digest: 0xD1, uptimeSeconds: 3_725)
+            proposals: 9, digest: 0xD1, uptimeSeconds: 3_725, alarms: UInt32(alarms.count))
     }
 }

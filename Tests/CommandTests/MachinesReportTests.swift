@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import Problems
 import Testing
 import Wire
 
@@ -28,12 +29,17 @@ struct MachinesReportTests {
             machine: "m1", load: 125, memory: 1_000, memoryAvailable: 250, processorPressure: 307)
     ]
 
+    private var report: MachinesReport {
+        MachinesReport(view(), view().problems(at: .zero), answers)
+    }
+
     private func lines(columns: Int = 100, rows: Int = 40) -> [String] {
-        MachinesReport(view(), answers).lines(columns: columns, rows: rows) { text, _ in text }
+        report.lines(columns: columns, rows: rows) { text, _ in text }
     }
 
     @Test func whoIsAwayAndWhatWaitsIsSaidFirst() {
-        #expect(lines()[0] == "1 machine online, 1 offline, 1 of 1 unit active, 1 problem")
+        #expect(lines()[0] == "1 machine online, 1 offline, 1 of 1 unit active; 2 errors")
+        #expect(lines()[1] == "  error: machine 'm2' is offline")
     }
 
     @Test func machinesSayHowTheyFare() throws {
@@ -44,7 +50,7 @@ struct MachinesReportTests {
     }
 
     @Test func jsonKeepsItsValues() {
-        let json = MachinesReport(view(), answers).json.line
+        let json = report.json.line
         for value in [#""is":"there""#, #""is":"gone""#, #""is":"waits: no machine"#] {
             #expect(json.contains(value))
         }

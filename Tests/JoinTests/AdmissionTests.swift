@@ -66,6 +66,19 @@ import Wire
         expectRefusal("public key") { try admit(key: [1, 2, 3]) }
     }
 
+    @Test func onlyATakenNameIsPublishedAsAConflict() throws {
+        let request = JoinRequest(
+            token: sampleToken, machine: "w2", role: .roleWorker, addresses: ["10.0.0.9"],
+            publicKey: key)
+        let caller = Admission.Caller(address: "10.0.0.9", commonName: nil, publicKey: nil)
+        let admission = try Admission(request, from: caller, token: JoinToken(sampleToken)!)
+        let failure = try #require(throws: JoinFailure.self) {
+            try admission.decide(existing: nil, in: cluster)
+        }
+        #expect(admission.conflict(failure, among: [])?.address == "10.0.0.9")
+        #expect(admission.conflict(.refused("the secret is wrong"), among: []) == nil)
+    }
+
     @Test func aRenewalNeedsTheMachinesOwnCertificateAndRecord() throws {
         let record = try admit().encoded
         #expect(try admit(token: "", showing: "worker:w1", existing: record).encoded == record)

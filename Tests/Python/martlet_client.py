@@ -25,12 +25,12 @@ def _compile():
     subprocess.run(["protoc", f"-I{PROTO}", f"--python_out={folder.name}", *files], check=True)
     sys.path.insert(0, folder.name)
     try:
-        return folder, *(importlib.import_module(name) for name in ("wire_pb2", "store_pb2", "catalog_pb2"))
+        return folder, *(importlib.import_module(name) for name in ("wire_pb2", "store_pb2", "catalog_pb2", "scheduler_pb2"))
     finally:
         sys.path.remove(folder.name)
 
 
-_folder, wire, store, catalog = _compile()
+_folder, wire, store, catalog, scheduler = _compile()
 
 MAGIC = b"M\x01"
 HEADER = struct.Struct("<2sBBIIII")  # magic, type, flags, length, stream, method, deadline

@@ -273,6 +273,13 @@ def a_disk_fills_up_during_a_snapshot(folder):
         says(trio.members[name], "out of disk space|snapshot transfer failed|No space")
         assert trio.members[name].process.poll() is None
         run("store", "put", "meanwhile", "1", port=trio.ports[other])
+
+        def attempt(verb):
+            words = [CLI, "--host", f"127.0.0.1:{trio.ports[other]}", verb]
+            return subprocess.run(words, capture_output=True, text=True, timeout=LIMIT, check=False)
+        until("it is a problem", lambda: f"member '{name}' is stuck" in attempt("health").stdout)
+        status = attempt("status")
+        assert status.returncode == 1 and "degraded" in status.stdout, status
         os.unlink(os.path.join(place, "ballast"))
         drain(trio.members[name])
         trio.heals(name)

@@ -309,6 +309,17 @@ import Wire
         #expect(node.audited.last?.subject.contains("marks/m1") == true)
     }
 
+    @Test func listingAlarmsIsNotAudited() {
+        let node = TestMember(settings: Store::Settings())
+        node.becomeLeader()
+        node.sendRequest(.alarms, AlarmsRequest(action: .list).encoded)
+        node.finishAll()
+        #expect(node.audited.isEmpty)
+        node.sendRequest(.alarms, AlarmsRequest(action: .clear).encoded)
+        node.finishAll()
+        #expect(node.audited.count == 1)
+    }
+
     @Test func allTellsOfKeysAndNoneOfNothing() throws {
         for (level, expected) in [(AuditLevel.all, 2), (.admin, 0), (.none, 0)] {
             var settings = Store::Settings()

@@ -32,6 +32,20 @@ import Wire
         #expect(events.compactMap { TimelineEvent(decoding: $0.encoded) } == events)
     }
 
+    @Test mutating func repeatsAreFoldedUntilTheUnitIsChanged() {
+        change("units/a.service", UnitWish(target: .launched).encoded)
+        for state in ["active", "failed", "active", "failed", "active"] {
+            change("reports/a.service/m1", UnitReport(active: state).encoded)
+        }
+        change("units/a.service", UnitWish(target: .loaded).encoded)
+        change("reports/a.service/m1", UnitReport(active: "failed").encoded)
+        let entries = Timeline.entries(events, isFolded: true).dropFirst()
+        #expect(
+            entries.map { "\($0.count) \($0.event.text)" } == [
+                "2 has failed", "3 is running", "1 is being stopped", "1 has failed",
+            ])
+    }
+
     @Test func theHistoryOfVersionsIsBounded() throws {
         var history = VersionHistory()
         for time in 1...2_000 {

@@ -8,10 +8,12 @@ enum Limits {
     /// A unit may be down, or wait for a machine, for this long.
     static let unitDown = Instant.Span.seconds(5)
     /// A running unit may take this long to pass its checks. After the second time it is an error.
-    static let firstCheck = Instant.Span.seconds(20)
+    static let firstCheck = Instant.Span.seconds(15)
     static let neverHealthy = Instant.Span.seconds(300)
     /// A unit may take this long to become active, not counting its pull.
     static let unitStart = Instant.Span.seconds(120)
+    /// A unit that has failed must be healthy for this long before its problem ends.
+    static let unitSteady = Instant.Span.seconds(10)
     static let serviceDown = Instant.Span.seconds(10)
     /// The scheduler, or a machine that joins, may take this long to act.
     static let reaction = Instant.Span.seconds(15)

@@ -95,13 +95,14 @@ package struct ProblemTracker: Equatable, Sendable {
         }
     }
 
-    /// A problem that becomes an error is announced again. A new cause alone is not worth a write.
+    /// A problem that becomes an error is announced again, once. A new cause alone is not worth a write.
     private mutating func set(_ problem: Problem, at now: Instant) {
         var record = problem.record
         let old = records[problem.id]
         if let old {
             record.since = old.since
             record.announcedTo = record.isError && !old.isError ? 0 : old.announcedTo
+            record.isError = record.isError || old.isError && old.announcedTo != 0
         }
         if old?.ended != 0 {
             let recent = (beginnings[problem.id] ?? []).filter { now.since($0) < Limits.flapWindow }

@@ -44,7 +44,9 @@ struct UnitRules {
     private mutating func findings(of unit: String, _ locations: [Location]) -> [Finding] {
         let states = locations.map { conditions.condition(of: unit, $0) }
         let isPending = view.verdicts[unit] != nil
-        if !isPending, !states.isEmpty, states.allSatisfy({ $0 == .healthy }) { return [] }
+        if !isPending, !states.isEmpty, states.allSatisfy({ $0 == .healthy }) {
+            return recovery(of: unit, locations).map { [$0] } ?? []
+        }
         guard let spec = specs[unit]?.spec else { return [] }
         var found =
             spec.isJob
@@ -62,6 +64,17 @@ struct UnitRules {
         }
         guard !spec.isGlobal else { return found }
         return (found.first { $0.isDue(at: now) } ?? found.first).map { [$0] } ?? []
+    }
+
+    /// A unit that is moved out of a crash loop looks healthy until it crashes on its new machine.
+    private func recovery(of unit: String, _ locations: [Location]) -> Finding? {
+        let since = Instant(nanoseconds: locations.first?.report?.since ?? 0)
+        guard since <= now, now.since(since) < Limits.unitSteady,
+            let record = view.problemRecords["unit/\(unit)"], record.ended == 0,
+            let problem = Problem("unit/\(unit)", record),
+            [.crashLoop, .unitFailed].contains(problem.kind)
+        else { return nil }
+        return Finding(problem, after: nil)
     }
 
     private func problem(

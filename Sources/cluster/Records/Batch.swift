@@ -1,3 +1,4 @@
+internal import ClusterModel
 package import Placement
 package import Wire
 

@@ -28,7 +28,8 @@ struct MartletScheduler: DaemonCommand {
         discussion: """
             Run one martlet-scheduler on every machine. Each acts as the agent that runs its \
             machine's units through systemd. One of them is also elected leader, through the \
-            store, and assigns units to machines. Workers are never elected.
+            store, assigns units to machines, and posts problems to the webhook. Workers are \
+            never elected.
 
               martlet-scheduler --store 127.0.0.1:2390,127.0.0.1:2391 --label zone=north --label disk=ssd
               martlet unit start web.service

@@ -1,0 +1,183 @@
+import Base
+import ClusterModel
+import Problems
+import Testing
+import Wire
+
+@Suite struct TrackerTests {
+    private var cluster = SampleCluster()
+    private var tracker = ProblemTracker(machine: "m1")
+    private var term: Int64? = 1
+    private var webhookFailure: String?
+    private var isStoreWritable = true
+    private var bodies: [JSON] = []
+    private var attempts = 0
+
+    init() {
+        tracker.setURL("http://127.0.0.1/hook")
+        pass(1)
+    }
+
+    /// Runs the tracker once a second, as the scheduler does.
+    private mutating func pass(_ seconds: Int) {
+        for _ in 0..<seconds {
+            cluster.now = cluster.now + .seconds(1)
+            tracker.observe(cluster.view, isCurrent: true, term: term, at: cluster.now)
+            while let request = tracker.takeRequest(at: cluster.now) {
+                attempts += 1
+                if webhookFailure == nil {
+                    bodies.append(try! JSON(parsing: Array(request.body.utf8)))
+                }
+                tracker.finish(request, failure: webhookFailure, at: cluster.now)
+            }
+            let operations = tracker.takeWrites()
+            if isStoreWritable { write(operations) } else { tracker.writeFailed(operations) }
+        }
+    }
+
+    private mutating func write(_ operations: [Operation]) {
+        for operation in operations {
+            guard case .put(let put)? = operation.operation else {
+                cluster.view.apply(operation.key, nil)
+                continue
+            }
+            cluster.view.apply(put.key, put.value)
+        }
+    }
+
+    /// Each as "STATUS ID".
+    private var notices: [String] {
+        bodies.flatMap { $0["problems"]?.items ?? [] }.map {
+            "\($0["status"]!.text!) \($0["id"]!.text!)"
+        }
+    }
+
+    private mutating func setClock(_ offset: Int64, for seconds: Int) {
+        cluster.view.machines["m2"]?.health = MachineHealth(clockOffset: offset)
+        pass(seconds)
+    }
+
+    private mutating func changeLeader() {
+        (tracker, term) = (ProblemTracker(machine: "m2"), 2)
+        tracker.setURL("http://127.0.0.1/hook")
+    }
+
+    @Test mutating func aNewURLGetsOneRequestWithoutProblems() {
+        pass(30)
+        changeLeader()
+        pass(30)
+        #expect(bodies.count == 1 && notices.isEmpty && cluster.view.webhookStatus?.failure == "")
+    }
+
+    @Test mutating func aProblemIsAnnouncedOnceAcrossAChangeOfLeader() {
+        setClock(100, for: 20)
+        let since = cluster.problems.first?.since
+        changeLeader()
+        pass(20)
+        #expect(notices == ["firing clock/m2"] && cluster.problems.first?.since == since)
+        setClock(0, for: 12)
+        #expect(
+            notices == ["firing clock/m2", "resolved clock/m2"]
+                && cluster.view.problemRecords.isEmpty)
+    }
+
+    @Test mutating func neitherABlipNorAShortRecoveryIsAnnounced() {
+        setClock(100, for: 2)
+        setClock(0, for: 20)
+        #expect(notices.isEmpty)
+        for _ in 1...10 {
+            setClock(100, for: 5)
+            setClock(0, for: 8)
+        }
+        #expect(notices == ["firing clock/m2"])
+    }
+
+    @Test mutating func aProblemThatKeepsReturningEndsOnlyAfterFiveMinutes() {
+        for _ in 1...20 {
+            setClock(100, for: 10)
+            setClock(0, for: 60)
+        }
+        #expect(notices.count == 5)
+        pass(300)
+        #expect(notices.count == 6 && notices.last == "resolved clock/m2")
+    }
+
+    @Test mutating func aWarningThatBecomesAnErrorIsAnnouncedAgain() {
+        for offset in [10, 100, 10, 100] as [Int64] { setClock(offset, for: 10) }
+        #expect(notices == ["firing clock/m2", "firing clock/m2"])
+    }
+
+    @Test mutating func nothingIsLostWhileTheWebhookIsDown() {
+        webhookFailure = "HTTP status 500"
+        setClock(100, for: 20)
+        setClock(0, for: 100)
+        #expect(cluster.summary == ["warning webhook-failing webhook"] && attempts < 15)
+        changeLeader()
+        webhookFailure = nil
+        pass(2)
+        #expect(notices == ["firing clock/m2", "resolved clock/m2"] && cluster.problems.isEmpty)
+    }
+
+    @Test mutating func aStoreThatRefusesWritesDoesNotSilenceIt() {
+        isStoreWritable = false
+        setClock(100, for: 30)
+        isStoreWritable = true
+        pass(1)
+        #expect(notices == ["firing clock/m2"] && cluster.view.problemRecords.count == 1)
+    }
+
+    @Test mutating func theLeaderTimesWhatHasNoStartInItsRecords() {
+        cluster.register("web@1.service", on: "m1", minimum: 3)
+        pass(5)
+        #expect(cluster.problems.isEmpty)
+        pass(10)
+        #expect(cluster.summary == ["error service-below-minimum service/web"])
+    }
+
+    @Test mutating func aCrashLoopLastsUntilItsUnitHasStayedUp() {
+        cluster.run("web@1.service", on: "m1") { $0.crashLoopSince = 1 }
+        pass(5)
+        let since = cluster.ago(0)
+        cluster.run("web@1.service", on: "m1") { $0.since = since }
+        pass(5)
+        #expect(cluster.summary == ["error crash-loop unit/web@1.service"])
+        pass(6)
+        #expect(cluster.problems.isEmpty)
+    }
+
+    @Test(arguments: [("m1", 0), ("m2", 2), ("m3", 0)])
+    mutating func withoutAQuorumOnlyTheFirstReachableMemberReports(machine: String, count: Int) {
+        (tracker, term) = (ProblemTracker(machine: machine), nil)
+        tracker.setURL("http://127.0.0.1/hook")
+        let healthy = cluster.view.store
+        cluster.view.store = StoreReport([2, 3].map { SampleCluster.member($0, leader: 0) })
+        pass(60)
+        cluster.view.store = healthy
+        pass(60)
+        #expect(
+            notices == ["firing store/quorum", "resolved store/quorum"].prefix(count).map { $0 })
+    }
+
+    @Test mutating func anOutageEndsNoOtherProblem() {
+        setClock(100, for: 5)
+        cluster.view.store = StoreReport([SampleCluster.member(1, leader: 0)])
+        pass(60)
+        #expect(notices == ["firing clock/m2", "firing store/quorum"])
+    }
+
+    @Test mutating func usersTextStaysTextInTheBody() throws {
+        cluster.view.nameConflicts["m1"] = NameConflict(reason: #""}]<!channel> \ & é"#)
+        pass(5)
+        let body = try #require(bodies.last)
+        #expect(
+            body["problems"]?.items?.first?["cause"]?.text?.hasSuffix(#""}]<!channel> \ & é"#)
+                == true)
+        #expect(body["text"]?.text?.hasSuffix(#""}]&lt;!channel&gt; \ &amp; é"#) == true)
+    }
+
+    @Test(arguments: [
+        "", "example.com", "ftp://example.com", "http://", "http:///x", "https://a/b c",
+        "https://a/\r\nX: y",
+    ])
+    func aBadURLIsRefused(url: String) { #expect(Webhook.fault(in: url) != nil) }
+}
