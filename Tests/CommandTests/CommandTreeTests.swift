@@ -34,7 +34,7 @@ import Testing
     private func check(_ line: String, _ path: [String]) throws {
         var isOurs = false
         for part in line.split(separator: " | ") {
-            let words = Shell.words(part.split(separator: " > ").first.map(String.init) ?? "")
+            let words = Array(Shell.words(String(part)).prefix { $0 != ">" && $0 != "<" })
             guard words.first == "martlet" else { continue }
             // Parsing from the root validates the whole tree each time in a debug build.
             let arguments = Array(words.dropFirst())
@@ -113,9 +113,9 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try ManPages.pages()
         let nouns = [
-            "status", "top", "events", "dashboard", "cluster", "machine", "run", "unit", "volume",
-            "secret",
-            "template", "service", "dns", "trace", "store", "keys", "provision", "install", "cert",
+            "health", "status", "top", "events", "dashboard", "webhook", "cluster", "machine",
+            "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace", "store",
+            "keys", "provision", "install", "cert",
             "token", "update", "update-server", "release",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }

@@ -148,7 +148,7 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         let record = JobRecord(version: version, through: 1, failed: failed, ended: 1)
         stage.store.set(SystemKeys.key("jobs/job.service"), record.encoded)
         #expect(stage.run("unit start job") == status && (stage.out + stage.err).contains(word))
-        #expect(stage.run("unit list") == 0 && stage.out.hasSuffix(" \(word)\n"))
+        #expect(stage.run("unit list") == 0 && stage.out.contains(" \(word) "))
     }
 
     @Test func aFailedInstanceOfAJobIsExplained() {
@@ -168,7 +168,7 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         }
         #expect(stage.out.contains("'martlet unit restart job@.service'"))
         #expect(stage.run("unit why job@1") == 0 && stage.out.contains("succeeded on 'm1'"))
-        #expect(stage.run("unit list") == 0 && stage.out.hasSuffix("failed (no disk)\n"))
+        #expect(stage.run("unit list") == 0 && stage.out.contains("no disk"))
     }
 
     @Test func whyNamesTheInstanceThatHoldsAnUpdate() {

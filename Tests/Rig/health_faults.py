@@ -13,13 +13,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 import health_watch as watch
-from application import SETTINGS, SOURCE, await_services, machine_of
+from application import SOURCE, await_services, machine_of
 from container_images import REGISTRY, save
 from nodes import ROOT, node, rig, rig_command, until, write
 from releases import FOLDER, bundle, martlet, query, sh
 
 PATIENCE = 150
-HOSTILE = '"}<b>\\&'
+HOSTILE = 'a"}<b>&'
 PKI = "/etc/martlet/pki"
 IDLE = "[Service]\nExecStart=/bin/sleep infinity\n"
 LISTENER = "[Service]\nExecStart=/usr/bin/ncat -kl {0}\n[X-Service]\nPort={0}\nDrain=0\nCheckInterval=1s\n"
@@ -58,7 +58,8 @@ def applications():
     def break_update():
         text = LISTENER.format(8102) + "[X-Martlet]\nUpdate=deadline=3s healthy=0s\n"
         martlet("unit", "start", save("stuck.service", text))
-        martlet("unit", "update", save("stuck.service", text.replace("ncat -kl 8102", "sleep 1d")), code=1)
+        broken = save("stuck.service", text.replace("ncat -kl 8102", "sleep 1d"))
+        martlet("unit", "update", "stuck", "--file", broken, code=1)
 
     crash = CONTAINER + 'Exec=sh -c "sleep 1; exit 7"\n'
     job = CONTAINER + 'Exec=sh -c "exit 3"\n[X-Martlet]\nJob=yes\nRetry=0\n'
@@ -89,10 +90,6 @@ def copy_in(machine, source, path):
 
 
 def machines():
-    def apply(text, code):
-        write("n4", "/var/tmp/change.yaml", f"#cloud-config\nmartlet: {{{SETTINGS[0]}}}\n{text}")
-        assert node("n4", "martlet", "provision", "apply", "/var/tmp/change.yaml", check=False).returncode == code
-
     def shift_clock():
         library = pathlib.Path(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0])
         copy_in("n4", library.read_bytes(), "/var/lib/faketime.so")
@@ -107,11 +104,12 @@ def machines():
     listening = "until ncat -z 127.0.0.1 2387; do sleep 0.1; done"
     squat = f"systemctl stop martlet-update; systemd-run -u squat ncat -kl 2387; {listening}; {restart}"
     disk = '/var/lib/a"<i>'
-    fill = f"mkdir '{disk}'; mount -t tmpfs -o size=1m full '{disk}'; head -c 1M /dev/zero >'{disk}/data'"
+    fill = f"mkdir -p '{disk}'; mount -t tmpfs -o size=1m full '{disk}'; head -c 1M /dev/zero >'{disk}/data'"
     twin = "systemd-run -u twin martlet-scheduler --machine n4 --data /var/lib/twin --units /run/twin"
-    unwritable = "write_files: [{path: /usr/absent, content: a}]\n"
+    data, provision = "/var/lib/martlet/provision/user-data", "systemctl restart martlet-provision@boot"
+    unwritable = f"echo 'write_files: [{{path: /usr/absent, content: a}}]' >>{data}; {provision} || true"
     return [
-        Fault("provisioning/n4", "/usr/absent", lambda: apply(unwritable, 1), lambda: apply("", 0)),
+        shell_fault("provisioning/n4", "/usr/absent", "n4", unwritable, f"sed -i /usr.absent/d {data}; {provision}"),
         Fault("clock/n4", "ahead of", shift_clock, lambda: sh("n4", f"rm {drop_in}; {reload}")),
         shell_fault("daemon/n2/martlet-update.service", HOSTILE, "n2", window, f": >/etc/martlet/update.conf; {restart}"),
         shell_fault("daemon/n3/martlet-update.service", "2387", "n3", squat, "systemctl stop squat"),
@@ -124,11 +122,16 @@ def machines():
 def certificates():
     """martlet-provision would renew the machine's certificate, so it is stopped first and started last."""
 
-    def expire(file, options):
-        text = node("n1", "cat", f"{PKI}/{file}").stdout
+    def expire(file, text, *options):
         script = ["faketime", "-f", "-85d", "openssl", "x509", "-days", "90", *map(str, options)]
         signed = subprocess.run(script, input=text, capture_output=True, text=True, check=True).stdout
         node("n1", "sh", "-ec", f"cp -p {PKI}/{file} /var/tmp/; cat >{PKI}/{file}", stdin=signed)
+
+    def expire_machine():
+        files = [save(name, sh("n1", f"cat {PKI}/{name}")) for name in ("machine.crt", "machine.key")]
+        copy = ["-copy_extensions", "copy"]
+        script = ["openssl", "x509", "-x509toreq", "-in", files[0], "-signkey", files[1], *copy]
+        expire("machine.crt", subprocess.check_output(script, text=True), "-req", "-CA", ca, "-CAkey", key, *copy)
 
     def restore(file):
         sh("n1", f"cat /var/tmp/{file} >{PKI}/{file}")
@@ -137,8 +140,8 @@ def certificates():
     stop, start = (f"systemctl {verb} martlet-provision" for verb in ("stop", "start"))
     return [
         shell_fault("daemon/n1/martlet-provision.service", "it is stopped", "n1", stop, start),
-        Fault("certificate/n1", "4 days", lambda: expire("machine.crt", ["-CA", ca, "-CAkey", key]), nothing),
-        Fault("ca", "4 days", lambda: expire("ca.crt", ["-signkey", key]), lambda: restore("ca.crt")),
+        Fault("certificate/n1", "4 days", expire_machine, nothing),
+        Fault("ca", "4 days", lambda: expire("ca.crt", ca.read_text(), "-signkey", key), lambda: restore("ca.crt")),
     ]
 
 
@@ -262,4 +265,4 @@ def assert_metrics_are_valid():
 
 def update_web():
     text = (SOURCE / "units" / "web@.container").read_text().replace("Environment=", "Environment=RELEASE=2 ")
-    martlet("unit", "update", save("web@.container", text))
+    martlet("unit", "update", "web@", "--file", save("web@.container", text))

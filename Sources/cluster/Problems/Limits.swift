@@ -17,6 +17,8 @@ enum Limits {
     static let serviceDown = Instant.Span.seconds(10)
     /// The scheduler, or a machine that joins, may take this long to act.
     static let reaction = Instant.Span.seconds(15)
+    /// A new member may take this long to start.
+    static let join = Instant.Span.seconds(300)
     /// A coordinated reboot outside a rollout may take this long.
     static let reboot = Instant.Span.seconds(900)
 

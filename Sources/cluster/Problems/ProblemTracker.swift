@@ -87,7 +87,10 @@ package struct ProblemTracker: Equatable, Sendable {
             let isDue = finding.isDue(at: now, firstSeen: sighting.first)
             sighting.due = isDue ? sighting.due ?? now : nil
             sightings[id] = sighting
-            absences[id] = nil
+            // It would have ended by now, had it not been flapping.
+            if let since = absences.removeValue(forKey: id), now.since(since) > Limits.endDelay {
+                countBeginning(of: id, at: now)
+            }
             guard let due = sighting.due, now.since(due) >= Limits.beginDelay else { continue }
             var problem = finding.problem
             problem.since = min(finding.since ?? now, sighting.first)
@@ -104,14 +107,16 @@ package struct ProblemTracker: Equatable, Sendable {
             record.announcedTo = record.isError && !old.isError ? 0 : old.announcedTo
             record.isError = record.isError || old.isError && old.announcedTo != 0
         }
-        if old?.ended != 0 {
-            let recent = (beginnings[problem.id] ?? []).filter { now.since($0) < Limits.flapWindow }
-            beginnings[problem.id] = recent + [now]
-        }
+        if old?.ended != 0 { countBeginning(of: problem.id, at: now) }
         if old?.ended != 0 || old?.kind != record.kind || old?.isError != record.isError {
             unwritten.insert(problem.id)
         }
         records[problem.id] = record
+    }
+
+    private mutating func countBeginning(of id: String, at now: Instant) {
+        let recent = (beginnings[id] ?? []).filter { now.since($0) < Limits.flapWindow }
+        beginnings[id] = recent + [now]
     }
 
     private mutating func endIfGone(_ id: String, at now: Instant) {

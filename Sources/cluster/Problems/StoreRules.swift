@@ -34,10 +34,9 @@ extension ClusterView {
         let members = store.members.compactMap { member -> Finding? in
             let machine = machines.machine(ofMember: member.name, at: member.peerAddress)
             guard let fault = store.fault(of: member) else { return nil }
-            return Finding(problem(fault, of: member, in: store))
-                .excused(
-                    if: reboots.machines.contains(machine)
-                        || member.isJoining && fault != .withoutRoom)
+            let delay = member.isJoining && fault != .withoutRoom ? Limits.join : .seconds(0)
+            return Finding(problem(fault, of: member, in: store), after: delay)
+                .excused(if: reboots.machines.contains(machine))
         }
         return inconsistency(store) + members + alarms(store, at: now)
     }

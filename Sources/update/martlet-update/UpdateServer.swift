@@ -57,7 +57,8 @@ final class UpdateServer: Service {
                     hasCertificate ? "listening on \(address)" : "running without TLS")
             }
         } catch {
-            let failure = "martlet-update cannot listen on \(address) (\(error))"
+            let prefix = "cannot listen on \(address): "
+            let failure = "martlet-update " + prefix + "\(error)".trimmingPrefix(prefix)
             if failure != previous { context.log.error("\(failure); retrying") }
             healthFailure = failure
             context.loop.after(Limits.listenRetry) { [weak self] in
