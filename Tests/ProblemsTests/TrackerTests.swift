@@ -81,6 +81,15 @@ import Wire
                 && cluster.view.problemRecords.isEmpty)
     }
 
+    @Test mutating func aLeaderThatIsLostBeforeItsWriteLeavesNoProblemOpen() {
+        isStoreWritable = false
+        setClock(100, for: 6)
+        isStoreWritable = true
+        changeLeader()
+        setClock(0, for: 30)
+        #expect(notices.isEmpty)
+    }
+
     @Test mutating func neitherABlipNorAShortRecoveryIsAnnounced() {
         setClock(100, for: 2)
         setClock(0, for: 20)

@@ -160,12 +160,14 @@ def partition():
     """The first endpoint of the operator's config is cut off from its peers."""
 
     def heal():
+        assert "member 'n1' is cut off" in martlet("health", code=1).stdout
         assert query("status")["store_state"] == "degraded" and martlet("status", code=1)
         martlet("store", "put", "partition", "1")
         for peer in ("n2", "n3"):
             rig("heal", "n1", peer)
 
-    return [Fault("member/n1", "is cut off", lambda: [rig("cut", "n1", peer) for peer in ("n2", "n3")], heal)]
+    # The leading scheduler cannot reach it, so the webhook has another cause than the operator sees.
+    return [Fault("member/n1", "is ", lambda: [rig("cut", "n1", peer) for peer in ("n2", "n3")], heal)]
 
 
 def quota():

@@ -42,6 +42,8 @@ enum Limits {
     /// A problem is announced after it has lasted this long, and its end after the second time.
     static let beginDelay = Instant.Span.seconds(3)
     static let endDelay = Instant.Span.seconds(10)
+    /// A problem that the store does not take is announced after this long all the same.
+    static let storeWait = Instant.Span.seconds(8)
     /// A problem that begins more often than this within the window is flapping, and ends only after
     /// the longer delay.
     static let flaps = 2

@@ -8,8 +8,9 @@ package import Wire
 /// records of the leader before it. Without a quorum nobody leads, so the first reachable member
 /// tracks that one problem, in memory.
 ///
-/// A record is changed after the webhook has answered. A leader that is lost in between causes a
-/// second request, and never a missing one.
+/// A problem is stored before it is announced, so that the next leader announces its end. It is marked
+/// as announced after the webhook has answered: a leader that is lost in between causes a second
+/// request, and never a missing one.
 package struct ProblemTracker: Equatable, Sendable {
     private struct Sighting: Equatable {
         var delay: Instant.Span?
@@ -30,6 +31,8 @@ package struct ProblemTracker: Equatable, Sendable {
     private var beginnings: [String: [Instant]] = [:]
     /// The IDs whose records the store does not have as they are.
     var unwritten: Set<String> = []
+    /// Since when each new problem has waited for its record to appear in the store.
+    private(set) var unstored: [String: Instant] = [:]
 
     package init(machine: String) { self.machine = machine }
 
@@ -43,6 +46,9 @@ package struct ProblemTracker: Equatable, Sendable {
         if isInformed, term != self.term { begin(term, view) }
         let isJudging = isInformed && term != nil
         cluster = view.store?.clusterID ?? cluster
+        unstored = unstored.filter { id, since in
+            view.problemRecords[id] == nil && !(isJudging && now.since(since) >= Limits.storeWait)
+        }
         var view = view
         view.problemRecords = records
         var findings = isJudging ? view.findings(at: now) : []
@@ -65,7 +71,7 @@ package struct ProblemTracker: Equatable, Sendable {
         let outage = records[StoreReport.outageID]
         records = isLeading ? view.problemRecords : [:]
         records[StoreReport.outageID] = outage
-        (sightings, absences, unwritten) = ([:], [:], [])
+        (sightings, absences, unwritten, unstored) = ([:], [:], [], [:])
         webhook.setStatus(isLeading ? view.webhookStatus ?? WebhookStatus() : nil)
     }
 
@@ -107,6 +113,7 @@ package struct ProblemTracker: Equatable, Sendable {
             record.announcedTo = record.isError && !old.isError ? 0 : old.announcedTo
             record.isError = record.isError || old.isError && old.announcedTo != 0
         }
+        if old == nil, problem.id != StoreReport.outageID { unstored[problem.id] = now }
         if old?.ended != 0 { countBeginning(of: problem.id, at: now) }
         if old?.ended != 0 || old?.kind != record.kind || old?.isError != record.isError {
             unwritten.insert(problem.id)

@@ -90,8 +90,10 @@ extension ProblemTracker {
     package mutating func takeRequest(at now: Instant) -> WebhookRequest? {
         guard let url = webhook.url, webhook.mayRequest(at: now) else { return nil }
         let hash = webhook.hash
-        let news = records.filter { $1.ended != 0 || $1.announcedTo != hash }
-            .compactMap { Problem($0, $1) }.sorted().prefix(Limits.batch)
+        let news = records.filter {
+            unstored[$0] == nil && ($1.ended != 0 || $1.announcedTo != hash)
+        }
+        .compactMap { Problem($0, $1) }.sorted().prefix(Limits.batch)
         guard !news.isEmpty || webhook.isUnproven else { return nil }
         // One that began and ended while the webhook was down is announced in both states.
         let notices = news.flatMap { problem in
