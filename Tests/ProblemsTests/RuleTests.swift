@@ -242,4 +242,11 @@ private let machineCases = [
         #expect([application.healthy, application.desired, application.restarts] == [1, 3, 4])
         #expect(application.state == "crash-loop" && application.image == "web:1")
     }
+
+    @Test func aGlobalUnitWithoutAMachineIsPending() {
+        var cluster = SampleCluster()
+        cluster.submit("agent.service", "[X-Martlet]\nGlobal=yes\n")
+        cluster.view.apply(.verdict(of: "agent.service", Verdict(reason: "no machine fits")))
+        #expect(cluster.view.applications.first?.state == "pending")
+    }
 }

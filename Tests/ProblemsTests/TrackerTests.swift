@@ -143,6 +143,16 @@ import Wire
         #expect(cluster.summary == ["error service-below-minimum service/web"])
     }
 
+    @Test mutating func aRebootDoesNotHideALongOutage() {
+        cluster.crashDatabaseMachine()
+        cluster.view.rebootLocks["m3"] = RebootRecord(
+            asked: cluster.ago(1), granted: cluster.ago(0))
+        pass(110)
+        #expect(cluster.problems.isEmpty)
+        pass(20)
+        #expect(cluster.summary == ["warning service-unavailable service/db"])
+    }
+
     @Test mutating func aCrashLoopLastsUntilItsUnitHasStayedUp() {
         cluster.run("web@1.service", on: "m1") { $0.crashLoopSince = 1 }
         pass(5)
@@ -150,6 +160,10 @@ import Wire
         cluster.run("web@1.service", on: "m1") { $0.since = since }
         pass(5)
         #expect(cluster.summary == ["error crash-loop unit/web@1.service"])
+        let cause = cluster.problems.first?.cause ?? ""
+        #expect(
+            cause.hasPrefix("was in a crash loop") && cause.ranges(of: "just started").count == 1)
+        #expect(cluster.view.applications.first?.state == "recovering")
         pass(6)
         #expect(cluster.problems.isEmpty)
     }

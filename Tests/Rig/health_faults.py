@@ -23,6 +23,7 @@ HOSTILE = 'a"}<b>&'
 PKI = "/etc/martlet/pki"
 IDLE = "[Service]\nExecStart=/bin/sleep infinity\n"
 LISTENER = "[Service]\nExecStart=/usr/bin/ncat -kl {0}\n[X-Service]\nPort={0}\nDrain=0\nCheckInterval=1s\n"
+WITHOUT_SECRET = IDLE + "[X-Martlet]\nSecret=absent\n"
 CONTAINER = f"[Container]\nImage={REGISTRY}/web:1\n"
 
 
@@ -68,7 +69,7 @@ def applications():
     return [
         Fault("update/stuck.service", "stopped", break_update, lambda: martlet("unit", "destroy", "--yes", "stuck")),
         unit_fault("unit/crash.service", "exited with status 7", "crash.container", crash),
-        unit_fault("unit/secret.service", "'absent' not found", "secret.service", IDLE + "[X-Martlet]\nSecret=absent\n"),
+        unit_fault("unit/secret.service", "'absent' not found", "secret.service", WITHOUT_SECRET),
         unit_fault("unit/typo.service", "cannot pull", "typo.container", CONTAINER.replace(":1\n", ":typo\n")),
         unit_fault("unit/big.service", "is pending", "big.service", IDLE + "[X-Martlet]\nMachineMetadata=disk=gold\n"),
         unit_fault("unit/ends.service", "has exited", "ends.service", "[Service]\nExecStart=/bin/true\n"),
@@ -101,6 +102,7 @@ def machines():
     reload = "systemctl daemon-reload; systemctl restart martlet-scheduler"
     restart = "systemctl restart martlet-update"
     window = f"echo {shlex.quote('window = ' + HOSTILE)} >/etc/martlet/update.conf; {restart} || true"
+    no_window = f": >/etc/martlet/update.conf; {restart}"
     listening = "until ncat -z 127.0.0.1 2387; do sleep 0.1; done"
     squat = f"systemctl stop martlet-update; systemd-run -u squat ncat -kl 2387; {listening}; {restart}"
     disk = '/var/lib/a"<i>'
@@ -111,7 +113,7 @@ def machines():
     return [
         shell_fault("provisioning/n4", "/usr/absent", "n4", unwritable, f"sed -i /usr.absent/d {data}; {provision}"),
         Fault("clock/n4", "ahead of", shift_clock, lambda: sh("n4", f"rm {drop_in}; {reload}")),
-        shell_fault("daemon/n2/martlet-update.service", HOSTILE, "n2", window, f": >/etc/martlet/update.conf; {restart}"),
+        shell_fault("daemon/n2/martlet-update.service", HOSTILE, "n2", window, no_window),
         shell_fault("daemon/n3/martlet-update.service", "2387", "n3", squat, "systemctl stop squat"),
         shell_fault(f"disk/n2{disk}", "100% full", "n2", fill, f"rm '{disk}/data'"),
         shell_fault("name/n4", "10.99.0.3", "n3", twin, "systemctl stop twin"),
@@ -187,7 +189,8 @@ def crash():
 
 def quorum():
     def on_two(verb):
-        return lambda: [sh(name, f"systemctl {verb} martlet-store.socket martlet-store@{name}") for name in ("n1", "n2")]
+        script = f"systemctl {verb} martlet-store.socket martlet-store@"
+        return lambda: [sh(name, script + name) for name in ("n1", "n2")]
 
     return [Fault("store/quorum", "no leader", on_two("stop"), on_two("start"))]
 

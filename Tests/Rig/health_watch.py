@@ -20,7 +20,8 @@ WEBHOOK_DOWN = pathlib.Path(f"{WEBHOOK}.down")
 @functools.cache
 def start():
     """Sets the webhook, and returns a browser that shows the overview."""
-    rig("spawn", sys.executable, pathlib.Path(__file__).with_name("webhook_receiver.py"), "10.99.0.254", "9100", WEBHOOK)
+    receiver = pathlib.Path(__file__).with_name("webhook_receiver.py")
+    rig("spawn", sys.executable, receiver, "10.99.0.254", "9100", WEBHOOK)
     until("the webhook works", lambda: martlet("webhook", "set", "http://10.99.0.254:9100/", code=None).returncode == 0)
     rig("spawn", "env", f"HOME={FOLDER}", *command("dashboard", "--no-browser")[2:])
     log = rig_folder() / "spawn.log"

@@ -4,8 +4,9 @@ import application
 import application_faults
 import health_faults as faults
 import health_watch as watch
+from container_images import save
 from image_nodes import main, until
-from releases import martlet
+from releases import martlet, sh
 
 LIMIT = 30
 
@@ -27,13 +28,23 @@ def test_a_webhook_that_was_down_is_told_afterwards():
     watch.await_no_problems(faults.PATIENCE)
     known = len(watch.notices())
     watch.WEBHOOK_DOWN.touch()
-    fault = faults.unit_fault("unit/brief.service", "", "brief.service", faults.IDLE + "[X-Martlet]\nSecret=absent\n")
+    fault = faults.unit_fault("unit/brief.service", "", "brief.service", faults.WITHOUT_SECRET)
     fault.begin()
     until("the webhook is a problem", lambda: "503" in watch.in_cli().get("webhook", ""))
     assert "503" in martlet("webhook", "show", code=1).stderr
     fault.end()
     watch.WEBHOOK_DOWN.unlink()
     until("it is told", lambda: [notice["status"] for notice in watch.notices()[known:]] == ["firing", "resolved"])
+
+
+def test_a_pull_in_progress_is_shown():
+    image = "10.99.0.4:5009/web:1"
+    sh("n4", "systemd-run -u silent ncat -kl 5009")
+    martlet("unit", "start", "--no-block", save("slow.container", f"[Container]\nImage={image}\n"))
+    for words in (["list"], ["status", "slow"], ["why", "slow"]):
+        until(f"{words} shows it", lambda w=words: f"pulling {image}" in martlet("unit", *w, code=None).stdout)
+    martlet("unit", "destroy", "--yes", "slow")
+    sh("n4", "systemctl stop silent")
 
 
 def test_planned_work_is_no_error():

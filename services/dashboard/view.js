@@ -15,7 +15,8 @@ export function h(tag, properties, ...children) {
 const tones = {
   good: ["ready", "running", "healthy", "updated", "complete", "leader", "follower", "good", "succeeded"],
   bad: ["offline", "failing", "failed", "halted", "unreachable", "critical", "bad", "error", "crash-loop", "unhealthy"],
-  warn: ["pending", "paused", "cordoned", "draining", "rolling back", "rolled back", "warning", "trial", "not-ready", "exited", "unknown", "candidate"],
+  warn: ["pending", "paused", "cordoned", "draining", "rolling back", "rolled back", "warning", "trial", "not-ready", "exited", "unknown", "candidate",
+    "recovering"],
   busy: ["updating", "rebooting", "starting", "offered", "downloading", "downloaded", "installed", "request", "pulling"],
 };
 

@@ -100,12 +100,20 @@ extension ClusterView {
             return bad.rawValue
         }
         let isShort = application.healthy < application.desired
-        if isShort, application.units.contains(where: { verdicts[$0] != nil }) { return "pending" }
+        if isShort || seen.isEmpty, application.units.contains(where: { verdicts[$0] != nil }) {
+            return "pending"
+        }
         if application.job != nil, !seen.contains(.pulling) { return "running" }
         let others: [UnitCondition] = [.unknown, .pulling, .starting, .unchecked, .exited]
         if let other = others.first(where: seen.contains) { return other.rawValue }
-        return isShort
-            ? "pending" : (seen.contains(.healthy) ? UnitCondition.healthy : .stopped).rawValue
+        guard !isShort else { return "pending" }
+        guard seen.contains(.healthy) else { return UnitCondition.stopped.rawValue }
+        let wasCrashing = application.units.contains {
+            problemRecords["unit/\($0)"].map {
+                $0.ended == 0 && $0.kind == Problem.Kind.crashLoop.rawValue
+            } ?? false
+        }
+        return wasCrashing ? "recovering" : UnitCondition.healthy.rawValue
     }
 
     private func updateProgress(of name: String, _ members: [String]) -> String? {

@@ -5,9 +5,10 @@ internal import Wire
 
 /// The metrics of the whole cluster; see docs/monitoring.md.
 package enum HealthMetrics {
-    /// `now` counts from 1970.
+    /// Without a quorum the counts are out of date, and are left out. `now` counts from 1970.
     package static func write(_ view: ClusterView, at now: Instant, into page: inout Exposition) {
         write(view.problems(at: now), into: &page)
+        guard view.store?.outage == nil else { return }
         write(view.applications.prefix(Limits.samples), into: &page)
         writeUnits(view, into: &page)
         page.family("martlet_machines", .gauge, "Machines, by state.")

@@ -33,7 +33,8 @@ extension ClusterView {
         var cause = isDrained ? "is offline after its drain" : "is offline"
         if rebootLocks[name]?.granted ?? 0 != 0 { cause = "has not come back from its reboot" }
         if nodes[name] != nil {
-            cause += ": martlet-discovery reports, but martlet-scheduler does not"
+            cause += ": martlet-discovery reports, but martlet-scheduler does not. "
+            cause += "Start it there, or its units may run twice"
         }
         let problem = problem(
             "machine/\(name)", .machineOffline, isDrained ? .warning : .error, on: name, cause,

@@ -65,12 +65,17 @@ struct ServiceRules {
     func findings() -> [Finding] {
         tallies.compactMap { name, tally in
             guard tally.isWanted, let (kind, severity, cause) = tally.shortfall else { return nil }
+            let id = "service/\(name)"
+            let isPlanned = severity == .error && tally.healthy + tally.expected >= tally.minimum
+            // Even planned work does not hide a long outage.
+            let isAwaited =
+                isPlanned && tally.healthy == 0 && view.problemRecords[id]?.isError != true
             let problem = Problem(
-                "service/\(name)", kind, severity, .init(.service, name), cause,
+                id, kind, isAwaited ? .warning : severity, .init(.service, name), cause,
                 run: "martlet service show \(name.shellWord)")
+            guard !isAwaited else { return Finding(problem, after: Limits.plannedOutage) }
             let since = tally.since == .never ? 0 : tally.since.nanoseconds
-            return Finding(problem, since: since, after: Limits.serviceDown)
-                .excused(if: severity == .error && tally.healthy + tally.expected >= tally.minimum)
+            return Finding(problem, since: since, after: Limits.serviceDown).excused(if: isPlanned)
         }
     }
 }

@@ -71,10 +71,12 @@ struct UnitRules {
         let since = Instant(nanoseconds: locations.first?.report?.since ?? 0)
         guard since <= now, now.since(since) < Limits.unitSteady,
             let record = view.problemRecords["unit/\(unit)"], record.ended == 0,
-            let problem = Problem("unit/\(unit)", record),
-            [.crashLoop, .unitFailed].contains(problem.kind)
+            record.kind == Problem.Kind.crashLoop.rawValue, let machine = locations.first?.machine
         else { return nil }
-        return Finding(problem, after: nil)
+        let sequel = "; it has only just started on "
+        let past = record.cause.split(separator: sequel).first ?? ""
+        let cause = "was \(past.drop { $0 != " " }.dropFirst())\(sequel)'\(machine)'"
+        return Finding(problem(unit, .crashLoop, .error, cause, verb: "status"))
     }
 
     private func problem(

@@ -29,7 +29,9 @@ extension ClusterView {
                 "rollout", isHalted ? .rolloutHalted : .rolloutRollingBack,
                 isHalted ? .error : .warning,
                 .init(.rollout, rollout.version),
-                isHalted ? "has halted: \(rollout.halt)" : "is rolling back: \(rollout.cause)",
+                isHalted
+                    ? "has halted. The reason at that time: \(rollout.halt)"
+                    : "is rolling back: \(rollout.cause)",
                 run: "martlet update rollout"))
     }
 

@@ -24,7 +24,8 @@ package struct ApplicationListVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let all = try session.clusterSnapshot(with: RecordKind.progress + [.services]).applications
+        let all = try session.clusterSnapshot(with: RecordKind.progress + [.services, .health])
+            .applications
         let names = Set(try filter.names(all.map(\.name), session))
         let applications = all.filter { names.contains($0.name) }
         session.print(
