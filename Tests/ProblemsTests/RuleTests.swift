@@ -126,6 +126,10 @@ private let machineCases = [
         $0.crash("m3")
         $0.view.rebootLocks["m3"] = RebootRecord(asked: $0.ago(1_000), granted: $0.ago(900))
     },
+    Case("a service that one machine cannot reach", "error service-unreachable route/web") {
+        $0.view.nodes["m3"] = NodeRecord(name: "m3", unreachable: ["web", "absent"])
+        $0.view.problemRecords["route/web"] = ProblemRecord(kind: "service-unreachable")
+    },
     Case("a drained machine that is off", "warning machine-offline machine/w1") {
         $0.view.apply(.mark(of: "w1", MachineMark(cordoned: true, draining: true)))
     },
@@ -241,6 +245,14 @@ private let machineCases = [
         #expect(cluster.view.applications.count == 1 && application.name == "web@.service")
         #expect([application.healthy, application.desired, application.restarts] == [1, 3, 4])
         #expect(application.state == "crash-loop" && application.image == "web:1")
+    }
+
+    @Test func aMachineThatIsAboutToRebootIsNotSettled() {
+        var cluster = SampleCluster()
+        cluster.view.rebootLocks["m3"] = RebootRecord(
+            asked: cluster.ago(2), granted: cluster.ago(1))
+        #expect(cluster.problems.isEmpty)
+        #expect(cluster.view.transitions(at: cluster.now).map(\.id) == ["reboot/m3"])
     }
 
     @Test func aGlobalUnitWithoutAMachineIsPending() {

@@ -20,6 +20,7 @@ def test_faults_of_machines():
 
 
 def test_faults_of_the_cluster():
+    faults.inject(faults.broken_route(), LIMIT)
     for make_round in (faults.partition, faults.quota, faults.quorum, faults.addresses, faults.crash):
         faults.inject(make_round(), LIMIT)
 

@@ -413,7 +413,7 @@ const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
   (ProtobufCMessageInit) martlet__catalog__instance__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[5] =
 {
   {
     "name",
@@ -463,17 +463,30 @@ static const ProtobufCFieldDescriptor martlet__catalog__node__field_descriptors[
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "unreachable",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Catalog__Node, n_unreachable),
+    offsetof(Martlet__Catalog__Node, unreachable),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__catalog__node__field_indices_by_name[] = {
   1,   /* field[1] = addresses */
   3,   /* field[3] = imports */
   0,   /* field[0] = name */
+  4,   /* field[4] = unreachable */
   2,   /* field[2] = zone */
 };
 static const ProtobufCIntRange martlet__catalog__node__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__catalog__node__descriptor =
 {
@@ -483,7 +496,7 @@ const ProtobufCMessageDescriptor martlet__catalog__node__descriptor =
   "Martlet__Catalog__Node",
   "martlet.catalog",
   sizeof(Martlet__Catalog__Node),
-  4,
+  5,
   martlet__catalog__node__field_descriptors,
   martlet__catalog__node__field_indices_by_name,
   1,  martlet__catalog__node__number_ranges,

@@ -13,7 +13,13 @@ extension ClusterView {
                 + [clock(of: name), provisioningFailure(of: name), updateAlarms(of: name)]
                 .compactMap { $0.map { Finding($0) } }
         }
-        return ofEach + duplicateNames + duplicateAddresses + lostVolumes(reboots)
+        let rebooting = reboots.machines.filter { machines[$0] != nil }.map {
+            let problem = problem(
+                "reboot/\($0)", .machineOffline, .warning, on: $0, "holds the reboot lock",
+                run: "martlet update status --all")
+            return Finding(problem, after: nil)
+        }
+        return ofEach + rebooting + duplicateNames + duplicateAddresses + lostVolumes(reboots)
     }
 
     private func problem(

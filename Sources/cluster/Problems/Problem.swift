@@ -42,6 +42,7 @@ package struct Problem: Equatable, Sendable {
         case jobOverdue = "job-overdue"
         case serviceUnavailable = "service-unavailable"
         case serviceBelowMinimum = "service-below-minimum"
+        case serviceUnreachable = "service-unreachable"
         case serviceDegraded = "service-degraded"
         case webhookFailing = "webhook-failing"
 

@@ -62,6 +62,26 @@ struct ServiceRules {
         return names
     }
 
+    /// A service without a healthy instance has a finding already.
+    func unreachable(_ reboots: PlannedReboots) -> [Finding] {
+        var callers: [String: [String]] = [:]
+        for (machine, node) in view.nodes {
+            for name in node.unreachable where tallies[name]?.healthy ?? 0 > 0 {
+                callers[name, default: []].append(machine)
+            }
+        }
+        return callers.map { name, machines in
+            let first = machines.min() ?? ""
+            let others =
+                machines.count > 1 ? " and \(counted(machines.count - 1, "other machine"))" : ""
+            let problem = Problem(
+                "route/\(name)", .serviceUnreachable, .error, .init(.service, name),
+                "passes its checks, but most connections to it fail on '\(first)'\(others)",
+                run: "martlet machine shell \(first.shellWord) -- martlet trace \(name.shellWord)")
+            return Finding(problem, after: Limits.unitDown).excused(if: reboots.isAnyUnderWay)
+        }
+    }
+
     func findings() -> [Finding] {
         tallies.compactMap { name, tally in
             guard tally.isWanted, let (kind, severity, cause) = tally.shortfall else { return nil }

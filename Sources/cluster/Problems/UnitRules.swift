@@ -37,7 +37,7 @@ struct UnitRules {
             guard !locations.isEmpty || !found.isEmpty else { continue }
             services.add(unit, desired, isOnItsWay: isOnItsWay, since: found.first?.since)
         }
-        return all + services.findings()
+        return all + services.findings() + services.unreachable(reboots)
     }
 
     /// A unit has one finding at most, or one for each machine if it is global.

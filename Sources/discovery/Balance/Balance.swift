@@ -3,6 +3,7 @@
 /// - `Frontend`: a route's local address and options, parsed from text.
 /// - `LabelRoute`: a route that a service requests with its Route label.
 /// - `Balancer`: the backends with their connection counts and recent failures, and the choice.
+/// - `RouteFailures`: the services to which most connections fail.
 /// - `ProxyHeader`: the PROXY protocol header, which passes the client's address to an instance.
 /// - `KernelRoute`, `Ruleset`: routes that nftables forwards, and the commands that install them.
 ///

@@ -55,6 +55,7 @@ final class DiscoveryService: Service {
         routes = try RouteController(
             on: loop, feed, options.routes, hasLabelRoutes: options.hasLabelRoutes,
             machine: options.host.machine, kernelRoutes, log)
+        routes?.onUnreachable = { [weak self] in self?.services?.setUnreachable($0) }
         tenants.open(options.attachSocket, to: server)
         for address in options.registry {
             let at = try server.open(address, number: Router.registryListener)
@@ -103,6 +104,7 @@ final class DiscoveryService: Service {
         tenants?.close()
         authenticator?.close()
         dns?.close()
+        routes?.close()
         services?.close()
         kernelRoutes?.close(isRestart: SystemdBus.isRestart)
         done()

@@ -117,10 +117,15 @@ struct  Martlet__Catalog__Node
    */
   size_t n_imports;
   char **imports;
+  /*
+   * The services that have instances, but to which most connections of this machine's routes fail.
+   */
+  size_t n_unreachable;
+  char **unreachable;
 };
 #define MARTLET__CATALOG__NODE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__catalog__node__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL }
+    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL }
 
 
 /* Martlet__Catalog__Label methods */

@@ -98,7 +98,7 @@ package struct UpdateRolloutVerb: Verb {
     @OptionGroup package var flags: RolloutFlags
     @Option(
         help: ArgumentHelp(
-            "Halt if a machine is not healthy this long after its reboot began. Default: 20m.",
+            "Halt if a machine is not healthy this long after it took the reboot lock. Default: 20m.",
             valueName: "time"))
     package var rebootTimeout: DurationArgument?
     @Flag(help: "Do not wait for the rollout to end.") package var noBlock = false

@@ -16,6 +16,7 @@ final class ServiceRegistrar {
     private let publisher: LeasedRecords
     private let prober: Prober
     private var services: LocalServices
+    private var node: NodeRecord
     private var timer: Timer?
     private var units: UnitWatcher?
     private var requests: Replica?
@@ -47,6 +48,9 @@ final class ServiceRegistrar {
         self.loop = loop
         self.log = log
         self.feed = feed
+        node = NodeRecord(
+            name: host.machine, addresses: [host.address], zone: host.zone,
+            imports: options.legacyFormats.map(\.importName))
         let seal = LeaseOwner("\(ThisMachine.id) \(host.address) \(options.socket)")
         self.leaseOwner = seal
         publisher = LeasedRecords(
@@ -67,9 +71,6 @@ final class ServiceRegistrar {
         feed.onOwnRecord = { [weak self] in self?.ownRecordChanged($0, $1) }
         feed.onOwnNodeRecord = { [weak self] in self?.nodeRecordChanged(nodeRecord: $0) }
         feed.onWhole = { [weak self] in self?.markLoaded("records") }
-        let node = NodeRecord(
-            name: host.machine, addresses: [host.address], zone: host.zone,
-            imports: options.legacyFormats.map(\.importName))
         publisher.set(SystemKeys.nodes + Array(host.machine.utf8), node.encoded)
         units = UnitWatcher(
             on: loop, log, onServices: { [weak self] in self?.declare($0, $1) },
@@ -81,6 +82,12 @@ final class ServiceRegistrar {
             self?.requestsChanged($0, prefix)
         }
         open(options.socket, client)
+    }
+
+    func setUnreachable(_ names: [String]) {
+        guard names != node.unreachable else { return }
+        node.unreachable = names
+        publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
     }
 
     private func open(_ socket: String, _ client: Client) {

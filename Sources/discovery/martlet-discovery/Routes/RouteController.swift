@@ -20,6 +20,10 @@ final class RouteController {
     private var routes: [OpenRoute] = []
     /// Runs while a route is not listening.
     private var retry: Timer?
+    private var failures = RouteFailures()
+    private var sampler: Timer?
+    /// Called regularly with the services that this machine cannot reach.
+    var onUnreachable: (([String]) -> Void)?
     private static let retryInterval = Instant.Span.seconds(4)
 
     init(
@@ -34,6 +38,21 @@ final class RouteController {
         self.hasLabelRoutes = hasLabelRoutes
         for frontend in frontends { open(frontend, isFromLabel: false) }
         feed.onChange { [weak self] in self?.changed($0) }
+        sampler = Timer(on: loop) { [weak self] _ in self?.sampleFailures() }
+        sampler?.start(every: RouteFailures.interval)
+    }
+
+    func close() { sampler.take()?.close() }
+
+    private func sampleFailures() {
+        var samples: [String: RouteFailures.Sample] = [:]
+        for route in routes where !route.balancer.isEmpty {
+            guard let listener = route.listener else { continue }
+            samples["\(route.frontend.transport) \(route.frontend.address)"] = .init(
+                service: route.frontend.service, connections: listener.total,
+                failures: listener.unserved)
+        }
+        onUnreachable?(failures.observe(samples))
     }
 
     func collectMetrics(into page: inout Exposition) {

@@ -222,16 +222,24 @@ package struct NodeRecord: WireMessage {
     /// The keys of the v2 tree that this machine adds to its catalog, so that other readers can do
     /// the same: "registrator:PATH" or "skydns:DOMAIN". Unknown kinds are ignored.
     package var imports: [String]
+    /// The services that have instances, but to which most connections of this machine's routes
+    /// fail.
+    package var unreachable: [String]
 
     package init() { self.init(name: "") }
 
     package init(
-        name: String = "", addresses: [String] = [], zone: String = "", imports: [String] = []
+        name: String = "",
+        addresses: [String] = [],
+        zone: String = "",
+        imports: [String] = [],
+        unreachable: [String] = []
     ) {
         self.name = name
         self.addresses = addresses
         self.zone = zone
         self.imports = imports
+        self.unreachable = unreachable
     }
 }
 
@@ -257,6 +265,7 @@ extension NodeRecord: @unsafe Packed {
         addresses = unsafe Array(unpacking: raw.addresses, raw.n_addresses)
         zone = unsafe String(unpacking: raw.zone)
         imports = unsafe Array(unpacking: raw.imports, raw.n_imports)
+        unreachable = unsafe Array(unpacking: raw.unreachable, raw.n_unreachable)
     }
 
     func pack(into raw: inout Martlet__Catalog__Node, _ arena: Arena) {
@@ -266,5 +275,7 @@ extension NodeRecord: @unsafe Packed {
         unsafe raw.zone = arena.copy(zone)
         unsafe raw.n_imports = imports.count
         unsafe raw.imports = arena.copy(imports)
+        unsafe raw.n_unreachable = unreachable.count
+        unsafe raw.unreachable = arena.copy(unreachable)
     }
 }
