@@ -3,7 +3,7 @@ enum MethodCountRule {
     /// Lower a limit when its type shrinks.
     static let limits = [
         "Store": 596, "Placement": 157, "Raft": 127, "MVCC": 116, "Client": 107,
-        "CommandContext": 97,
+        "CommandContext": 89,
     ]
 
     static func violations(_ files: [SourceFile], limits: [String: Int] = limits) -> [String] {

@@ -224,7 +224,7 @@ private let machineCases = [
         let since = cluster.ago(2)
         cluster.run(web, on: "m1") { ($0.health, $0.since) = (.unproven, since) }
         #expect(cluster.problems.isEmpty)
-        #expect(cluster.view.transitions(at: cluster.now).map(\.id) == ["unit/\(web)"])
+        #expect(cluster.view.assessment(at: cluster.now).transitions.map(\.id) == ["unit/\(web)"])
     }
 
     @Test mutating func usersTextStaysText() throws {
@@ -252,7 +252,7 @@ private let machineCases = [
         cluster.view.rebootLocks["m3"] = RebootRecord(
             asked: cluster.ago(2), granted: cluster.ago(1))
         #expect(cluster.problems.isEmpty)
-        #expect(cluster.view.transitions(at: cluster.now).map(\.id) == ["reboot/m3"])
+        #expect(cluster.view.assessment(at: cluster.now).transitions.map(\.id) == ["reboot/m3"])
     }
 
     @Test func aGlobalUnitWithoutAMachineIsPending() {

@@ -12,6 +12,7 @@ internal import Wire
 package struct ClusterHealth {
     package private(set) var view = ClusterView()
     package private(set) var problems: [Problem] = []
+    package private(set) var transitions: [Problem] = []
     /// Why records are missing from the view, so that it may hide problems.
     package private(set) var gap: String?
     /// The gap is an error, and not a limit of the user's role.
@@ -32,7 +33,7 @@ package struct ClusterHealth {
         if let outcome, store.leading != nil { take(outcome) }
         view.store = store
         view.clientCertificates = MachineHealth(certificatesOf: try session.keyring()?.context)
-        problems = view.problems(at: Loop.wallClock)
+        (problems, transitions) = view.assessment(at: Loop.wallClock)
     }
 
     private mutating func take(_ outcome: Result<ClusterReader.Snapshot, ClientFailure>) {

@@ -22,16 +22,20 @@ internal import Wire
 
 extension ClusterView {
     /// Errors come first, and then the order of `Problem.Kind`. `now` counts from 1970.
-    package func problems(at now: Instant) -> [Problem] {
-        findings(at: now).compactMap { problem(for: $0, at: now) }.sorted()
-    }
+    package func problems(at now: Instant) -> [Problem] { assessment(at: now).problems }
 
-    /// What is under way and not a problem yet, such as a unit that starts or a machine that reboots.
-    package func transitions(at now: Instant) -> [Problem] {
-        findings(at: now).filter {
-            $0.problem.kind != .jobFailed && problem(for: $0, at: now) == nil
+    /// `transitions` is what is under way and not a problem yet, such as a unit that starts or a machine
+    /// that reboots.
+    package func assessment(at now: Instant) -> (problems: [Problem], transitions: [Problem]) {
+        var (problems, transitions) = ([Problem](), [Problem]())
+        for finding in findings(at: now) {
+            if let problem = problem(for: finding, at: now) {
+                problems.append(problem)
+            } else if finding.problem.kind != .jobFailed {
+                transitions.append(finding.problem)
+            }
         }
-        .map(\.problem).sorted()
+        return (problems.sorted(), transitions.sorted())
     }
 
     /// Without a quorum the other records are out of date, and nothing follows from them.

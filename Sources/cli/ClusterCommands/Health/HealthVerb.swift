@@ -48,7 +48,7 @@ package struct HealthVerb: Verb {
     private func obstacle(_ health: ClusterHealth) -> String? {
         if health.isUnreadable { return health.gap }
         let error = health.problems.first { $0.severity == .error }
-        return (error ?? health.view.transitions(at: Loop.wallClock).first)?.sentence
+        return (error ?? health.transitions.first)?.sentence
     }
 
     private func waited(_ session: CommandContext) throws(CommandError) -> ClusterHealth {
@@ -98,7 +98,7 @@ package struct HealthVerb: Verb {
         -> String
     {
         guard !health.problems.isEmpty else {
-            let transition = health.view.transitions(at: Loop.wallClock).first
+            let transition = health.transitions.first
             return paint("no problems", .green)
                 + (transition.map { "; not settled yet: \($0.sentence)" } ?? "")
         }
