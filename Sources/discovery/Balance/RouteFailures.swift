@@ -14,7 +14,7 @@ package struct RouteFailures: Equatable, Sendable {
     }
 
     /// The time between two calls of `observe`.
-    package static let interval = Instant.Span.seconds(5)
+    package static let interval = Instant.Span.seconds(3)
     /// A service is unreachable while two of this many intervals were bad.
     private static let window = 3
     private static let mostServices = 100
