@@ -19,6 +19,7 @@ import Wire
             transcript += stage.err.split(separator: "\n").map { "! \($0)\n" }.joined()
             if code != 0 { transcript += "exit \(code)\n" }
         }
+        transcript.replace(#/"since":"[^"]+"/#, with: #""since":"TIME""#)
         let host = stage.store.address.description
         Golden.check(
             name, transcript.replacing(host, with: "HOST").replacing(stage.folder, with: "FOLDER"))

@@ -106,13 +106,14 @@ def record_etcd(suite, program):
 
 
 def record_martlet(suite, binaries):
-    """Starts again if discovery has rewritten its machine's record, which shifts the revisions."""
+    """Starts again if discovery has rewritten its machine's record, which shifts the revisions.
+    The responses of `v2_auth` are compared without them."""
     for _ in range(5):
         with running(Martlet, binaries, "--anonymous", "etcd") as server:
             until("discovery has registered its machine", functools.partial(server.system_revisions, b"\0nodes/"))
             before = server.system_revisions()
             responses = record(suite, server)
-            if server.system_revisions() == before:
+            if suite is v2_auth or server.system_revisions() == before:
                 return responses
     raise AssertionError("the system keys changed during every run")
 
