@@ -108,11 +108,7 @@ extension ClusterView {
         if let other = others.first(where: seen.contains) { return other.rawValue }
         guard !isShort else { return "pending" }
         guard seen.contains(.healthy) else { return UnitCondition.stopped.rawValue }
-        let wasCrashing = application.units.contains {
-            problemRecords["unit/\($0)"].map {
-                $0.ended == 0 && $0.kind == Problem.Kind.crashLoop.rawValue
-            } ?? false
-        }
+        let wasCrashing = application.units.contains { openCrashLoop(of: $0) != nil }
         return wasCrashing ? "recovering" : UnitCondition.healthy.rawValue
     }
 

@@ -70,8 +70,7 @@ struct UnitRules {
     private func recovery(of unit: String, _ locations: [Location]) -> Finding? {
         let since = Instant(nanoseconds: locations.first?.report?.since ?? 0)
         guard since <= now, now.since(since) < Limits.unitSteady,
-            let record = view.problemRecords["unit/\(unit)"], record.ended == 0,
-            record.kind == Problem.Kind.crashLoop.rawValue, let machine = locations.first?.machine
+            let record = view.openCrashLoop(of: unit), let machine = locations.first?.machine
         else { return nil }
         let sequel = "; it has only just started on "
         let past = record.cause.split(separator: sequel).first ?? ""
@@ -171,5 +170,14 @@ struct UnitRules {
             problem(
                 unit, .unitPending, .error, "is pending: no scheduler has placed it", verb: "why"),
             after: view.machines.isEmpty ? .seconds(0) : Limits.reaction)
+    }
+}
+
+extension ClusterView {
+    /// The record of a unit's crash loop, unless that problem has ended.
+    func openCrashLoop(of unit: String) -> ProblemRecord? {
+        problemRecords["unit/\(unit)"].flatMap {
+            $0.ended == 0 && $0.kind == Problem.Kind.crashLoop.rawValue ? $0 : nil
+        }
     }
 }
