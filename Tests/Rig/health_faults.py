@@ -18,7 +18,7 @@ from container_images import REGISTRY, save
 from nodes import ROOT, node, rig, rig_command, until, write
 from releases import FOLDER, bundle, martlet, query, sh
 
-PATIENCE = 150
+TIMEOUT = 150
 HOSTILE = 'a"}<b>&'
 PKI = "/etc/martlet/pki"
 IDLE = "[Service]\nExecStart=/bin/sleep infinity\n"
@@ -224,15 +224,15 @@ def inject(faults, limit=None, meanwhile=nothing):
             starts[name] = max(starts.values()) if step is nothing and starts else time.monotonic()
         return starts
 
-    watch.await_no_problems(PATIENCE)
+    watch.await_no_problems(TIMEOUT)
     words, known = {fault.id: fault.words for fault in faults}, len(watch.notices())
     began = run((fault.id, fault.begin) for fault in faults)
     try:
-        named = watch.await_all("named", began, lambda key, found: words[key] in found.get(key, ""), PATIENCE)
+        named = watch.await_all("named", began, lambda key, found: words[key] in found.get(key, ""), TIMEOUT)
         meanwhile()
     finally:
         ended = run((fault.id, fault.end) for fault in reversed(faults))
-    cleared = watch.await_all("cleared", ended, lambda key, found: key not in found, PATIENCE)
+    cleared = watch.await_all("cleared", ended, lambda key, found: key not in found, TIMEOUT)
     for name in words:
         print(f"{name}: named after {named[name]:.0f} s, cleared after {cleared[name]:.0f} s", flush=True)
         told = [(notice["status"], notice["severity"]) for notice in watch.notices()[known:] if notice["id"] == name]

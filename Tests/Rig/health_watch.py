@@ -61,7 +61,7 @@ def in_webhook():
 OBSERVERS = {"CLI": in_cli, "dashboard": in_dashboard, "webhook": in_webhook}
 
 
-def await_all(what, starts, has_arrived, patience):
+def await_all(what, starts, has_arrived, timeout):
     """Returns the seconds from each of `starts` until `has_arrived(key, problems)` held for all observers."""
     arrivals, last = {}, {}
 
@@ -74,16 +74,16 @@ def await_all(what, starts, has_arrived, patience):
         return len(arrivals) == len(starts) * len(OBSERVERS)
 
     try:
-        until(what, look, patience, pause=0.5)
+        until(what, look, timeout, pause=0.5)
     except AssertionError:
         missing = [(key, observer) for key in starts for observer in OBSERVERS if (key, observer) not in arrivals]
         raise AssertionError(f"not {what}: {missing}\n{json.dumps(last, indent=1)}") from None
     return {key: max(arrivals[key, observer] for observer in OBSERVERS) - began for key, began in starts.items()}
 
 
-def await_no_problems(patience):
+def await_no_problems(timeout):
     start()
-    await_all("healthy", {"cluster": time.monotonic()}, lambda _, problems: not problems, patience)
+    await_all("healthy", {"cluster": time.monotonic()}, lambda _, problems: not problems, timeout)
     start().sees("The cluster is healthy")
 
 

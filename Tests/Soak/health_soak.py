@@ -26,7 +26,7 @@ def test_faults_of_the_cluster():
 
 
 def test_a_webhook_that_was_down_is_told_afterwards():
-    watch.await_no_problems(faults.PATIENCE)
+    watch.await_no_problems(faults.TIMEOUT)
     known = len(watch.notices())
     watch.WEBHOOK_DOWN.touch()
     fault = faults.unit_fault("unit/brief.service", "", "brief.service", faults.WITHOUT_SECRET)

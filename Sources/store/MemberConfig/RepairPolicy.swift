@@ -1,4 +1,4 @@
-/// Whether a damaged log may be mended.
+/// Whether a damaged log may be repaired.
 package enum RepairPolicy: String {
     case auto, never
     /// Like `auto`, but the only member of a cluster discards what it cannot read.
