@@ -317,9 +317,9 @@ let package = Package(
         program(
             "provision/martlet-provision",
             [
-                "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain", "EventLoop",
-                "Prometheus", "Provisioner", "CloudConfig", "DataSources", "Fetch", "Roff",
-                "SystemdBus", "Base", argumentParser,
+                "ClusterModel", "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain",
+                "EventLoop", "Prometheus", "Provisioner", "CloudConfig", "DataSources", "Fetch",
+                "Roff", "SystemdBus", "Base", argumentParser,
             ]),
         // cli
         library("cli/KeyImport", ["Base"]),

@@ -1090,7 +1090,7 @@ const ProtobufCMessageDescriptor martlet__machine__machine_status_response__desc
   (ProtobufCMessageInit) martlet__machine__machine_status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__machine_reach_request__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__machine__machine_reach_request__field_descriptors[3] =
 {
   {
     "address",
@@ -1116,15 +1116,28 @@ static const ProtobufCFieldDescriptor martlet__machine__machine_reach_request__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "connect_only",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineReachRequest, connect_only),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__machine_reach_request__field_indices_by_name[] = {
   0,   /* field[0] = address */
+  2,   /* field[2] = connect_only */
   1,   /* field[1] = machine */
 };
 static const ProtobufCIntRange martlet__machine__machine_reach_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__machine__machine_reach_request__descriptor =
 {
@@ -1134,7 +1147,7 @@ const ProtobufCMessageDescriptor martlet__machine__machine_reach_request__descri
   "Martlet__Machine__MachineReachRequest",
   "martlet.machine",
   sizeof(Martlet__Machine__MachineReachRequest),
-  2,
+  3,
   martlet__machine__machine_reach_request__field_descriptors,
   martlet__machine__machine_reach_request__field_indices_by_name,
   1,  martlet__machine__machine_reach_request__number_ranges,

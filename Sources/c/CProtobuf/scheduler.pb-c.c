@@ -1235,7 +1235,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__job_attempt__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[7] =
 {
   {
     "asked",
@@ -1297,18 +1297,44 @@ static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "wave",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, wave),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "keeps_units",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, keeps_units),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[] = {
   0,   /* field[0] = asked */
   4,   /* field[4] = drain_seconds */
   3,   /* field[3] = exclusive */
   1,   /* field[1] = granted */
+  6,   /* field[6] = keeps_units */
   2,   /* field[2] = reason */
+  5,   /* field[5] = wave */
 };
 static const ProtobufCIntRange martlet__scheduler__reboot_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
 {
@@ -1318,7 +1344,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
   "Martlet__Scheduler__RebootRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__RebootRecord),
-  5,
+  7,
   martlet__scheduler__reboot_record__field_descriptors,
   martlet__scheduler__reboot_record__field_indices_by_name,
   1,  martlet__scheduler__reboot_record__number_ranges,
@@ -1479,7 +1505,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[12] =
 {
   {
     "id",
@@ -1613,6 +1639,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "runs_rollouts",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, runs_rollouts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -1625,12 +1663,13 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
   5,   /* field[5] = memory */
+  11,   /* field[11] = runs_rollouts */
   6,   /* field[6] = version */
 };
 static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1640,7 +1679,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  11,
+  12,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   1,  martlet__scheduler__machine_record__number_ranges,

@@ -592,6 +592,96 @@ void   martlet__update__update_probe_response__free_unpacked
   assert(message->base.descriptor == &martlet__update__update_probe_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__update__cluster_version_range__init
+                     (Martlet__Update__ClusterVersionRange         *message)
+{
+  static const Martlet__Update__ClusterVersionRange init_value = MARTLET__UPDATE__CLUSTER_VERSION_RANGE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__cluster_version_range__get_packed_size
+                     (const Martlet__Update__ClusterVersionRange *message)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_version_range__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__cluster_version_range__pack
+                     (const Martlet__Update__ClusterVersionRange *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_version_range__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__cluster_version_range__pack_to_buffer
+                     (const Martlet__Update__ClusterVersionRange *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_version_range__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ClusterVersionRange *
+       martlet__update__cluster_version_range__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ClusterVersionRange *)
+     protobuf_c_message_unpack (&martlet__update__cluster_version_range__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__cluster_version_range__free_unpacked
+                     (Martlet__Update__ClusterVersionRange *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__cluster_version_range__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__known_release__init
+                     (Martlet__Update__KnownRelease         *message)
+{
+  static const Martlet__Update__KnownRelease init_value = MARTLET__UPDATE__KNOWN_RELEASE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__known_release__get_packed_size
+                     (const Martlet__Update__KnownRelease *message)
+{
+  assert(message->base.descriptor == &martlet__update__known_release__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__known_release__pack
+                     (const Martlet__Update__KnownRelease *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__known_release__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__known_release__pack_to_buffer
+                     (const Martlet__Update__KnownRelease *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__known_release__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__KnownRelease *
+       martlet__update__known_release__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__KnownRelease *)
+     protobuf_c_message_unpack (&martlet__update__known_release__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__known_release__free_unpacked
+                     (Martlet__Update__KnownRelease *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__known_release__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__update__cached_bundle__init
                      (Martlet__Update__CachedBundle         *message)
 {
@@ -770,6 +860,186 @@ void   martlet__update__rollout_machine__free_unpacked
   if(!message)
     return;
   assert(message->base.descriptor == &martlet__update__rollout_machine__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__rollout_trial__init
+                     (Martlet__Update__RolloutTrial         *message)
+{
+  static const Martlet__Update__RolloutTrial init_value = MARTLET__UPDATE__ROLLOUT_TRIAL__INIT;
+  *message = init_value;
+}
+size_t martlet__update__rollout_trial__get_packed_size
+                     (const Martlet__Update__RolloutTrial *message)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_trial__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__rollout_trial__pack
+                     (const Martlet__Update__RolloutTrial *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_trial__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__rollout_trial__pack_to_buffer
+                     (const Martlet__Update__RolloutTrial *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_trial__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__RolloutTrial *
+       martlet__update__rollout_trial__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__RolloutTrial *)
+     protobuf_c_message_unpack (&martlet__update__rollout_trial__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__rollout_trial__free_unpacked
+                     (Martlet__Update__RolloutTrial *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__rollout_trial__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__rollout_suspect__init
+                     (Martlet__Update__RolloutSuspect         *message)
+{
+  static const Martlet__Update__RolloutSuspect init_value = MARTLET__UPDATE__ROLLOUT_SUSPECT__INIT;
+  *message = init_value;
+}
+size_t martlet__update__rollout_suspect__get_packed_size
+                     (const Martlet__Update__RolloutSuspect *message)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_suspect__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__rollout_suspect__pack
+                     (const Martlet__Update__RolloutSuspect *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_suspect__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__rollout_suspect__pack_to_buffer
+                     (const Martlet__Update__RolloutSuspect *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_suspect__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__RolloutSuspect *
+       martlet__update__rollout_suspect__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__RolloutSuspect *)
+     protobuf_c_message_unpack (&martlet__update__rollout_suspect__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__rollout_suspect__free_unpacked
+                     (Martlet__Update__RolloutSuspect *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__rollout_suspect__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__config_change__init
+                     (Martlet__Update__ConfigChange         *message)
+{
+  static const Martlet__Update__ConfigChange init_value = MARTLET__UPDATE__CONFIG_CHANGE__INIT;
+  *message = init_value;
+}
+size_t martlet__update__config_change__get_packed_size
+                     (const Martlet__Update__ConfigChange *message)
+{
+  assert(message->base.descriptor == &martlet__update__config_change__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__config_change__pack
+                     (const Martlet__Update__ConfigChange *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__config_change__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__config_change__pack_to_buffer
+                     (const Martlet__Update__ConfigChange *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__config_change__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ConfigChange *
+       martlet__update__config_change__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ConfigChange *)
+     protobuf_c_message_unpack (&martlet__update__config_change__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__config_change__free_unpacked
+                     (Martlet__Update__ConfigChange *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__config_change__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__rollout_log__init
+                     (Martlet__Update__RolloutLog         *message)
+{
+  static const Martlet__Update__RolloutLog init_value = MARTLET__UPDATE__ROLLOUT_LOG__INIT;
+  *message = init_value;
+}
+size_t martlet__update__rollout_log__get_packed_size
+                     (const Martlet__Update__RolloutLog *message)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_log__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__rollout_log__pack
+                     (const Martlet__Update__RolloutLog *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_log__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__rollout_log__pack_to_buffer
+                     (const Martlet__Update__RolloutLog *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__rollout_log__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__RolloutLog *
+       martlet__update__rollout_log__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__RolloutLog *)
+     protobuf_c_message_unpack (&martlet__update__rollout_log__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__rollout_log__free_unpacked
+                     (Martlet__Update__RolloutLog *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__rollout_log__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
 void   martlet__update__release_rollout__init
@@ -1698,7 +1968,109 @@ const ProtobufCMessageDescriptor martlet__update__update_probe_response__descrip
   (ProtobufCMessageInit) martlet__update__update_probe_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__update__cluster_version_range__field_descriptors[2] =
+{
+  {
+    "lowest",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterVersionRange, lowest),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "highest",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterVersionRange, highest),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__cluster_version_range__field_indices_by_name[] = {
+  1,   /* field[1] = highest */
+  0,   /* field[0] = lowest */
+};
+static const ProtobufCIntRange martlet__update__cluster_version_range__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__cluster_version_range__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ClusterVersionRange",
+  "ClusterVersionRange",
+  "Martlet__Update__ClusterVersionRange",
+  "martlet.update",
+  sizeof(Martlet__Update__ClusterVersionRange),
+  2,
+  martlet__update__cluster_version_range__field_descriptors,
+  martlet__update__cluster_version_range__field_indices_by_name,
+  1,  martlet__update__cluster_version_range__number_ranges,
+  (ProtobufCMessageInit) martlet__update__cluster_version_range__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__known_release__field_descriptors[2] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__KnownRelease, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster_versions",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__KnownRelease, cluster_versions),
+    &martlet__update__cluster_version_range__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__known_release__field_indices_by_name[] = {
+  1,   /* field[1] = cluster_versions */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__known_release__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__known_release__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.KnownRelease",
+  "KnownRelease",
+  "Martlet__Update__KnownRelease",
+  "martlet.update",
+  sizeof(Martlet__Update__KnownRelease),
+  2,
+  martlet__update__known_release__field_descriptors,
+  martlet__update__known_release__field_indices_by_name,
+  1,  martlet__update__known_release__number_ranges,
+  (ProtobufCMessageInit) martlet__update__known_release__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_descriptors[5] =
 {
   {
     "version",
@@ -1748,9 +2120,22 @@ static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "cluster_versions",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__CachedBundle, cluster_versions),
+    &martlet__update__cluster_version_range__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__cached_bundle__field_indices_by_name[] = {
   1,   /* field[1] = base_version */
+  4,   /* field[4] = cluster_versions */
   2,   /* field[2] = content */
   3,   /* field[3] = size */
   0,   /* field[0] = version */
@@ -1758,7 +2143,7 @@ static const unsigned martlet__update__cached_bundle__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__update__cached_bundle__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor =
 {
@@ -1768,14 +2153,14 @@ const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor =
   "Martlet__Update__CachedBundle",
   "martlet.update",
   sizeof(Martlet__Update__CachedBundle),
-  4,
+  5,
   martlet__update__cached_bundle__field_descriptors,
   martlet__update__cached_bundle__field_indices_by_name,
   1,  martlet__update__cached_bundle__number_ranges,
   (ProtobufCMessageInit) martlet__update__cached_bundle__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_failure__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__update__update_failure__field_descriptors[5] =
 {
   {
     "version",
@@ -1825,17 +2210,30 @@ static const ProtobufCFieldDescriptor martlet__update__update_failure__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "machine_fault",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateFailure, machine_fault),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_failure__field_indices_by_name[] = {
   1,   /* field[1] = attempt */
   2,   /* field[2] = booted */
+  4,   /* field[4] = machine_fault */
   3,   /* field[3] = reason */
   0,   /* field[0] = version */
 };
 static const ProtobufCIntRange martlet__update__update_failure__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor =
 {
@@ -1845,14 +2243,14 @@ const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor =
   "Martlet__Update__UpdateFailure",
   "martlet.update",
   sizeof(Martlet__Update__UpdateFailure),
-  4,
+  5,
   martlet__update__update_failure__field_descriptors,
   martlet__update__update_failure__field_indices_by_name,
   1,  martlet__update__update_failure__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_failure__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[16] =
 {
   {
     "version",
@@ -1998,6 +2396,54 @@ static const ProtobufCFieldDescriptor martlet__update__update_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "follows_stages",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, follows_stages),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "outside_window",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, outside_window),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "withdrawn",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, withdrawn),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "releases",
+    16,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateRecord, n_releases),
+    offsetof(Martlet__Update__UpdateRecord, releases),
+    &martlet__update__known_release__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_record__field_indices_by_name[] = {
   4,   /* field[4] = address */
@@ -2006,17 +2452,21 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
   1,   /* field[1] = confirmed */
   8,   /* field[8] = failure */
   3,   /* field[3] = floor */
+  12,   /* field[12] = follows_stages */
   7,   /* field[7] = hold */
   10,   /* field[10] = keys */
+  13,   /* field[13] = outside_window */
   6,   /* field[6] = progress */
+  15,   /* field[15] = releases */
   2,   /* field[2] = staged */
   0,   /* field[0] = version */
   11,   /* field[11] = windows */
+  14,   /* field[14] = withdrawn */
 };
 static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 16 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
 {
@@ -2026,14 +2476,14 @@ const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
   "Martlet__Update__UpdateRecord",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRecord),
-  12,
+  16,
   martlet__update__update_record__field_descriptors,
   martlet__update__update_record__field_indices_by_name,
   1,  martlet__update__update_record__number_ranges,
   (ProtobufCMessageInit) martlet__update__update_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__rollout_machine__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__update__rollout_machine__field_descriptors[9] =
 {
   {
     "name",
@@ -2059,15 +2509,106 @@ static const ProtobufCFieldDescriptor martlet__update__rollout_machine__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "stage",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, stage),
+    &martlet__update__rollout_stage__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "floor",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, floor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "changed",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, changed),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "request",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, request),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "since",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "closed",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__RolloutMachine, n_closed),
+    offsetof(Martlet__Update__RolloutMachine, closed),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "objection",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutMachine, objection),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__rollout_machine__field_indices_by_name[] = {
+  4,   /* field[4] = changed */
+  7,   /* field[7] = closed */
+  3,   /* field[3] = floor */
   0,   /* field[0] = name */
+  8,   /* field[8] = objection */
   1,   /* field[1] = previous */
+  5,   /* field[5] = request */
+  6,   /* field[6] = since */
+  2,   /* field[2] = stage */
 };
 static const ProtobufCIntRange martlet__update__rollout_machine__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor =
 {
@@ -2077,14 +2618,283 @@ const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor =
   "Martlet__Update__RolloutMachine",
   "martlet.update",
   sizeof(Martlet__Update__RolloutMachine),
-  2,
+  9,
   martlet__update__rollout_machine__field_descriptors,
   martlet__update__rollout_machine__field_indices_by_name,
   1,  martlet__update__rollout_machine__number_ranges,
   (ProtobufCMessageInit) martlet__update__rollout_machine__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_descriptors[14] =
+static const ProtobufCFieldDescriptor martlet__update__rollout_trial__field_descriptors[2] =
+{
+  {
+    "unit",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutTrial, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutTrial, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__rollout_trial__field_indices_by_name[] = {
+  1,   /* field[1] = machine */
+  0,   /* field[0] = unit */
+};
+static const ProtobufCIntRange martlet__update__rollout_trial__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__rollout_trial__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.RolloutTrial",
+  "RolloutTrial",
+  "Martlet__Update__RolloutTrial",
+  "martlet.update",
+  sizeof(Martlet__Update__RolloutTrial),
+  2,
+  martlet__update__rollout_trial__field_descriptors,
+  martlet__update__rollout_trial__field_indices_by_name,
+  1,  martlet__update__rollout_trial__number_ranges,
+  (ProtobufCMessageInit) martlet__update__rollout_trial__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__rollout_suspect__field_descriptors[2] =
+{
+  {
+    "machine",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutSuspect, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unit",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutSuspect, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__rollout_suspect__field_indices_by_name[] = {
+  0,   /* field[0] = machine */
+  1,   /* field[1] = unit */
+};
+static const ProtobufCIntRange martlet__update__rollout_suspect__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__rollout_suspect__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.RolloutSuspect",
+  "RolloutSuspect",
+  "Martlet__Update__RolloutSuspect",
+  "martlet.update",
+  sizeof(Martlet__Update__RolloutSuspect),
+  2,
+  martlet__update__rollout_suspect__field_descriptors,
+  martlet__update__rollout_suspect__field_indices_by_name,
+  1,  martlet__update__rollout_suspect__number_ranges,
+  (ProtobufCMessageInit) martlet__update__rollout_suspect__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__config_change__field_descriptors[7] =
+{
+  {
+    "rollback",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, rollback),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "generation",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, generation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "source",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, source),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "job_seconds",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, job_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "confirmation_seconds",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, confirmation_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "selector",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, selector),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "role",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, role),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__config_change__field_indices_by_name[] = {
+  4,   /* field[4] = confirmation_seconds */
+  1,   /* field[1] = generation */
+  3,   /* field[3] = job_seconds */
+  6,   /* field[6] = role */
+  0,   /* field[0] = rollback */
+  5,   /* field[5] = selector */
+  2,   /* field[2] = source */
+};
+static const ProtobufCIntRange martlet__update__config_change__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 7 }
+};
+const ProtobufCMessageDescriptor martlet__update__config_change__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ConfigChange",
+  "ConfigChange",
+  "Martlet__Update__ConfigChange",
+  "martlet.update",
+  sizeof(Martlet__Update__ConfigChange),
+  7,
+  martlet__update__config_change__field_descriptors,
+  martlet__update__config_change__field_indices_by_name,
+  1,  martlet__update__config_change__number_ranges,
+  (ProtobufCMessageInit) martlet__update__config_change__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__rollout_log__field_descriptors[2] =
+{
+  {
+    "id",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__RolloutLog, id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "lines",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__RolloutLog, n_lines),
+    offsetof(Martlet__Update__RolloutLog, lines),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__rollout_log__field_indices_by_name[] = {
+  0,   /* field[0] = id */
+  1,   /* field[1] = lines */
+};
+static const ProtobufCIntRange martlet__update__rollout_log__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__rollout_log__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.RolloutLog",
+  "RolloutLog",
+  "Martlet__Update__RolloutLog",
+  "martlet.update",
+  sizeof(Martlet__Update__RolloutLog),
+  2,
+  martlet__update__rollout_log__field_descriptors,
+  martlet__update__rollout_log__field_indices_by_name,
+  1,  martlet__update__rollout_log__number_ranges,
+  (ProtobufCMessageInit) martlet__update__rollout_log__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_descriptors[32] =
 {
   {
     "attempt",
@@ -2254,27 +3064,261 @@ static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "config",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, config),
+    &martlet__update__config_change__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "id",
+    16,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "parallel",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, parallel),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "soak_seconds",
+    18,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, soak_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "skipped",
+    19,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__ReleaseRollout, n_skipped),
+    offsetof(Martlet__Update__ReleaseRollout, skipped),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster_id",
+    20,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, cluster_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "wave",
+    21,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, wave),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "known_problems",
+    22,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__ReleaseRollout, n_known_problems),
+    offsetof(Martlet__Update__ReleaseRollout, known_problems),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_baseline",
+    23,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, has_baseline),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "trials",
+    24,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__ReleaseRollout, n_trials),
+    offsetof(Martlet__Update__ReleaseRollout, trials),
+    &martlet__update__rollout_trial__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "suspect",
+    25,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, suspect),
+    &martlet__update__rollout_suspect__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_outage",
+    26,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, has_outage),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "step_since",
+    27,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, step_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "healthy_since",
+    28,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, healthy_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failing_since",
+    29,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, failing_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "restarts",
+    30,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, restarts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "waiting",
+    31,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, waiting),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "deadline",
+    32,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, deadline),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__release_rollout__field_indices_by_name[] = {
   9,   /* field[9] = allow_downgrade */
   0,   /* field[0] = attempt */
   7,   /* field[7] = cause */
+  19,   /* field[19] = cluster_id */
+  14,   /* field[14] = config */
   2,   /* field[2] = content */
   6,   /* field[6] = current */
+  31,   /* field[31] = deadline */
   11,   /* field[11] = drain_seconds */
+  28,   /* field[28] = failing_since */
   8,   /* field[8] = halt */
+  22,   /* field[22] = has_baseline */
+  25,   /* field[25] = has_outage */
+  27,   /* field[27] = healthy_since */
+  15,   /* field[15] = id */
   10,   /* field[10] = ignore_windows */
+  21,   /* field[21] = known_problems */
   3,   /* field[3] = machines */
+  16,   /* field[16] = parallel */
   4,   /* field[4] = phase */
   12,   /* field[12] = reboot_seconds */
+  29,   /* field[29] = restarts */
   5,   /* field[5] = rolling_back */
   13,   /* field[13] = since */
+  18,   /* field[18] = skipped */
+  17,   /* field[17] = soak_seconds */
+  26,   /* field[26] = step_since */
+  24,   /* field[24] = suspect */
+  23,   /* field[23] = trials */
   1,   /* field[1] = version */
+  30,   /* field[30] = waiting */
+  20,   /* field[20] = wave */
 };
 static const ProtobufCIntRange martlet__update__release_rollout__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 14 }
+  { 0, 32 }
 };
 const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor =
 {
@@ -2284,7 +3328,7 @@ const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor =
   "Martlet__Update__ReleaseRollout",
   "martlet.update",
   sizeof(Martlet__Update__ReleaseRollout),
-  14,
+  32,
   martlet__update__release_rollout__field_descriptors,
   martlet__update__release_rollout__field_indices_by_name,
   1,  martlet__update__release_rollout__number_ranges,
@@ -2432,7 +3476,7 @@ const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
   (ProtobufCMessageInit) martlet__update__pending_update__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[11] =
 {
   {
     "pending",
@@ -2554,6 +3598,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_journal__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "releases",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__UpdateJournal, n_releases),
+    offsetof(Martlet__Update__UpdateJournal, releases),
+    &martlet__update__known_release__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_journal__field_indices_by_name[] = {
   5,   /* field[5] = baseline */
@@ -2566,11 +3622,12 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
   4,   /* field[4] = reboot_request */
   9,   /* field[9] = rebooted_from */
   2,   /* field[2] = rejected */
+  10,   /* field[10] = releases */
 };
 static const ProtobufCIntRange martlet__update__update_journal__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
 {
@@ -2580,7 +3637,7 @@ const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
   "Martlet__Update__UpdateJournal",
   "martlet.update",
   sizeof(Martlet__Update__UpdateJournal),
-  10,
+  11,
   martlet__update__update_journal__field_descriptors,
   martlet__update__update_journal__field_indices_by_name,
   1,  martlet__update__update_journal__number_ranges,
@@ -2651,6 +3708,48 @@ const ProtobufCEnumDescriptor martlet__update__release_phase__descriptor =
   martlet__update__release_phase__enum_values_by_name,
   1,
   martlet__update__release_phase__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__update__rollout_stage__enum_values_by_number[9] =
+{
+  { "ROLLOUT_STAGE_PENDING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_PENDING", 0 },
+  { "ROLLOUT_STAGE_PREPARING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_PREPARING", 1 },
+  { "ROLLOUT_STAGE_CHANGING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_CHANGING", 2 },
+  { "ROLLOUT_STAGE_TRYING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_TRYING", 3 },
+  { "ROLLOUT_STAGE_CONFIRMED", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_CONFIRMED", 4 },
+  { "ROLLOUT_STAGE_REVERTED", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_REVERTED", 5 },
+  { "ROLLOUT_STAGE_REBOOTING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_REBOOTING", 6 },
+  { "ROLLOUT_STAGE_VERIFYING", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_VERIFYING", 7 },
+  { "ROLLOUT_STAGE_DONE", "MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_DONE", 8 },
+};
+static const ProtobufCIntRange martlet__update__rollout_stage__value_ranges[] = {
+{0, 0},{0, 9}
+};
+static const ProtobufCEnumValueIndex martlet__update__rollout_stage__enum_values_by_name[9] =
+{
+  { "ROLLOUT_STAGE_CHANGING", 2 },
+  { "ROLLOUT_STAGE_CONFIRMED", 4 },
+  { "ROLLOUT_STAGE_DONE", 8 },
+  { "ROLLOUT_STAGE_PENDING", 0 },
+  { "ROLLOUT_STAGE_PREPARING", 1 },
+  { "ROLLOUT_STAGE_REBOOTING", 6 },
+  { "ROLLOUT_STAGE_REVERTED", 5 },
+  { "ROLLOUT_STAGE_TRYING", 3 },
+  { "ROLLOUT_STAGE_VERIFYING", 7 },
+};
+const ProtobufCEnumDescriptor martlet__update__rollout_stage__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.update.RolloutStage",
+  "RolloutStage",
+  "Martlet__Update__RolloutStage",
+  "martlet.update",
+  9,
+  martlet__update__rollout_stage__enum_values_by_number,
+  9,
+  martlet__update__rollout_stage__enum_values_by_name,
+  1,
+  martlet__update__rollout_stage__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
 static const ProtobufCEnumValue martlet__update__update_origin__enum_values_by_number[3] =

@@ -30,6 +30,9 @@ package enum SystemKeys {
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")
     package static let releaseRollout = key("updates/rollout")
+    package static let configRollout = key("updates/rollout-config")
+    package static let rolloutText = key("secrets/.cloud-config")
+    package static let rolloutLogs = key("health/rollout-logs/")
     /// Of martlet-provision; see proto/join.proto.
     package static let joinTokens = key("tokens/")
     package static let provisioning = key("provision/machines/")

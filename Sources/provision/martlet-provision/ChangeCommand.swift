@@ -2,6 +2,7 @@ import ArgumentParser
 import Base
 import Client
 import CloudConfig
+import ClusterModel
 import Daemon
 import DataSources
 import EventLoop
@@ -60,6 +61,9 @@ private final class ChangeRun {
                 request,
                 try provisioner().rollback(
                     to: request.generation.map(Int.init), timeout: timeout, asTrial: true))
+        case .reboot:
+            send(request, .done)
+            _ = Systemctl(loop: loop).run(["--no-block", "reboot"])
         case .reset:
             guard awaitConfirmation(of: request, nil) else { return }
             send(request, .done)

@@ -1,6 +1,7 @@
 import Base
 import Client
 import CloudConfig
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop

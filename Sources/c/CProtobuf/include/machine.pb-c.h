@@ -225,10 +225,14 @@ struct  Martlet__Machine__MachineReachRequest
    * The name that it must report.
    */
   char *machine;
+  /*
+   * Only open a TCP connection, to any of its ports.
+   */
+  protobuf_c_boolean connect_only;
 };
 #define MARTLET__MACHINE__MACHINE_REACH_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_reach_request__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Machine__MachineReachResponse

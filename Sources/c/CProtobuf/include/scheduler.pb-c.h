@@ -256,10 +256,18 @@ struct  Martlet__Scheduler__RebootRecord
    * Grant the lock after draining for this long, even if units remain; 0 to wait for all of them.
    */
   uint32_t drain_seconds;
+  /*
+   * Identifies a wave of a rollout. Its machines hold the lock together, and exclude all others.
+   */
+  uint64_t wave;
+  /*
+   * The machine is not drained. The rollout of a cloud-config writes and deletes such a record.
+   */
+  protobuf_c_boolean keeps_units;
 };
 #define MARTLET__SCHEDULER__REBOOT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__reboot_record__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, 0, 0 }
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduler__MachineLabel
@@ -339,10 +347,14 @@ struct  Martlet__Scheduler__MachineRecord
    * Absent until the machine has looked at itself, and from older schedulers.
    */
   Martlet__Scheduler__MachineHealth *health;
+  /*
+   * Its scheduler runs rollouts when it leads, and knows MachineReachRequest.connect_only.
+   */
+  protobuf_c_boolean runs_rollouts;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0 }
 
 
 /*

@@ -28,10 +28,16 @@ typedef struct Martlet__Update__UpdateFetchResponse Martlet__Update__UpdateFetch
 typedef struct Martlet__Update__UpdateProbeRequest Martlet__Update__UpdateProbeRequest;
 typedef struct Martlet__Update__ProbedService Martlet__Update__ProbedService;
 typedef struct Martlet__Update__UpdateProbeResponse Martlet__Update__UpdateProbeResponse;
+typedef struct Martlet__Update__ClusterVersionRange Martlet__Update__ClusterVersionRange;
+typedef struct Martlet__Update__KnownRelease Martlet__Update__KnownRelease;
 typedef struct Martlet__Update__CachedBundle Martlet__Update__CachedBundle;
 typedef struct Martlet__Update__UpdateFailure Martlet__Update__UpdateFailure;
 typedef struct Martlet__Update__UpdateRecord Martlet__Update__UpdateRecord;
 typedef struct Martlet__Update__RolloutMachine Martlet__Update__RolloutMachine;
+typedef struct Martlet__Update__RolloutTrial Martlet__Update__RolloutTrial;
+typedef struct Martlet__Update__RolloutSuspect Martlet__Update__RolloutSuspect;
+typedef struct Martlet__Update__ConfigChange Martlet__Update__ConfigChange;
+typedef struct Martlet__Update__RolloutLog Martlet__Update__RolloutLog;
 typedef struct Martlet__Update__ReleaseRollout Martlet__Update__ReleaseRollout;
 typedef struct Martlet__Update__UpdateEvent Martlet__Update__UpdateEvent;
 typedef struct Martlet__Update__PendingUpdate Martlet__Update__PendingUpdate;
@@ -73,6 +79,45 @@ typedef enum _Martlet__Update__ReleasePhase {
   MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_ABORTED = 4
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPDATE__RELEASE_PHASE)
 } Martlet__Update__ReleasePhase;
+/*
+ * A machine is in the present wave from ROLLOUT_STAGE_CHANGING to ROLLOUT_STAGE_VERIFYING.
+ */
+typedef enum _Martlet__Update__RolloutStage {
+  /*
+   * It is as it was before the rollout. It may download the release.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_PENDING = 0,
+  /*
+   * Its turn is near, and it installs the release.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_PREPARING = 1,
+  /*
+   * It takes the reboot lock. For a release it is then drained, and reboots.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_CHANGING = 2,
+  /*
+   * It tries the cloud-config.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_TRYING = 3,
+  /*
+   * It has been told to keep the cloud-config.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_CONFIRMED = 4,
+  /*
+   * It has reverted the cloud-config, and its peers must reach it again.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_REVERTED = 5,
+  /*
+   * They did not, and it has been told to reboot.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_REBOOTING = 6,
+  /*
+   * It has changed, and the applications are being watched.
+   */
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_VERIFYING = 7,
+  MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_DONE = 8
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__UPDATE__ROLLOUT_STAGE)
+} Martlet__Update__RolloutStage;
 typedef enum _Martlet__Update__UpdateOrigin {
   MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL = 0,
   MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_SOURCE = 1,
@@ -325,6 +370,34 @@ struct  Martlet__Update__UpdateProbeResponse
 
 
 /*
+ * The store's cluster versions (raft.proto) at which a release can run.
+ */
+struct  Martlet__Update__ClusterVersionRange
+{
+  ProtobufCMessage base;
+  uint32_t lowest;
+  uint32_t highest;
+};
+#define MARTLET__UPDATE__CLUSTER_VERSION_RANGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cluster_version_range__descriptor) \
+    , 0, 0 }
+
+
+/*
+ * What a machine knows of a release that it has run or installed.
+ */
+struct  Martlet__Update__KnownRelease
+{
+  ProtobufCMessage base;
+  char *version;
+  Martlet__Update__ClusterVersionRange *cluster_versions;
+};
+#define MARTLET__UPDATE__KNOWN_RELEASE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__known_release__descriptor) \
+    , (char *)protobuf_c_empty_string, NULL }
+
+
+/*
  * A complete and verified bundle that a machine offers to the others.
  */
 struct  Martlet__Update__CachedBundle
@@ -340,10 +413,14 @@ struct  Martlet__Update__CachedBundle
    */
   char *content;
   uint64_t size;
+  /*
+   * Absent if its manifest does not say.
+   */
+  Martlet__Update__ClusterVersionRange *cluster_versions;
 };
 #define MARTLET__UPDATE__CACHED_BUNDLE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cached_bundle__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, NULL }
 
 
 /*
@@ -362,10 +439,14 @@ struct  Martlet__Update__UpdateFailure
    */
   protobuf_c_boolean booted;
   char *reason;
+  /*
+   * After the fallback the previous version failed the same check, so the release is not to blame.
+   */
+  protobuf_c_boolean machine_fault;
 };
 #define MARTLET__UPDATE__UPDATE_FAILURE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_failure__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Update__UpdateRecord
@@ -414,10 +495,24 @@ struct  Martlet__Update__UpdateRecord
    */
   size_t n_windows;
   char **windows;
+  /*
+   * The daemon acts on the `stage` of a RolloutMachine. Older ones act only on `current`.
+   */
+  protobuf_c_boolean follows_stages;
+  /*
+   * It has maintenance windows, and none is open. Set only while a rollout honours them.
+   */
+  protobuf_c_boolean outside_window;
+  /*
+   * The attempt of a rollout that is rolling back, once the machine has nothing of it left to boot.
+   */
+  uint64_t withdrawn;
+  size_t n_releases;
+  Martlet__Update__KnownRelease **releases;
 };
 #define MARTLET__UPDATE__UPDATE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL }
 
 
 struct  Martlet__Update__RolloutMachine
@@ -425,17 +520,117 @@ struct  Martlet__Update__RolloutMachine
   ProtobufCMessage base;
   char *name;
   /*
-   * Its version before the rollout.
+   * Its version before the rollout, or the generation of its cloud-config.
    */
   char *previous;
+  Martlet__Update__RolloutStage stage;
+  /*
+   * Its floor before the rollout.
+   */
+  char *floor;
+  /*
+   * The rest is for a cloud-config. The machine has kept a change, which a rollback must undo.
+   */
+  protobuf_c_boolean changed;
+  /*
+   * The ID of its request (join.proto), and when its stage began, in seconds since 1970.
+   */
+  char *request;
+  uint64_t since;
+  /*
+   * Its addresses that no peer could connect to before the change.
+   */
+  size_t n_closed;
+  char **closed;
+  /*
+   * Why its trial is not confirmed; human-readable.
+   */
+  char *objection;
 };
 #define MARTLET__UPDATE__ROLLOUT_MACHINE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__rollout_machine__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__ROLLOUT_STAGE__ROLLOUT_STAGE_PENDING, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, 0,NULL, (char *)protobuf_c_empty_string }
+
+
+/*
+ * An instance of an application that is moved onto a changed machine, to prove it.
+ */
+struct  Martlet__Update__RolloutTrial
+{
+  ProtobufCMessage base;
+  char *unit;
+  char *machine;
+};
+#define MARTLET__UPDATE__ROLLOUT_TRIAL__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__rollout_trial__descriptor) \
     , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
- * The rollout of one release through the cluster, one machine at a time.
+ * What has made a rollout turn back. The machine is rolled back first, and is then tried again.
+ */
+struct  Martlet__Update__RolloutSuspect
+{
+  ProtobufCMessage base;
+  char *machine;
+  /*
+   * Empty if the problem was of the machine's daemons.
+   */
+  char *unit;
+};
+#define MARTLET__UPDATE__ROLLOUT_SUSPECT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__rollout_suspect__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
+/*
+ * What a rollout of a cloud-config asks of each machine; see the requests in join.proto.
+ */
+struct  Martlet__Update__ConfigChange
+{
+  ProtobufCMessage base;
+  /*
+   * Apply an earlier generation instead of a text: `generation`, or with 0 the previous one.
+   */
+  protobuf_c_boolean rollback;
+  int64_t generation;
+  char *source;
+  uint32_t job_seconds;
+  uint32_t confirmation_seconds;
+  /*
+   * The value of --machines, for machines that join later.
+   */
+  char *selector;
+  /*
+   * "member" or "worker" if the text is for that role only.
+   */
+  char *role;
+};
+#define MARTLET__UPDATE__CONFIG_CHANGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__config_change__descriptor) \
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
+/*
+ * The last log lines of a rollout's suspect.
+ */
+struct  Martlet__Update__RolloutLog
+{
+  ProtobufCMessage base;
+  /*
+   * The rollout's `id`.
+   */
+  uint64_t id;
+  size_t n_lines;
+  char **lines;
+};
+#define MARTLET__UPDATE__ROLLOUT_LOG__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__rollout_log__descriptor) \
+    , 0, 0,NULL }
+
+
+/*
+ * The rollout of one release, or of one cloud-config, through the cluster.
  */
 struct  Martlet__Update__ReleaseRollout
 {
@@ -457,7 +652,7 @@ struct  Martlet__Update__ReleaseRollout
   Martlet__Update__ReleasePhase phase;
   protobuf_c_boolean rolling_back;
   /*
-   * The machine that is updating or rolling back; empty between two machines.
+   * The first machine of the wave that has yet to change; empty if there is none.
    */
   char *current;
   /*
@@ -479,10 +674,71 @@ struct  Martlet__Update__ReleaseRollout
    * When it was last started or resumed, in seconds since 1970.
    */
   uint64_t since;
+  /*
+   * Present in the rollout of a cloud-config, which has no `version` and no `content`.
+   */
+  Martlet__Update__ConfigChange *config;
+  /*
+   * Its first `attempt`.
+   */
+  uint64_t id;
+  /*
+   * The most workers in a wave. It is 0 in the records of older releases.
+   */
+  uint32_t parallel;
+  /*
+   * How long an application must stay healthy on the first changed machine that runs it.
+   */
+  uint32_t soak_seconds;
+  /*
+   * The machines that were left out.
+   */
+  size_t n_skipped;
+  char **skipped;
+  /*
+   * Of the store. A rollout that finds itself in another one was restored from a backup, and pauses.
+   */
+  uint64_t cluster_id;
+  /*
+   * The number of waves that have begun.
+   */
+  uint32_t wave;
+  /*
+   * The IDs of the problems that the rollout has not caused, once `has_baseline` is set.
+   */
+  size_t n_known_problems;
+  char **known_problems;
+  protobuf_c_boolean has_baseline;
+  size_t n_trials;
+  Martlet__Update__RolloutTrial **trials;
+  Martlet__Update__RolloutSuspect *suspect;
+  /*
+   * The wave takes down a unit that runs nowhere else meanwhile.
+   */
+  protobuf_c_boolean has_outage;
+  /*
+   * In seconds since 1970, and 0 for never: when the present step began, since when all has been
+   * healthy, and since when a changed machine has had a problem.
+   */
+  uint64_t step_since;
+  uint64_t healthy_since;
+  uint64_t failing_since;
+  /*
+   * The automatic restarts of the units on the wave's machines. A change begins the soak again.
+   */
+  uint64_t restarts;
+  /*
+   * What it waits for, to follow "waiting for"; human-readable.
+   */
+  char *waiting;
+  /*
+   * When that wait ends at the latest, in seconds since 1970; 0 if a maintenance window ends it.
+   */
+  uint64_t deadline;
 };
 #define MARTLET__UPDATE__RELEASE_ROLLOUT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__release_rollout__descriptor) \
-    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0 }
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0,NULL, 0, 0, 0,NULL, 0, 0,NULL, NULL, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Update__UpdateEvent
@@ -556,10 +812,12 @@ struct  Martlet__Update__UpdateJournal
    * The boot that the daemon ended in order to start the other slot.
    */
   char *rebooted_from;
+  size_t n_releases;
+  Martlet__Update__KnownRelease **releases;
 };
 #define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string }
+    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 /* Martlet__Update__SlotStatus methods */
@@ -809,6 +1067,44 @@ Martlet__Update__UpdateProbeResponse *
 void   martlet__update__update_probe_response__free_unpacked
                      (Martlet__Update__UpdateProbeResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Update__ClusterVersionRange methods */
+void   martlet__update__cluster_version_range__init
+                     (Martlet__Update__ClusterVersionRange         *message);
+size_t martlet__update__cluster_version_range__get_packed_size
+                     (const Martlet__Update__ClusterVersionRange   *message);
+size_t martlet__update__cluster_version_range__pack
+                     (const Martlet__Update__ClusterVersionRange   *message,
+                      uint8_t             *out);
+size_t martlet__update__cluster_version_range__pack_to_buffer
+                     (const Martlet__Update__ClusterVersionRange   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ClusterVersionRange *
+       martlet__update__cluster_version_range__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__cluster_version_range__free_unpacked
+                     (Martlet__Update__ClusterVersionRange *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__KnownRelease methods */
+void   martlet__update__known_release__init
+                     (Martlet__Update__KnownRelease         *message);
+size_t martlet__update__known_release__get_packed_size
+                     (const Martlet__Update__KnownRelease   *message);
+size_t martlet__update__known_release__pack
+                     (const Martlet__Update__KnownRelease   *message,
+                      uint8_t             *out);
+size_t martlet__update__known_release__pack_to_buffer
+                     (const Martlet__Update__KnownRelease   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__KnownRelease *
+       martlet__update__known_release__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__known_release__free_unpacked
+                     (Martlet__Update__KnownRelease *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Update__CachedBundle methods */
 void   martlet__update__cached_bundle__init
                      (Martlet__Update__CachedBundle         *message);
@@ -884,6 +1180,82 @@ Martlet__Update__RolloutMachine *
                       const uint8_t       *data);
 void   martlet__update__rollout_machine__free_unpacked
                      (Martlet__Update__RolloutMachine *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__RolloutTrial methods */
+void   martlet__update__rollout_trial__init
+                     (Martlet__Update__RolloutTrial         *message);
+size_t martlet__update__rollout_trial__get_packed_size
+                     (const Martlet__Update__RolloutTrial   *message);
+size_t martlet__update__rollout_trial__pack
+                     (const Martlet__Update__RolloutTrial   *message,
+                      uint8_t             *out);
+size_t martlet__update__rollout_trial__pack_to_buffer
+                     (const Martlet__Update__RolloutTrial   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__RolloutTrial *
+       martlet__update__rollout_trial__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__rollout_trial__free_unpacked
+                     (Martlet__Update__RolloutTrial *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__RolloutSuspect methods */
+void   martlet__update__rollout_suspect__init
+                     (Martlet__Update__RolloutSuspect         *message);
+size_t martlet__update__rollout_suspect__get_packed_size
+                     (const Martlet__Update__RolloutSuspect   *message);
+size_t martlet__update__rollout_suspect__pack
+                     (const Martlet__Update__RolloutSuspect   *message,
+                      uint8_t             *out);
+size_t martlet__update__rollout_suspect__pack_to_buffer
+                     (const Martlet__Update__RolloutSuspect   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__RolloutSuspect *
+       martlet__update__rollout_suspect__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__rollout_suspect__free_unpacked
+                     (Martlet__Update__RolloutSuspect *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__ConfigChange methods */
+void   martlet__update__config_change__init
+                     (Martlet__Update__ConfigChange         *message);
+size_t martlet__update__config_change__get_packed_size
+                     (const Martlet__Update__ConfigChange   *message);
+size_t martlet__update__config_change__pack
+                     (const Martlet__Update__ConfigChange   *message,
+                      uint8_t             *out);
+size_t martlet__update__config_change__pack_to_buffer
+                     (const Martlet__Update__ConfigChange   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ConfigChange *
+       martlet__update__config_change__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__config_change__free_unpacked
+                     (Martlet__Update__ConfigChange *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__RolloutLog methods */
+void   martlet__update__rollout_log__init
+                     (Martlet__Update__RolloutLog         *message);
+size_t martlet__update__rollout_log__get_packed_size
+                     (const Martlet__Update__RolloutLog   *message);
+size_t martlet__update__rollout_log__pack
+                     (const Martlet__Update__RolloutLog   *message,
+                      uint8_t             *out);
+size_t martlet__update__rollout_log__pack_to_buffer
+                     (const Martlet__Update__RolloutLog   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__RolloutLog *
+       martlet__update__rollout_log__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__rollout_log__free_unpacked
+                     (Martlet__Update__RolloutLog *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Update__ReleaseRollout methods */
 void   martlet__update__release_rollout__init
@@ -1002,6 +1374,12 @@ typedef void (*Martlet__Update__ProbedService_Closure)
 typedef void (*Martlet__Update__UpdateProbeResponse_Closure)
                  (const Martlet__Update__UpdateProbeResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Update__ClusterVersionRange_Closure)
+                 (const Martlet__Update__ClusterVersionRange *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__KnownRelease_Closure)
+                 (const Martlet__Update__KnownRelease *message,
+                  void *closure_data);
 typedef void (*Martlet__Update__CachedBundle_Closure)
                  (const Martlet__Update__CachedBundle *message,
                   void *closure_data);
@@ -1013,6 +1391,18 @@ typedef void (*Martlet__Update__UpdateRecord_Closure)
                   void *closure_data);
 typedef void (*Martlet__Update__RolloutMachine_Closure)
                  (const Martlet__Update__RolloutMachine *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__RolloutTrial_Closure)
+                 (const Martlet__Update__RolloutTrial *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__RolloutSuspect_Closure)
+                 (const Martlet__Update__RolloutSuspect *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__ConfigChange_Closure)
+                 (const Martlet__Update__ConfigChange *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__RolloutLog_Closure)
+                 (const Martlet__Update__RolloutLog *message,
                   void *closure_data);
 typedef void (*Martlet__Update__ReleaseRollout_Closure)
                  (const Martlet__Update__ReleaseRollout *message,
@@ -1034,6 +1424,7 @@ typedef void (*Martlet__Update__UpdateJournal_Closure)
 
 extern const ProtobufCEnumDescriptor    martlet__update__slot_state__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__update__release_phase__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__update__rollout_stage__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__update__update_origin__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__slot_status__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_status_request__descriptor;
@@ -1048,10 +1439,16 @@ extern const ProtobufCMessageDescriptor martlet__update__update_fetch_response__
 extern const ProtobufCMessageDescriptor martlet__update__update_probe_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__probed_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_probe_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__cluster_version_range__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__known_release__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__rollout_trial__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__rollout_suspect__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__config_change__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__rollout_log__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_event__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor;

@@ -1,5 +1,6 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop

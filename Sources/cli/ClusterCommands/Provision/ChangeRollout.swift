@@ -1,5 +1,6 @@
 internal import Base
 internal import CloudConfig
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import DataSources

@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import CloudConfig
+internal import ClusterModel
 package import CommandBase
 internal import DataSources
 internal import Join

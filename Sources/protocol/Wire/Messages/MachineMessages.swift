@@ -457,12 +457,15 @@ package struct MachineReachRequest: WireMessage {
     package var address: String
     /// The name that it must report.
     package var machine: String
+    /// Only open a TCP connection, to any of its ports.
+    package var connectOnly: Bool
 
     package init() { self.init(address: "") }
 
-    package init(address: String = "", machine: String = "") {
+    package init(address: String = "", machine: String = "", connectOnly: Bool = false) {
         self.address = address
         self.machine = machine
+        self.connectOnly = connectOnly
     }
 }
 
@@ -486,11 +489,13 @@ extension MachineReachRequest: @unsafe Packed {
         self.init()
         address = unsafe String(unpacking: raw.address)
         machine = unsafe String(unpacking: raw.machine)
+        connectOnly = unsafe raw.connect_only != 0
     }
 
     func pack(into raw: inout Martlet__Machine__MachineReachRequest, _ arena: Arena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.machine = arena.copy(machine)
+        unsafe raw.connect_only = connectOnly ? 1 : 0
     }
 }
 

@@ -429,6 +429,10 @@ package struct RebootRecord: WireMessage {
     /// Grant the lock after draining for this long, even if units remain; 0 to wait for all of
     /// them.
     package var drainSeconds: UInt32
+    /// Identifies a wave of a rollout. Its machines hold the lock together, and exclude all others.
+    package var wave: UInt64
+    /// The machine is not drained. The rollout of a cloud-config writes and deletes such a record.
+    package var keepsUnits: Bool
 
     package init() { self.init(asked: 0) }
 
@@ -437,13 +441,17 @@ package struct RebootRecord: WireMessage {
         granted: UInt64 = 0,
         reason: String = "",
         exclusive: Bool = false,
-        drainSeconds: UInt32 = 0
+        drainSeconds: UInt32 = 0,
+        wave: UInt64 = 0,
+        keepsUnits: Bool = false
     ) {
         self.asked = asked
         self.granted = granted
         self.reason = reason
         self.exclusive = exclusive
         self.drainSeconds = drainSeconds
+        self.wave = wave
+        self.keepsUnits = keepsUnits
     }
 }
 
@@ -470,6 +478,8 @@ extension RebootRecord: @unsafe Packed {
         reason = unsafe String(unpacking: raw.reason)
         exclusive = unsafe raw.exclusive != 0
         drainSeconds = unsafe raw.drain_seconds
+        wave = unsafe raw.wave
+        keepsUnits = unsafe raw.keeps_units != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: Arena) {
@@ -478,6 +488,8 @@ extension RebootRecord: @unsafe Packed {
         unsafe raw.reason = arena.copy(reason)
         unsafe raw.exclusive = exclusive ? 1 : 0
         unsafe raw.drain_seconds = drainSeconds
+        unsafe raw.wave = wave
+        unsafe raw.keeps_units = keepsUnits ? 1 : 0
     }
 }
 
@@ -610,6 +622,8 @@ package struct MachineRecord: WireMessage {
     package var inventory: VolumeInventory?
     /// Absent until the machine has looked at itself, and from older schedulers.
     package var health: MachineHealth?
+    /// Its scheduler runs rollouts when it leads, and knows MachineReachRequest.connect_only.
+    package var runsRollouts: Bool
 
     package init() { self.init(id: "") }
 
@@ -624,7 +638,8 @@ package struct MachineRecord: WireMessage {
         load: MachineLoad? = nil,
         listen: String = "",
         inventory: VolumeInventory? = nil,
-        health: MachineHealth? = nil
+        health: MachineHealth? = nil,
+        runsRollouts: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -637,6 +652,7 @@ package struct MachineRecord: WireMessage {
         self.listen = listen
         self.inventory = inventory
         self.health = health
+        self.runsRollouts = runsRollouts
     }
 }
 
@@ -669,6 +685,7 @@ extension MachineRecord: @unsafe Packed {
         listen = unsafe String(unpacking: raw.listen)
         inventory = unsafe VolumeInventory?(unpacking: raw.inventory)
         health = unsafe MachineHealth?(unpacking: raw.health)
+        runsRollouts = unsafe raw.runs_rollouts != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -684,6 +701,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.listen = arena.copy(listen)
         unsafe raw.inventory = arena.copy(inventory)
         unsafe raw.health = arena.copy(health)
+        unsafe raw.runs_rollouts = runsRollouts ? 1 : 0
     }
 }
 

@@ -70,6 +70,59 @@ public enum ReleasePhase: RawRepresentable, Hashable, Sendable {
     }
 }
 
+/// A machine is in the present wave from ROLLOUT_STAGE_CHANGING to ROLLOUT_STAGE_VERIFYING.
+public enum RolloutStage: RawRepresentable, Hashable, Sendable {
+    /// It is as it was before the rollout. It may download the release.
+    case pending
+    /// Its turn is near, and it installs the release.
+    case preparing
+    /// It takes the reboot lock. For a release it is then drained, and reboots.
+    case changing
+    /// It tries the cloud-config.
+    case trying
+    /// It has been told to keep the cloud-config.
+    case confirmed
+    /// It has reverted the cloud-config, and its peers must reach it again.
+    case reverted
+    /// They did not, and it has been told to reboot.
+    case rebooting
+    /// It has changed, and the applications are being watched.
+    case verifying
+    case done
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .pending
+        case 1: self = .preparing
+        case 2: self = .changing
+        case 3: self = .trying
+        case 4: self = .confirmed
+        case 5: self = .reverted
+        case 6: self = .rebooting
+        case 7: self = .verifying
+        case 8: self = .done
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .pending: 0
+        case .preparing: 1
+        case .changing: 2
+        case .trying: 3
+        case .confirmed: 4
+        case .reverted: 5
+        case .rebooting: 6
+        case .verifying: 7
+        case .done: 8
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 public enum UpdateOrigin: RawRepresentable, Hashable, Sendable {
     case manual
     case source
@@ -700,6 +753,88 @@ extension UpdateProbeResponse: @unsafe Packed {
     }
 }
 
+/// The store's cluster versions (raft.proto) at which a release can run.
+package struct ClusterVersionRange: WireMessage {
+    package var lowest: UInt32
+    package var highest: UInt32
+
+    package init() { self.init(lowest: 0) }
+
+    package init(lowest: UInt32 = 0, highest: UInt32 = 0) {
+        self.lowest = lowest
+        self.highest = highest
+    }
+}
+
+extension ClusterVersionRange {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ClusterVersionRange: @unsafe Packed {
+    static var name: StaticString { "ClusterVersionRange" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ClusterVersionRange>) {
+        unsafe martlet__update__cluster_version_range__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__ClusterVersionRange) {
+        self.init()
+        lowest = unsafe raw.lowest
+        highest = unsafe raw.highest
+    }
+
+    func pack(into raw: inout Martlet__Update__ClusterVersionRange, _ arena: Arena) {
+        unsafe raw.lowest = lowest
+        unsafe raw.highest = highest
+    }
+}
+
+/// What a machine knows of a release that it has run or installed.
+package struct KnownRelease: WireMessage {
+    package var version: String
+    package var clusterVersions: ClusterVersionRange?
+
+    package init() { self.init(version: "") }
+
+    package init(version: String = "", clusterVersions: ClusterVersionRange? = nil) {
+        self.version = version
+        self.clusterVersions = clusterVersions
+    }
+}
+
+extension KnownRelease {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension KnownRelease: @unsafe Packed {
+    static var name: StaticString { "KnownRelease" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__KnownRelease>) {
+        unsafe martlet__update__known_release__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__KnownRelease) {
+        self.init()
+        version = unsafe String(unpacking: raw.version)
+        clusterVersions = unsafe ClusterVersionRange?(unpacking: raw.cluster_versions)
+    }
+
+    func pack(into raw: inout Martlet__Update__KnownRelease, _ arena: Arena) {
+        unsafe raw.version = arena.copy(version)
+        unsafe raw.cluster_versions = arena.copy(clusterVersions)
+    }
+}
+
 /// A complete and verified bundle that a machine offers to the others.
 package struct CachedBundle: WireMessage {
     package var version: String
@@ -708,16 +843,23 @@ package struct CachedBundle: WireMessage {
     /// Identifies the release's root and kernel image. A delta has that of its full bundle.
     package var content: String
     package var size: UInt64
+    /// Absent if its manifest does not say.
+    package var clusterVersions: ClusterVersionRange?
 
     package init() { self.init(version: "") }
 
     package init(
-        version: String = "", baseVersion: String = "", content: String = "", size: UInt64 = 0
+        version: String = "",
+        baseVersion: String = "",
+        content: String = "",
+        size: UInt64 = 0,
+        clusterVersions: ClusterVersionRange? = nil
     ) {
         self.version = version
         self.baseVersion = baseVersion
         self.content = content
         self.size = size
+        self.clusterVersions = clusterVersions
     }
 }
 
@@ -743,6 +885,7 @@ extension CachedBundle: @unsafe Packed {
         baseVersion = unsafe String(unpacking: raw.base_version)
         content = unsafe String(unpacking: raw.content)
         size = unsafe raw.size
+        clusterVersions = unsafe ClusterVersionRange?(unpacking: raw.cluster_versions)
     }
 
     func pack(into raw: inout Martlet__Update__CachedBundle, _ arena: Arena) {
@@ -750,6 +893,7 @@ extension CachedBundle: @unsafe Packed {
         unsafe raw.base_version = arena.copy(baseVersion)
         unsafe raw.content = arena.copy(content)
         unsafe raw.size = size
+        unsafe raw.cluster_versions = arena.copy(clusterVersions)
     }
 }
 
@@ -761,16 +905,24 @@ package struct UpdateFailure: WireMessage {
     /// The release was booted, and the machine fell back.
     package var booted: Bool
     package var reason: String
+    /// After the fallback the previous version failed the same check, so the release is not to
+    /// blame.
+    package var machineFault: Bool
 
     package init() { self.init(version: "") }
 
     package init(
-        version: String = "", attempt: UInt64 = 0, booted: Bool = false, reason: String = ""
+        version: String = "",
+        attempt: UInt64 = 0,
+        booted: Bool = false,
+        reason: String = "",
+        machineFault: Bool = false
     ) {
         self.version = version
         self.attempt = attempt
         self.booted = booted
         self.reason = reason
+        self.machineFault = machineFault
     }
 }
 
@@ -796,6 +948,7 @@ extension UpdateFailure: @unsafe Packed {
         attempt = unsafe raw.attempt
         booted = unsafe raw.booted != 0
         reason = unsafe String(unpacking: raw.reason)
+        machineFault = unsafe raw.machine_fault != 0
     }
 
     func pack(into raw: inout Martlet__Update__UpdateFailure, _ arena: Arena) {
@@ -803,6 +956,7 @@ extension UpdateFailure: @unsafe Packed {
         unsafe raw.attempt = attempt
         unsafe raw.booted = booted ? 1 : 0
         unsafe raw.reason = arena.copy(reason)
+        unsafe raw.machine_fault = machineFault ? 1 : 0
     }
 }
 
@@ -828,6 +982,14 @@ package struct UpdateRecord: WireMessage {
     package var keys: [String]
     /// The maintenance windows, as configured.
     package var windows: [String]
+    /// The daemon acts on the `stage` of a RolloutMachine. Older ones act only on `current`.
+    package var followsStages: Bool
+    /// It has maintenance windows, and none is open. Set only while a rollout honours them.
+    package var outsideWindow: Bool
+    /// The attempt of a rollout that is rolling back, once the machine has nothing of it left to
+    /// boot.
+    package var withdrawn: UInt64
+    package var releases: [KnownRelease]
 
     package init() { self.init(version: "") }
 
@@ -843,7 +1005,11 @@ package struct UpdateRecord: WireMessage {
         failure: UpdateFailure? = nil,
         alarms: [String] = [],
         keys: [String] = [],
-        windows: [String] = []
+        windows: [String] = [],
+        followsStages: Bool = false,
+        outsideWindow: Bool = false,
+        withdrawn: UInt64 = 0,
+        releases: [KnownRelease] = []
     ) {
         self.version = version
         self.confirmed = confirmed
@@ -857,6 +1023,10 @@ package struct UpdateRecord: WireMessage {
         self.alarms = alarms
         self.keys = keys
         self.windows = windows
+        self.followsStages = followsStages
+        self.outsideWindow = outsideWindow
+        self.withdrawn = withdrawn
+        self.releases = releases
     }
 }
 
@@ -890,6 +1060,10 @@ extension UpdateRecord: @unsafe Packed {
         alarms = unsafe Array(unpacking: raw.alarms, raw.n_alarms)
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
         windows = unsafe Array(unpacking: raw.windows, raw.n_windows)
+        followsStages = unsafe raw.follows_stages != 0
+        outsideWindow = unsafe raw.outside_window != 0
+        withdrawn = unsafe raw.withdrawn
+        releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
     }
 
     func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: Arena) {
@@ -909,19 +1083,53 @@ extension UpdateRecord: @unsafe Packed {
         unsafe raw.keys = arena.copy(keys)
         unsafe raw.n_windows = windows.count
         unsafe raw.windows = arena.copy(windows)
+        unsafe raw.follows_stages = followsStages ? 1 : 0
+        unsafe raw.outside_window = outsideWindow ? 1 : 0
+        unsafe raw.withdrawn = withdrawn
+        unsafe raw.n_releases = releases.count
+        unsafe raw.releases = arena.copy(releases)
     }
 }
 
 package struct RolloutMachine: WireMessage {
     package var name: String
-    /// Its version before the rollout.
+    /// Its version before the rollout, or the generation of its cloud-config.
     package var previous: String
+    package var stage: RolloutStage
+    /// Its floor before the rollout.
+    package var floor: String
+    /// The rest is for a cloud-config. The machine has kept a change, which a rollback must undo.
+    package var changed: Bool
+    /// The ID of its request (join.proto), and when its stage began, in seconds since 1970.
+    package var request: String
+    package var since: UInt64
+    /// Its addresses that no peer could connect to before the change.
+    package var closed: [String]
+    /// Why its trial is not confirmed; human-readable.
+    package var objection: String
 
     package init() { self.init(name: "") }
 
-    package init(name: String = "", previous: String = "") {
+    package init(
+        name: String = "",
+        previous: String = "",
+        stage: RolloutStage = RolloutStage(rawValue: 0),
+        floor: String = "",
+        changed: Bool = false,
+        request: String = "",
+        since: UInt64 = 0,
+        closed: [String] = [],
+        objection: String = ""
+    ) {
         self.name = name
         self.previous = previous
+        self.stage = stage
+        self.floor = floor
+        self.changed = changed
+        self.request = request
+        self.since = since
+        self.closed = closed
+        self.objection = objection
     }
 }
 
@@ -945,15 +1153,228 @@ extension RolloutMachine: @unsafe Packed {
         self.init()
         name = unsafe String(unpacking: raw.name)
         previous = unsafe String(unpacking: raw.previous)
+        stage = unsafe RolloutStage(rawValue: Int32(bitPattern: raw.stage.rawValue))
+        floor = unsafe String(unpacking: raw.floor)
+        changed = unsafe raw.changed != 0
+        request = unsafe String(unpacking: raw.request)
+        since = unsafe raw.since
+        closed = unsafe Array(unpacking: raw.closed, raw.n_closed)
+        objection = unsafe String(unpacking: raw.objection)
     }
 
     func pack(into raw: inout Martlet__Update__RolloutMachine, _ arena: Arena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.previous = arena.copy(previous)
+        unsafe raw.stage = .init(rawValue: UInt32(bitPattern: stage.rawValue))
+        unsafe raw.floor = arena.copy(floor)
+        unsafe raw.changed = changed ? 1 : 0
+        unsafe raw.request = arena.copy(request)
+        unsafe raw.since = since
+        unsafe raw.n_closed = closed.count
+        unsafe raw.closed = arena.copy(closed)
+        unsafe raw.objection = arena.copy(objection)
     }
 }
 
-/// The rollout of one release through the cluster, one machine at a time.
+/// An instance of an application that is moved onto a changed machine, to prove it.
+package struct RolloutTrial: WireMessage {
+    package var unit: String
+    package var machine: String
+
+    package init() { self.init(unit: "") }
+
+    package init(unit: String = "", machine: String = "") {
+        self.unit = unit
+        self.machine = machine
+    }
+}
+
+extension RolloutTrial {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RolloutTrial: @unsafe Packed {
+    static var name: StaticString { "RolloutTrial" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutTrial>) {
+        unsafe martlet__update__rollout_trial__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__RolloutTrial) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        machine = unsafe String(unpacking: raw.machine)
+    }
+
+    func pack(into raw: inout Martlet__Update__RolloutTrial, _ arena: Arena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.machine = arena.copy(machine)
+    }
+}
+
+/// What has made a rollout turn back. The machine is rolled back first, and is then tried again.
+package struct RolloutSuspect: WireMessage {
+    package var machine: String
+    /// Empty if the problem was of the machine's daemons.
+    package var unit: String
+
+    package init() { self.init(machine: "") }
+
+    package init(machine: String = "", unit: String = "") {
+        self.machine = machine
+        self.unit = unit
+    }
+}
+
+extension RolloutSuspect {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RolloutSuspect: @unsafe Packed {
+    static var name: StaticString { "RolloutSuspect" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutSuspect>) {
+        unsafe martlet__update__rollout_suspect__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__RolloutSuspect) {
+        self.init()
+        machine = unsafe String(unpacking: raw.machine)
+        unit = unsafe String(unpacking: raw.unit)
+    }
+
+    func pack(into raw: inout Martlet__Update__RolloutSuspect, _ arena: Arena) {
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.unit = arena.copy(unit)
+    }
+}
+
+/// What a rollout of a cloud-config asks of each machine; see the requests in join.proto.
+package struct ConfigChange: WireMessage {
+    /// Apply an earlier generation instead of a text: `generation`, or with 0 the previous one.
+    package var rollback: Bool
+    package var generation: Int64
+    package var source: String
+    package var jobSeconds: UInt32
+    package var confirmationSeconds: UInt32
+    /// The value of --machines, for machines that join later.
+    package var selector: String
+    /// "member" or "worker" if the text is for that role only.
+    package var role: String
+
+    package init() { self.init(rollback: false) }
+
+    package init(
+        rollback: Bool = false,
+        generation: Int64 = 0,
+        source: String = "",
+        jobSeconds: UInt32 = 0,
+        confirmationSeconds: UInt32 = 0,
+        selector: String = "",
+        role: String = ""
+    ) {
+        self.rollback = rollback
+        self.generation = generation
+        self.source = source
+        self.jobSeconds = jobSeconds
+        self.confirmationSeconds = confirmationSeconds
+        self.selector = selector
+        self.role = role
+    }
+}
+
+extension ConfigChange {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ConfigChange: @unsafe Packed {
+    static var name: StaticString { "ConfigChange" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ConfigChange>) {
+        unsafe martlet__update__config_change__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__ConfigChange) {
+        self.init()
+        rollback = unsafe raw.rollback != 0
+        generation = unsafe raw.generation
+        source = unsafe String(unpacking: raw.source)
+        jobSeconds = unsafe raw.job_seconds
+        confirmationSeconds = unsafe raw.confirmation_seconds
+        selector = unsafe String(unpacking: raw.selector)
+        role = unsafe String(unpacking: raw.role)
+    }
+
+    func pack(into raw: inout Martlet__Update__ConfigChange, _ arena: Arena) {
+        unsafe raw.rollback = rollback ? 1 : 0
+        unsafe raw.generation = generation
+        unsafe raw.source = arena.copy(source)
+        unsafe raw.job_seconds = jobSeconds
+        unsafe raw.confirmation_seconds = confirmationSeconds
+        unsafe raw.selector = arena.copy(selector)
+        unsafe raw.role = arena.copy(role)
+    }
+}
+
+/// The last log lines of a rollout's suspect.
+package struct RolloutLog: WireMessage {
+    /// The rollout's `id`.
+    package var id: UInt64
+    package var lines: [String]
+
+    package init() { self.init(id: 0) }
+
+    package init(id: UInt64 = 0, lines: [String] = []) {
+        self.id = id
+        self.lines = lines
+    }
+}
+
+extension RolloutLog {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RolloutLog: @unsafe Packed {
+    static var name: StaticString { "RolloutLog" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutLog>) {
+        unsafe martlet__update__rollout_log__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Update__RolloutLog) {
+        self.init()
+        id = unsafe raw.id
+        lines = unsafe Array(unpacking: raw.lines, raw.n_lines)
+    }
+
+    func pack(into raw: inout Martlet__Update__RolloutLog, _ arena: Arena) {
+        unsafe raw.id = id
+        unsafe raw.n_lines = lines.count
+        unsafe raw.lines = arena.copy(lines)
+    }
+}
+
+/// The rollout of one release, or of one cloud-config, through the cluster.
 package struct ReleaseRollout: WireMessage {
     /// Changes when a rollout is started or resumed, so that earlier failures do not count.
     package var attempt: UInt64
@@ -964,7 +1385,7 @@ package struct ReleaseRollout: WireMessage {
     package var machines: [RolloutMachine]
     package var phase: ReleasePhase
     package var rollingBack: Bool
-    /// The machine that is updating or rolling back; empty between two machines.
+    /// The first machine of the wave that has yet to change; empty if there is none.
     package var current: String
     /// Why it is rolling back, and why it has halted; human-readable.
     package var cause: String
@@ -977,6 +1398,39 @@ package struct ReleaseRollout: WireMessage {
     package var rebootSeconds: UInt32
     /// When it was last started or resumed, in seconds since 1970.
     package var since: UInt64
+    /// Present in the rollout of a cloud-config, which has no `version` and no `content`.
+    package var config: ConfigChange?
+    /// Its first `attempt`.
+    package var id: UInt64
+    /// The most workers in a wave. It is 0 in the records of older releases.
+    package var parallel: UInt32
+    /// How long an application must stay healthy on the first changed machine that runs it.
+    package var soakSeconds: UInt32
+    /// The machines that were left out.
+    package var skipped: [String]
+    /// Of the store. A rollout that finds itself in another one was restored from a backup, and
+    /// pauses.
+    package var clusterID: UInt64
+    /// The number of waves that have begun.
+    package var wave: UInt32
+    /// The IDs of the problems that the rollout has not caused, once `has_baseline` is set.
+    package var knownProblems: [String]
+    package var hasBaseline: Bool
+    package var trials: [RolloutTrial]
+    package var suspect: RolloutSuspect?
+    /// The wave takes down a unit that runs nowhere else meanwhile.
+    package var hasOutage: Bool
+    /// In seconds since 1970, and 0 for never: when the present step began, since when all has been
+    /// healthy, and since when a changed machine has had a problem.
+    package var stepSince: UInt64
+    package var healthySince: UInt64
+    package var failingSince: UInt64
+    /// The automatic restarts of the units on the wave's machines. A change begins the soak again.
+    package var restarts: UInt64
+    /// What it waits for, to follow "waiting for"; human-readable.
+    package var waiting: String
+    /// When that wait ends at the latest, in seconds since 1970; 0 if a maintenance window ends it.
+    package var deadline: UInt64
 
     package init() { self.init(attempt: 0) }
 
@@ -994,7 +1448,25 @@ package struct ReleaseRollout: WireMessage {
         ignoreWindows: Bool = false,
         drainSeconds: UInt32 = 0,
         rebootSeconds: UInt32 = 0,
-        since: UInt64 = 0
+        since: UInt64 = 0,
+        config: ConfigChange? = nil,
+        id: UInt64 = 0,
+        parallel: UInt32 = 0,
+        soakSeconds: UInt32 = 0,
+        skipped: [String] = [],
+        clusterID: UInt64 = 0,
+        wave: UInt32 = 0,
+        knownProblems: [String] = [],
+        hasBaseline: Bool = false,
+        trials: [RolloutTrial] = [],
+        suspect: RolloutSuspect? = nil,
+        hasOutage: Bool = false,
+        stepSince: UInt64 = 0,
+        healthySince: UInt64 = 0,
+        failingSince: UInt64 = 0,
+        restarts: UInt64 = 0,
+        waiting: String = "",
+        deadline: UInt64 = 0
     ) {
         self.attempt = attempt
         self.version = version
@@ -1010,6 +1482,24 @@ package struct ReleaseRollout: WireMessage {
         self.drainSeconds = drainSeconds
         self.rebootSeconds = rebootSeconds
         self.since = since
+        self.config = config
+        self.id = id
+        self.parallel = parallel
+        self.soakSeconds = soakSeconds
+        self.skipped = skipped
+        self.clusterID = clusterID
+        self.wave = wave
+        self.knownProblems = knownProblems
+        self.hasBaseline = hasBaseline
+        self.trials = trials
+        self.suspect = suspect
+        self.hasOutage = hasOutage
+        self.stepSince = stepSince
+        self.healthySince = healthySince
+        self.failingSince = failingSince
+        self.restarts = restarts
+        self.waiting = waiting
+        self.deadline = deadline
     }
 }
 
@@ -1045,6 +1535,24 @@ extension ReleaseRollout: @unsafe Packed {
         drainSeconds = unsafe raw.drain_seconds
         rebootSeconds = unsafe raw.reboot_seconds
         since = unsafe raw.since
+        config = unsafe ConfigChange?(unpacking: raw.config)
+        id = unsafe raw.id
+        parallel = unsafe raw.parallel
+        soakSeconds = unsafe raw.soak_seconds
+        skipped = unsafe Array(unpacking: raw.skipped, raw.n_skipped)
+        clusterID = unsafe raw.cluster_id
+        wave = unsafe raw.wave
+        knownProblems = unsafe Array(unpacking: raw.known_problems, raw.n_known_problems)
+        hasBaseline = unsafe raw.has_baseline != 0
+        trials = unsafe Array(unpacking: raw.trials, raw.n_trials)
+        suspect = unsafe RolloutSuspect?(unpacking: raw.suspect)
+        hasOutage = unsafe raw.has_outage != 0
+        stepSince = unsafe raw.step_since
+        healthySince = unsafe raw.healthy_since
+        failingSince = unsafe raw.failing_since
+        restarts = unsafe raw.restarts
+        waiting = unsafe String(unpacking: raw.waiting)
+        deadline = unsafe raw.deadline
     }
 
     func pack(into raw: inout Martlet__Update__ReleaseRollout, _ arena: Arena) {
@@ -1063,6 +1571,27 @@ extension ReleaseRollout: @unsafe Packed {
         unsafe raw.drain_seconds = drainSeconds
         unsafe raw.reboot_seconds = rebootSeconds
         unsafe raw.since = since
+        unsafe raw.config = arena.copy(config)
+        unsafe raw.id = id
+        unsafe raw.parallel = parallel
+        unsafe raw.soak_seconds = soakSeconds
+        unsafe raw.n_skipped = skipped.count
+        unsafe raw.skipped = arena.copy(skipped)
+        unsafe raw.cluster_id = clusterID
+        unsafe raw.wave = wave
+        unsafe raw.n_known_problems = knownProblems.count
+        unsafe raw.known_problems = arena.copy(knownProblems)
+        unsafe raw.has_baseline = hasBaseline ? 1 : 0
+        unsafe raw.n_trials = trials.count
+        unsafe raw.trials = arena.copy(trials)
+        unsafe raw.suspect = arena.copy(suspect)
+        unsafe raw.has_outage = hasOutage ? 1 : 0
+        unsafe raw.step_since = stepSince
+        unsafe raw.healthy_since = healthySince
+        unsafe raw.failing_since = failingSince
+        unsafe raw.restarts = restarts
+        unsafe raw.waiting = arena.copy(waiting)
+        unsafe raw.deadline = deadline
     }
 }
 
@@ -1185,6 +1714,7 @@ package struct UpdateJournal: WireMessage {
     package var confirmed: PendingUpdate?
     /// The boot that the daemon ended in order to start the other slot.
     package var rebootedFrom: String
+    package var releases: [KnownRelease]
 
     package init() { self.init(pending: nil) }
 
@@ -1198,7 +1728,8 @@ package struct UpdateJournal: WireMessage {
         failure: UpdateFailure? = nil,
         history: [UpdateEvent] = [],
         confirmed: PendingUpdate? = nil,
-        rebootedFrom: String = ""
+        rebootedFrom: String = "",
+        releases: [KnownRelease] = []
     ) {
         self.pending = pending
         self.floor = floor
@@ -1210,6 +1741,7 @@ package struct UpdateJournal: WireMessage {
         self.history = history
         self.confirmed = confirmed
         self.rebootedFrom = rebootedFrom
+        self.releases = releases
     }
 }
 
@@ -1241,6 +1773,7 @@ extension UpdateJournal: @unsafe Packed {
         history = unsafe Array(unpacking: raw.history, raw.n_history)
         confirmed = unsafe PendingUpdate?(unpacking: raw.confirmed)
         rebootedFrom = unsafe String(unpacking: raw.rebooted_from)
+        releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
     }
 
     func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: Arena) {
@@ -1257,5 +1790,7 @@ extension UpdateJournal: @unsafe Packed {
         unsafe raw.history = arena.copy(history)
         unsafe raw.confirmed = arena.copy(confirmed)
         unsafe raw.rebooted_from = arena.copy(rebootedFrom)
+        unsafe raw.n_releases = releases.count
+        unsafe raw.releases = arena.copy(releases)
     }
 }

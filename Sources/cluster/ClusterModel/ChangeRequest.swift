@@ -3,7 +3,7 @@ internal import Wire
 
 /// An operator's request to one machine; see proto/join.proto.
 package struct ChangeRequest: Equatable, Sendable {
-    package enum Action: String, Sendable { case plan, apply, rollback, reset }
+    package enum Action: String, Sendable { case plan, apply, rollback, reboot, reset }
 
     package var id: String
     package var action: Action
@@ -14,7 +14,7 @@ package struct ChangeRequest: Equatable, Sendable {
     /// Seconds to wait for unit jobs, and then for the confirmation.
     package var jobSeconds: Int64 = 0
     package var confirmationSeconds: Int64 = 0
-    /// The operator has seen the machine's report after the change.
+    /// The change has passed its trial.
     package var isConfirmed = false
 
     package init(id: String, action: Action) { (self.id, self.action) = (id, action) }
@@ -70,6 +70,8 @@ package struct ChangeReport: Equatable, Sendable {
     package var state: State
     /// What `--json` prints for a local run.
     package var outcome: JSON
+    /// The generation that was in force before the change; 0 for none. Older machines do not say.
+    package var previousGeneration: Int64?
 
     package init(id: String, state: State, outcome: JSON = .null) {
         (self.id, self.state, self.outcome) = (id, state, outcome)
@@ -81,6 +83,7 @@ package struct ChangeReport: Equatable, Sendable {
             let state = json["state"]?.text.flatMap(State.init)
         else { return nil }
         self.init(id: id, state: state, outcome: json["outcome"] ?? .null)
+        previousGeneration = json["previous_generation"]?.integer
     }
 
     package var encoded: [UInt8] {
@@ -88,6 +91,7 @@ package struct ChangeReport: Equatable, Sendable {
             .init("version", .integer(1)), .init("id", .string(id)),
             .init("state", .string(state.rawValue)),
             .init("outcome", outcome),
+            .init("previous_generation", previousGeneration.map(JSON.integer) ?? .null),
         ])
         return Array(json.line.utf8)
     }
