@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The verbs that make nodes: up and add.
+# The verbs that make nodes, up and add, and ready, which checks what they need.
 
 # Sets $image, $tree, $config and $programs.
 parse_options() {
@@ -28,11 +28,30 @@ require_tree() {
     [[ $(realpath "$1") != *[:,]* ]] || fail "cannot boot '$1': an overlay's path cannot contain ':' or ','."
 }
 
+require_count() {
+    [[ $1 =~ ^[1-9][0-9]{0,2}$ ]] && (($1 <= most_nodes)) ||
+        misuse "invalid number of nodes '$1': 1 to $most_nodes are possible."
+}
+
+ready() {
+    local count=1 mode=host
+    while (($#)); do
+        case $1 in
+        --image) mode=image ;;
+        --nodes) count=${2:-} && require_count "$count" && shift ;;
+        *) misuse "unknown argument '$1'. Run 'compose/rig --help'." ;;
+        esac
+        shift
+    done
+    require_host "$mode"
+    [[ $mode != image ]] || require_image_support
+    require_room "$count"
+}
+
 up() {
     local count=3 mode=host begun i
     [[ $# == 0 || $1 == --* ]] || { count=$1 && shift; }
-    [[ $count =~ ^[1-9][0-9]?$ ]] && ((count <= most_nodes)) ||
-        misuse "invalid number of nodes '$count': 1 to $most_nodes are possible."
+    require_count "$count"
     parse_options "$@"
     [[ -z $image || -z $tree ]] || misuse "give either --image or --root."
     [[ -z $config || -n $image ]] || misuse "--config needs --image."
@@ -41,6 +60,7 @@ up() {
     [[ -z $tree ]] || mode=root
     [[ -z $image ]] || mode=image
     require_host "$mode"
+    require_room "$count"
     [[ -z $tree ]] || require_tree "$tree"
     [[ -z $image ]] || { require_image_support && require_image "$image"; }
     ! is_up || fail "a rig is already up in '$rig'. Run 'compose/rig down' first."
@@ -79,6 +99,7 @@ add() {
     [[ ! -e $rig/$name ]] || fail "the name '$name' is taken. Run 'compose/rig list'."
     count=$(nodes | wc -l)
     ((count < most_nodes)) || fail "cannot add '$name': a rig has at most $most_nodes nodes."
+    require_room $((count + 1))
     make_node "$name" $((count + 1))
     boot "$name"
     say "node '$name' is running at $network.$((count + 1))"

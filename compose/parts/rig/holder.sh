@@ -17,6 +17,21 @@ require_host() {
     ! mountpoint -q /usr || skip "'/usr' is a mount of its own here; the nodes overlay '/' only."
 }
 
+# Checks the kernel's limits that $1 nodes share. The rig does not change this host's settings.
+require_room() {
+    require_setting "$1" fs.inotify.max_user_instances $((8 * $1))
+    require_setting "$1" kernel.pid_max $((128 * $1))
+    # One table holds the neighbours of all network namespaces.
+    require_setting "$1" net.ipv4.neigh.default.gc_thresh3 $(($1 * $1))
+}
+
+# require_setting NODES NAME MINIMUM: passes if the setting cannot be read, as in a container.
+require_setting() {
+    local value
+    read -r value 2>/dev/null <"/proc/sys/${2//./\/}" || return 0
+    ((value >= $3)) || skip "'$2' is $value, which is too low for $1 nodes. Run 'sysctl -w $2=$3'."
+}
+
 is_up() { is_alive "$rig/holder"; }
 
 require_up() { is_up || fail "no rig is up in '$rig'. Run 'compose/rig up 3'."; }
@@ -66,16 +81,18 @@ make_cgroup() {
 }
 
 down() {
-    local pid group
+    local pid group limit
     [[ -e $rig/holder.log || -e $rig/mode || -z $(ls -A "$rig" 2>/dev/null) ]] ||
         fail "'$rig' holds files that are not a rig's. Set MARTLET_RIG to a new folder."
+    # The holder ends only after the kernel has unmounted every node's file systems.
+    limit=$((stop_limit + 3 * $(nodes | wc -l)))
     if pid=$(live_pid "$rig/holder"); then
         kill -KILL "$pid"
-        wait_until "$stop_limit" has_ended "$rig/holder" || fail "the holder (process $pid) does not die."
+        wait_until "$limit" has_ended "$rig/holder" || fail "the holder (process $pid) does not die."
     fi
     group=$(rig_cgroup)
     if [[ -n $group && -d $group ]]; then
-        wait_until "$stop_limit" remove_cgroup "$group" || say "rig: '$group' is still in use"
+        wait_until "$limit" remove_cgroup "$group" || say "rig: '$group' is still in use"
     fi
     [[ -d $rig ]] || return 0
     detach_slots

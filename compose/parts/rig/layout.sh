@@ -15,7 +15,8 @@
 #   NAME/state/         /var/lib/martlet; in mode image /var, the state partition
 #   NAME/efi/, NAME/slot-a, NAME/slot-b    mode image: its ESP and root slots
 
-readonly most_nodes=16
+# The nodes share a /24 with the bridge, which is at .254.
+readonly most_nodes=253
 # In seconds. A node of the image may wait for other machines, so it is given less time to finish
 # starting, and need not finish.
 readonly boot_limit=30 image_startup_limit=5 stop_limit=10
@@ -29,7 +30,7 @@ number() { cat "$rig/$1/number"; }
 nodes() {
     local file
     for file in "$rig"/*/number; do
-        [[ ! -f $file ]] || basename "${file%/number}"
+        [[ ! -f $file ]] || { file=${file%/number} && echo "${file##*/}"; }
     done | sort -V
 }
 

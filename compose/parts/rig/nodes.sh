@@ -23,13 +23,17 @@ list() {
 
 # Starts the supervisor of node $1, which outlives this script.
 launch() {
-    local name=$1 other
+    local name=$1 other octet
     rm -f "$rig/$name"/{supervisor,pid,off}
-    for other in $(nodes); do echo "$network.$(number "$other") $other"; done >"$rig/hosts.$$"
+    # This loop starts no process, because every node's launch runs it over all nodes.
+    for other in $(nodes); do
+        read -r octet <"$rig/$other/number"
+        echo "$network.$octet $other"
+    done >"$rig/hosts.$$"
     mv "$rig/hosts.$$" "$rig/hosts"
     in_holder setsid --fork "$root/compose/parts/rig/supervisor" "$rig" "$name" \
         </dev/null >>"$rig/$name/boots.log" 2>&1
-    wait_until 5 test -s "$rig/$name/supervisor" || fail "node '$name' did not start: $(last_words "$name")"
+    wait_until "$boot_limit" test -s "$rig/$name/supervisor" || fail "node '$name' did not start: $(last_words "$name")"
 }
 
 last_words() { tail -q -n 1 "$rig/$1"/{console,boots}.log 2>/dev/null | tr '\n' ' '; }
