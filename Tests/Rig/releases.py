@@ -29,14 +29,14 @@ def bundle(version):
 
 
 @functools.cache
-def delta():
-    """From version 1 to version 2. The files of one run of a stage share it."""
-    shared = pathlib.Path(os.environ.get("MARTLET_RUN") or FOLDER) / "delta"
+def delta(old="1", new="2"):
+    """The files of one run of a stage share it."""
+    shared = pathlib.Path(os.environ.get("MARTLET_RUN") or FOLDER) / f"delta-{old}-{new}"
     with open(f"{shared}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not shared.exists():
-            release("delta", bundle("1"), bundle("2"), "--key", KEY, "--level", "1", "--output", shared)
-    return pathlib.Path(shutil.copy(shared, FOLDER / "martlet-2.update.from-1"))
+            release("delta", bundle(old), bundle(new), "--key", KEY, "--level", "1", "--output", shared)
+    return pathlib.Path(shutil.copy(shared, FOLDER / f"martlet-{new}.update.from-{old}"))
 
 
 def small_bundle(version, *options, mebibytes=3, key=KEY):
