@@ -12,8 +12,10 @@ from pathlib import Path
 
 import application
 from application_faults import assert_data_is_only_on, database_machine
-from image_nodes import main, until
+from image_nodes import main, slot, until
 from releases import FOLDER, bundle, cluster, martlet, query
+
+IN_PLACE = ("--drain-timeout", "1s", "--soak", "10s")
 
 
 def setup():
@@ -29,7 +31,7 @@ def roll_out_in_place(version, *options):
     home, names = database_machine(), list(application.machines())
     with application.surviving(f"OS rollout to version {version}"):
         martlet("machine", "cordon", *names)
-        martlet("update", "rollout", bundle(version), *options, "--drain-timeout", "1s", "--yes", "--timeout", "15m")
+        martlet("update", "rollout", bundle(version), *options, *IN_PLACE, "--yes", "--timeout", "15m")
         martlet("machine", "uncordon", *names)
     assert {row["version"] for row in query("machine", "list")} == {version}
     assert database_machine() == home
@@ -48,8 +50,14 @@ def test_the_database_is_adopted_where_it_runs():
     assert_data_is_only_on(home)
 
 
+def test_the_way_back_is_a_downgrade():
+    assert "Add --allow-downgrade" in martlet("update", "plan", bundle("1"), code=1).stdout
+
+
 def test_the_released_image_starts_on_what_this_one_has_written():
     roll_out_in_place("1", "--allow-downgrade")
+    assert [name for name in application.machines() if slot(name) != "a"] == []
+    application.verify()
 
 
 main(__doc__, globals(), setup)
