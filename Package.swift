@@ -479,7 +479,9 @@ let package = Package(
         tests("KeyImportTests", ["KeyImport", "Base"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
         tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),
-        tests("StoreTests", ["Store", "Prometheus", "Raft", "MVCC", "WAL", "Wire", "Base"]),
+        tests(
+            "StoreTests",
+            ["Store", "ReleaseBundle", "Prometheus", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         tests(
             "SimulationTests", ["Simulation", "Store", "Raft", "MVCC", "WAL", "Wire", "Base"],
             resources: ["Mutants"]),

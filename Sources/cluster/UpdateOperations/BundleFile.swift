@@ -40,6 +40,11 @@ package struct BundleFile: Sendable {
         self.parts = parts
     }
 
+    /// Nil if the manifest does not say.
+    package var clusterVersions: ClusterVersionRange? {
+        header.manifest.clusterVersions.map { ClusterVersionRange($0) }
+    }
+
     /// A full bundle with its content.
     package static func unpack(_ path: String) throws(RequestError) -> BundleFile {
         let file = try BundleFile(path, keepsContent: true)

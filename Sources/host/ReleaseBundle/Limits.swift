@@ -12,6 +12,7 @@ package enum BundleLimits {
     package static let partSize = 16 << 30
     /// Of a version, product, architecture or part name.
     package static let nameLength = 64
+    package static let clusterVersion = Int(UInt32.max)
 
     package static let defaultSegmentSize = 4 << 20
     package static let deltaSegmentSize = 1 << 20

@@ -14,6 +14,8 @@ package enum ReleaseBundle {
     package static let magic = Array("MARTLETU".utf8)
     package static let formatVersion: UInt32 = 1
     package static let product = "martlet"
+    /// The cluster versions at which the store of this program's release can run.
+    package static let clusterVersions: ClosedRange<UInt32> = 1...3
 
     /// The architecture of this program, as systemd names it.
     #if arch(arm64)

@@ -36,6 +36,8 @@ package struct ReleaseManifest: Equatable, Sendable {
     package var baseVersion: String?
     /// When a machine should have had a newer release, in seconds since 1970.
     package var expires: UInt64?
+    /// The cluster versions at which its store can run; nil in the bundles of older releases.
+    package var clusterVersions: ClosedRange<UInt32>?
 
     /// Identifies what is installed. A delta has that of its full bundle.
     package var content: String {
@@ -69,8 +71,18 @@ extension ReleaseManifest {
         ]
         if let baseVersion { members.append(.init("base_version", .string(baseVersion))) }
         if let expires { members.append(.init("expires", .integer(Int64(expires)))) }
+        if let clusterVersions {
+            members.append(.init("cluster_versions", Self.json(clusterVersions)))
+        }
         members.append(.init("parts", .array(parts.map(Self.json))))
         return Array(JSON.object(members).line.utf8)
+    }
+
+    private static func json(_ range: ClosedRange<UInt32>) -> JSON {
+        .object([
+            .init("lowest", .integer(Int64(range.lowerBound))),
+            .init("highest", .integer(Int64(range.upperBound))),
+        ])
     }
 
     private static func json(_ part: Part) -> JSON {
@@ -106,6 +118,7 @@ extension ReleaseManifest {
         parts = try json.list("parts").map(Self.part)
         if json["base_version"] != nil { baseVersion = try json.name("base_version") }
         if json["expires"] != nil { expires = UInt64(try json.size("expires", limit: 1 << 37)) }
+        if let range = json["cluster_versions"] { clusterVersions = try Self.versions(range) }
         guard baseVersion != nil || parts.flatMap(\.segments).allSatisfy(\.extents.isEmpty) else {
             throw .badManifest("a delta must name its 'base_version'")
         }
@@ -116,6 +129,15 @@ extension ReleaseManifest {
         guard names.starts(with: [Part.root, Part.uki]), Set(names).count == names.count else {
             throw .badManifest("its parts must begin with 'root' and 'uki' and differ in name")
         }
+    }
+
+    private static func versions(_ json: JSON) throws(BundleError) -> ClosedRange<UInt32> {
+        let lowest = try json.size("lowest", limit: BundleLimits.clusterVersion)
+        let highest = try json.size("highest", limit: BundleLimits.clusterVersion)
+        guard lowest <= highest else {
+            throw .badManifest("in 'cluster_versions', 'lowest' is above 'highest'")
+        }
+        return UInt32(lowest)...UInt32(highest)
     }
 
     private static func part(_ json: JSON) throws(BundleError) -> Part {

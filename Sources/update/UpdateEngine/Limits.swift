@@ -3,6 +3,8 @@ internal import Base
 enum Limits {
     static let history = 100
     static let rejectedVersions = 20
+    /// Releases whose cluster versions the journal keeps; the oldest entry is dropped.
+    static let knownReleases = 8
     /// Characters of a reason in the journal and the store.
     static let reason = 1_000
     /// The first check falls within this time after the start, so that a fleet does not ask at once.

@@ -29,6 +29,7 @@ final class AgentRunner {
     var port: UInt16? { didSet { wake() } }
     private let keys: [String]
     private var saved: UpdateJournal
+    private var member: LocalMember?
     private var timer: Timer?
     private var checkWaiters: [() -> Void] = []
 
@@ -60,6 +61,10 @@ final class AgentRunner {
         self.link = link
         health.link = link
         link.onChange = { [unowned self] in wake() }
+        member = LocalMember(link) { [unowned self] supported in
+            agent.learn(supported: supported, view)
+            if agent.journal.releases != saved.releases { change { _, _ in } }
+        }
         wake()
     }
 
@@ -156,7 +161,8 @@ final class AgentRunner {
         case .report(let event): transfers.report(event, then: done)
         case .download(let candidate, let peers): download(candidate, from: peers, then: done)
         case .install(let bundle, let allowsDowngrade): install(bundle, allowsDowngrade, then: done)
-        case .rollBack: rollBack { done(.init($0)) }
+        case .rollBack:
+            admission(allowsDowngrade: true) { [self] in rollBack($0) { done(.init($0)) } }
         case .survey: link!.survey(forReboot: true, then: done)
         case .requestLock(let record): link!.requestLock(record, then: done)
         case .releaseLock: link!.releaseLock(then: done)
@@ -190,15 +196,30 @@ final class AgentRunner {
         _ bundle: CachedBundle, _ allowsDowngrade: Bool,
         then done: @escaping TransferThread.Completion
     ) {
-        transfers.install(bundle, floor: allowsDowngrade ? nil : agent.floor(view)) {
-            [self] result in
-            if case .success(let manifest) = result { installed(manifest, byOperator: false) }
-            done(.init(result.failure))
+        admission(allowsDowngrade: allowsDowngrade) { [self] admission in
+            transfers.install(bundle, admission) { [self] result in
+                if case .success(let manifest) = result { installed(manifest, byOperator: false) }
+                done(.init(result.failure))
+            }
         }
+    }
+
+    /// Asks the store for the cluster version first.
+    func admission(allowsDowngrade: Bool, then done: @escaping (ReleaseAdmission) -> Void) {
+        let answer = { [self] in
+            done(
+                ReleaseAdmission(
+                    floor: allowsDowngrade ? nil : agent.floor(view),
+                    clusterVersion: member?.clusterVersion, releases: agent.journal.releases))
+        }
+        if let member { member.refresh(then: answer) } else { answer() }
     }
 
     func installed(_ manifest: ReleaseManifest, byOperator: Bool) {
         change { agent, view in
+            if let range = manifest.clusterVersions {
+                agent.learn(ClusterVersionRange(range), of: manifest.version)
+            }
             agent.installed(
                 PendingUpdate(
                     version: manifest.version, content: manifest.content,
@@ -206,12 +227,14 @@ final class AgentRunner {
         }
     }
 
-    func rollBack(then done: @escaping (UpdateError?) -> Void) {
+    func rollBack(_ admission: ReleaseAdmission, then done: @escaping (UpdateError?) -> Void) {
         let before = view
         disk.run { state throws(UpdateError) in
             let table = try state.disk.table()
             let plan = Result { () throws(SlotTable.Refusal) in try table.planRollback() }
-            try state.disk.perform(try plan.mapError { UpdateError.refused($0) }.get())
+            let steps = try plan.mapError { UpdateError.refused($0) }.get()
+            if let refusal = admission.refusal(toRollBack: table) { throw .refused(refusal) }
+            try state.disk.perform(steps)
         } then: { [self] result in
             if result.failure == nil { change { agent, _ in agent.rolledBack(from: before) } }
             done(result.failure)

@@ -10,6 +10,9 @@ enum Limits {
     static let listenRetry = Instant.Span.seconds(1)
     static let healthInterval = Instant.Span.seconds(1)
     static let healthTimeout = Instant.Span.seconds(10)
+    /// Between two questions for the cluster version, and how long one may take.
+    static let memberPoll = Instant.Span.seconds(5)
+    static let memberTimeout = Instant.Span.seconds(2)
     /// Characters of a daemon's answer that are kept as the reason of a failure.
     static let reasonLength = 300
     /// Between attempts to fall back, if systemd refuses the reboot.
@@ -49,6 +52,7 @@ enum Paths {
     static let entries = esp + "/loader/entries"
     static let slotPrefix = "/dev/disk/by-partlabel/martlet-root-"
     static let workerMarker = "/etc/martlet/worker"
+    static let storeSocket = "/run/martlet/store.sock"
     static let failure = "/var/lib/martlet/update/failure.json"
     static let journal = "/var/lib/martlet/update/journal"
     static let progress = "/var/lib/martlet/update/progress"

@@ -31,7 +31,7 @@ final class Updater {
         self.disk = disk
         self.runner = runner
         runner.isSuspended = { [unowned self] in
-            isRebooting || activeUpload?.purpose.installs == true
+            isRebooting || activeUpload?.installs == true
         }
         runner.reboot = { [unowned self] in beginReboot(then: $0) }
         if let failure = disk.snapshot.failure { keep(failure) }
@@ -122,10 +122,8 @@ final class Updater {
         }
         if let error = conflict { return done(error) }
         guard part.offset == 0 else { return done(.refused("the installation has ended")) }
-        let floor = part.allowDowngrade ? nil : runner.agent.floor(runner.view)
-        upload = Upload(
-            installs ? .install(floor: floor) : .cache, size: part.size, from: connection, to: disk,
-            on: context.loop
+        let upload = Upload(
+            size: part.size, installs: installs, from: connection, to: disk, on: context.loop
         ) { [unowned self] in
             switch $0 {
             case .success(let manifest) where installs: runner.installed(manifest, byOperator: true)
@@ -133,7 +131,10 @@ final class Updater {
             case .failure(let error): note(error.description)
             }
         }
-        upload?.receive(part, then: done)
+        self.upload = upload
+        upload.receive(part, then: done)
+        guard installs else { return upload.start(.cache) }
+        runner.admission(allowsDowngrade: part.allowDowngrade) { upload.start(.install($0)) }
     }
 
     func disconnected(_ connection: Connection) {
@@ -142,8 +143,10 @@ final class Updater {
     }
 
     func rollback(then done: @escaping Completion) {
-        if let error = conflict { return done(error) }
-        runner.rollBack(then: done)
+        runner.admission(allowsDowngrade: true) { [self] admission in
+            if let error = conflict { return done(error) }
+            runner.rollBack(admission, then: done)
+        }
     }
 
     func check(then done: @escaping Completion) {
@@ -212,9 +215,10 @@ final class Updater {
     }
 
     var overload: UpdateError? {
-        guard disk.pending >= Limits.queuedRequests else { return nil }
+        let waiting = disk.pending + (activeUpload?.early.count ?? 0)
+        guard waiting >= Limits.queuedRequests else { return nil }
         return UpdateError(
             code: .overloaded,
-            description: "\(disk.pending) requests are already waiting for the disk")
+            description: "\(waiting) requests are already waiting for the disk")
     }
 }

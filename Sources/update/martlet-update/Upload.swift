@@ -2,40 +2,43 @@ import Base
 import EventLoop
 import RPC
 import ReleaseBundle
+import UpdateEngine
 import Wire
 
 /// The event loop's side of a bundle from an operator: takes the parts of one connection in order.
 final class Upload {
     enum Purpose: Sendable {
-        case install(floor: String?)
+        case install(ReleaseAdmission)
         case cache
 
-        var installs: Bool { if case .install = self { true } else { false } }
-
         func open(on disk: BootDisk, size: Int) throws(UpdateError) -> any BundleSink {
-            guard case .install(let floor) = self else {
+            guard case .install(let admission) = self else {
                 return try CacheWriter(expecting: nil, on: disk)
             }
-            return try Installation(on: disk, size: size, floor: floor)
+            return try Installation(on: disk, size: size, admission)
         }
     }
 
-    let purpose: Purpose
+    let installs: Bool
     let connection: Connection
     private let disk: DiskThread
     private let size: UInt64
     private let onEnd: (Result<ReleaseManifest, UpdateError>) -> Void
+    /// Nil until `start`.
+    private var purpose: Purpose?
+    /// The parts that have arrived before `start`.
+    private(set) var early: [(part: UpdateInstallRequest, done: (UpdateError?) -> Void)] = []
     private var received: UInt64 = 0
     private var release: String?
     private var stall: Timer?
     private(set) var isOver = false
 
     init(
-        _ purpose: Purpose, size: UInt64, from connection: Connection, to disk: DiskThread,
+        size: UInt64, installs: Bool, from connection: Connection, to disk: DiskThread,
         on loop: Loop,
         onEnd: @escaping (Result<ReleaseManifest, UpdateError>) -> Void
     ) {
-        self.purpose = purpose
+        self.installs = installs
         self.size = size
         self.connection = connection
         self.disk = disk
@@ -46,7 +49,19 @@ final class Upload {
     private var title: String { release.map { "version \($0)" } ?? "a release" }
     var progress: String { "\(title), \(received) of \(size) bytes" }
 
+    func start(_ purpose: Purpose) {
+        self.purpose = purpose
+        for (part, done) in exchange(&early, with: []) {
+            if isOver {
+                done(.refused("the installation has ended"))
+            } else {
+                receive(part, then: done)
+            }
+        }
+    }
+
     func receive(_ part: UpdateInstallRequest, then done: @escaping (UpdateError?) -> Void) {
+        guard let purpose else { return early.append((part, done)) }
         guard part.offset == received, part.size == size, let total = Int(exactly: size),
             UInt64(part.bytes.count) <= size - received, !part.bytes.isEmpty || size == 0
         else {
@@ -57,7 +72,7 @@ final class Upload {
         received += UInt64(part.bytes.count)
         stall?.stop()
         let (bytes, isFirst, isLast) = (part.bytes, part.offset == 0, received == size)
-        disk.run { [purpose] state throws(UpdateError) -> ReleaseManifest? in
+        disk.run { state throws(UpdateError) -> ReleaseManifest? in
             let taken = state.sink.take()
             guard let sink = isFirst ? try purpose.open(on: state.disk, size: total) : taken
             else { throw .refused("the installation has ended") }
@@ -89,7 +104,7 @@ final class Upload {
         end(
             .failure(
                 .failed(
-                    "cannot \(purpose.installs ? "install" : "receive") \(title) from an operator: \(reason)"
+                    "cannot \(installs ? "install" : "receive") \(title) from an operator: \(reason)"
                 )))
     }
 

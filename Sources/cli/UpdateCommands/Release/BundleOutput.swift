@@ -45,6 +45,12 @@ extension BundleHeader {
                 ("segments", .integer(Int64(part.segments.count))),
             ])
         }
+        let versions = manifest.clusterVersions.map {
+            Rendering.object([
+                ("lowest", .integer(Int64($0.lowerBound))),
+                ("highest", .integer(Int64($0.upperBound))),
+            ])
+        }
         return Rendering.object([
             ("file", .string(file)), ("size", .integer(Int64(bundleSize))),
             ("product", .string(manifest.product)), ("version", .string(manifest.version)),
@@ -52,6 +58,7 @@ extension BundleHeader {
             ("signers", .array(signers.map { .string($0.fingerprint) })), ("parts", .array(parts)),
             ("base_version", .string(manifest.baseVersion ?? "")),
             ("expires", .string(manifest.expires.map(UTC.text(seconds:)) ?? "")),
+            ("cluster_versions", versions ?? .null),
         ])
     }
 
@@ -67,6 +74,9 @@ extension BundleHeader {
                 + "\(Formatting.size(Int64(part.storedSize))) in "
                 + "\(Formatting.count(part.segments.count, "segment")), sha256 \(part.sha256)"
         }
-        return ([title] + parts).joined(separator: "\n")
+        let versions = manifest.clusterVersions.map {
+            ["  cluster versions: 0.\($0.lowerBound) to 0.\($0.upperBound)"]
+        }
+        return ([title] + parts + (versions ?? [])).joined(separator: "\n")
     }
 }

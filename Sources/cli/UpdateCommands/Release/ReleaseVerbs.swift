@@ -41,6 +41,14 @@ private func check(level: Int) throws(CommandError) {
     }
 }
 
+private func versionRange(_ text: String) throws(CommandError) -> ClosedRange<UInt32> {
+    let ends = text.split(separator: "-", omittingEmptySubsequences: false).map { UInt32($0) }
+    guard ends.count == 2, let lowest = ends[0], let highest = ends[1], lowest > 0,
+        lowest <= highest
+    else { throw .usage("--cluster-versions must be a range such as 1-3") }
+    return lowest...highest
+}
+
 package struct ReleaseBuildVerb: Verb {
     package static let examples = [
         Example(
@@ -67,6 +75,12 @@ package struct ReleaseBuildVerb: Verb {
             "Machines raise an alarm if they still run the release after this day (YYYY-MM-DD, UTC).",
             valueName: "date"))
     package var expires: String?
+    @Option(
+        help: ArgumentHelp(
+            "The cluster versions at which the release's store can run, such as 1-3 for 0.1 to 0.3. "
+                + "Default: those of this program.",
+            valueName: "range"))
+    package var clusterVersions: String?
     @Option(help: ArgumentHelp("Where to write the bundle.", valueName: "file"))
     package var output: String
     @OptionGroup package var globalOptions: GlobalOptions
@@ -81,6 +95,7 @@ package struct ReleaseBuildVerb: Verb {
         guard (expires == nil) == (expiry == nil) else {
             throw .usage("--expires must be a date such as 2030-01-31")
         }
+        let versions = try clusterVersions.map(versionRange) ?? ReleaseBundle.clusterVersions
         let key = try globalOptions.signingKey()
         let (rootContent, ukiContent) = (
             try BundleFile.readWhole(root), try BundleFile.readWhole(uki)
@@ -89,7 +104,8 @@ package struct ReleaseBuildVerb: Verb {
         builder.add(part: ReleaseManifest.Part.root, content: rootContent)
         builder.add(part: ReleaseManifest.Part.uki, content: ukiContent)
         try BundleFile.write(to: output, session) { () throws(BundleError) in
-            try builder.finish(version: version, expires: expiry, keys: [key])
+            try builder.finish(
+                version: version, expires: expiry, clusterVersions: versions, keys: [key])
         }
     }
 }
@@ -135,7 +151,8 @@ package struct ReleaseDeltaVerb: Verb {
             () throws(BundleError) in
             try builder.finish(
                 version: to.version, product: to.product, architecture: to.architecture,
-                baseVersion: from.version, expires: to.expires, keys: [key])
+                baseVersion: from.version, expires: to.expires, clusterVersions: to.clusterVersions,
+                keys: [key])
         }
     }
 }

@@ -8,6 +8,8 @@ internal import Wire
 package enum Limits {
     /// Bytes of one request. Above: INVALID_ARGUMENT. Keeps one entry below one frame.
     package static let request = 3 << 19
+    /// While a `VersionHold` lasts, the leader looks at it again in the first turn after this.
+    static let versionReview = Instant.Span.milliseconds(250)
     /// Secrets, and their bytes, that one step of a migration encrypts; the rest follows.
     static let migratedSecrets = 1_000
     static let migratedBytes = 4 << 20

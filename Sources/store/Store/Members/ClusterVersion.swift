@@ -88,6 +88,8 @@ struct Versions {
     private var peers: [PeerVersion] = []
     /// The last that was proposed, and in which term.
     var proposed: (term: Term, version: ClusterVersion)?
+    /// After a `VersionHold`, the leader does not read the records again before this.
+    var nextReview = Instant.zero
 
     private struct PeerVersion {
         var id: MemberID
@@ -147,10 +149,17 @@ extension Store {
         let late = members.filter { supported(by: $0.id).map { $0 < version } ?? true }
         precondition(version <= .newest, "only what exists is asked for")
         let names = late.map { "'\($0.name)'" }.joined(separator: ", ")
+        let start =
+            "\(what) requires cluster version \(version.name), but the cluster is at "
+            + versions.cluster.name
+        if late.isEmpty, raft.role == .leader,
+            let reason = VersionHold(mvcc, members: members).reason(against: version)
+        {
+            throw RequestError(.versionTooLow, "\(start): waiting for \(reason)")
+        }
         throw RequestError(
             .versionTooLow,
-            "\(what) requires cluster version \(version.name), but the cluster is at "
-                + "\(versions.cluster.name)"
+            start
                 + (late.isEmpty || raft.role != .leader
                     ? "; the version is raised when all members run \(version.name) or later"
                     : ": waiting for \(names) to report support for it; upgrade or start "
@@ -161,12 +170,21 @@ extension Store {
         id == identity.member ? settings.supportedVersion : versions[id]
     }
 
-    /// The leader raises the version when all members have said that they know the next.
+    /// The leader raises the version when all members have said that they know the next, and none
+    /// may still return to an older release.
     mutating func raiseVersion() {
         guard raft.role == .leader, versions.cluster < settings.supportedVersion,
             let common = commonVersion, common > versions.cluster
         else { return }
         if let last = versions.proposed, last.term == raft.term, last.version >= common { return }
+        guard now >= versions.nextReview else { return }
+        let hold = VersionHold(mvcc, members: members)
+        // A new leader may not have applied the latest records yet.
+        if hold.hasRecords, mvcc.meta.mark.term != raft.term.rawValue { return }
+        guard hold.reason(against: common) == nil else {
+            versions.nextReview = now + Limits.versionReview
+            return
+        }
         precondition(common <= settings.supportedVersion, "nobody promises more than they can")
         precondition(raft.leader == identity.member, "a leader knows that it leads")
         versions.proposed = (raft.term, common)

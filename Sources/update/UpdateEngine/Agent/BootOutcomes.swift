@@ -73,7 +73,7 @@ extension UpdateAgent {
             staged: view.staged ?? "", floor: floor(view), bundles: view.bundles,
             progress: progress,
             hold: journal.hold, failure: journal.failure, alarms: alarms(view),
-            windows: policy.windows.map(\.text))
+            windows: policy.windows.map(\.text), releases: journal.releases)
     }
 
     /// Time only raises alarms. If it could block updates, a wrong clock would block them for good.

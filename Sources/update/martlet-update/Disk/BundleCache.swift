@@ -1,6 +1,8 @@
+import ClusterModel
 import Daemon
 import Glibc
 import ReleaseBundle
+import Synchronization
 import UpdateEngine
 import Wire
 
@@ -14,8 +16,26 @@ enum BundleCache {
                 let size = try? DiskFile("\(Paths.cache)/\(name)", O_RDONLY).size()
             else { return nil }
             return CachedBundle(
-                version: words[0], baseVersion: words[1], content: words[2], size: UInt64(size))
+                version: words[0], baseVersion: words[1], content: words[2], size: UInt64(size),
+                clusterVersions: clusterVersions(of: "\(Paths.cache)/\(name)"))
         }
+    }
+
+    /// By path, so that each bundle's header is read once.
+    private static let knownVersions = Mutex<[String: ClusterVersionRange?]>([:])
+
+    private static func clusterVersions(of path: String) -> ClusterVersionRange? {
+        if let known = knownVersions.withLock({ $0[path] }) { return known }
+        var reader = BundleReader(trust: .anySigner, depth: .stored)
+        let file = try? DiskFile(path, O_RDONLY)
+        while reader.header == nil,
+            var input = try? file?.read(Limits.cacheBlock, at: reader.consumed)[...], !input.isEmpty
+        {
+            do { _ = try reader.next(from: &input) } catch { break }
+        }
+        let range = reader.header?.manifest.clusterVersions.map { ClusterVersionRange($0) }
+        knownVersions.withLock { $0[path] = .some(range) }
+        return range
     }
 
     static var partialFiles: [String] { names.filter { $0.hasSuffix(".part") } }
@@ -36,7 +56,10 @@ enum BundleCache {
     }
 
     static func remove(_ bundles: [CachedBundle]) {
-        for bundle in bundles { try? SmallFile.remove(path(of: bundle)) }
+        for bundle in bundles {
+            try? SmallFile.remove(path(of: bundle))
+            knownVersions.withLock { $0[path(of: bundle)] = nil }
+        }
     }
 }
 
@@ -148,6 +171,7 @@ extension CachedBundle {
         let manifest = header.manifest
         self.init(
             version: manifest.version, baseVersion: manifest.baseVersion ?? "",
-            content: manifest.content, size: UInt64(header.bundleSize))
+            content: manifest.content, size: UInt64(header.bundleSize),
+            clusterVersions: manifest.clusterVersions.map { ClusterVersionRange($0) })
     }
 }

@@ -1,23 +1,24 @@
 import BootSlots
 import Glibc
 import ReleaseBundle
+import UpdateEngine
 
 /// One bundle on its way into the passive slot: performs the steps of `SlotWriter` as the content arrives.
 final class Installation: BundleSink {
     private let disk: BootDisk
     private let size: Int
-    private let floor: String?
+    private let admission: ReleaseAdmission
     private var reader: BundleReader
     private var writer: SlotWriter?
     private var outputs: [(target: DiskStep.Target, file: DiskFile)] = []
     /// Called after each segment that was written.
     var onWritten: () -> Void = {}
 
-    /// `size` is that of the whole bundle. Versions below `floor` are refused.
-    init(on disk: BootDisk, size: Int, floor: String?) throws(UpdateError) {
+    /// `size` is that of the whole bundle.
+    init(on disk: BootDisk, size: Int, _ admission: ReleaseAdmission) throws(UpdateError) {
         self.disk = disk
         self.size = size
-        self.floor = floor
+        self.admission = admission
         reader = BundleReader(
             trust: .keys(try disk.trustedKeys()), depth: .decompressed, base: disk.readRunning)
     }
@@ -60,11 +61,7 @@ final class Installation: BundleSink {
         } catch {
             throw .refused(error)
         }
-        if let floor, ReleaseVersion(manifest.version) < ReleaseVersion(floor) {
-            throw .refused(
-                "version \(manifest.version) is older than version \(floor), which this machine has run. To install it anyway, add --allow-downgrade"
-            )
-        }
+        if let refusal = admission.refusal(toInstall: manifest) { throw .refused(refusal) }
         if let base = manifest.baseVersion, base != table.runningRelease {
             throw .refused(
                 "it is a delta from version \(base), and this machine runs version \(table.runningRelease)"

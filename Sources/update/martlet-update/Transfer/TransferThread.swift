@@ -132,20 +132,22 @@ final class TransferThread {
     // MARK: Installation
 
     func install(
-        _ bundle: CachedBundle, floor: String?,
+        _ bundle: CachedBundle, _ admission: ReleaseAdmission,
         then done: @escaping (Result<ReleaseManifest, UpdateError>) -> Void
     ) {
         worker.perform(
             { [disk, control] _ in
-                Result { () throws(UpdateError) in try Self.install(bundle, floor, disk, control) }
+                Result { () throws(UpdateError) in
+                    try Self.install(bundle, admission, disk, control)
+                }
             }, then: done)
     }
 
     private static func install(
-        _ bundle: CachedBundle, _ floor: String?, _ disk: BootDisk, _ control: Control
+        _ bundle: CachedBundle, _ admission: ReleaseAdmission, _ disk: BootDisk, _ control: Control
     ) throws(UpdateError) -> ReleaseManifest {
         let file = try DiskFile(BundleCache.path(of: bundle), O_RDONLY)
-        let installation = try Installation(on: disk, size: Int(bundle.size), floor: floor)
+        let installation = try Installation(on: disk, size: Int(bundle.size), admission)
         var resumed = Loop.clock
         installation.onWritten = {
             pause(Pacing.pause(afterWorking: Loop.clock.since(resumed), pressure: foreignPressure))
