@@ -54,6 +54,7 @@ struct VersionHold {
         }
         guard let colon = member.peerAddress.lastIndex(of: ":") else { return nil }
         let host = member.peerAddress[...colon]
+        precondition(host.last == ":", "the colon keeps 10.0.0.1 from matching 10.0.0.11")
         var found: (name: String, record: UpdateRecord)?
         _ = try? state.range(RangeQuery(.prefix(prefix), counted: false)) { key, value, _ in
             precondition(key.count >= prefix.count, "a key begins with its range's prefix")
