@@ -1,3 +1,4 @@
+import Base
 import Foundation
 import Testing
 
@@ -54,6 +55,22 @@ import Testing
         #expect(header.signers.map(\.fingerprint) == ["faa14616a466f941"])
         #expect(content(of: "root", in: items) == (1...2000).flatMap { Array("\($0)\n".utf8) })
         #expect(content(of: "uki", in: items) == Array("kernel image\n".utf8))
+    }
+
+    @Test func aLargeFrameIsDecompressedInSlices() {
+        var generator = SeededGenerator(seed: 1, name: "frame")
+        let content = (0..<300_000).map { _ in UInt8(generator.below(64)) }
+        let frame = Zstd.compress(content, level: 1)
+        var pauses = 0
+        #expect(Zstd.decompress(frame, size: content.count, pause: { pauses += 1 }) == content)
+        #expect(pauses >= frame.count / BundleLimits.frameSlice && pauses > 1)
+        for size in [content.count - 1, content.count + 1] {
+            #expect(Zstd.decompress(frame, size: size) == nil)
+        }
+        for damaged in [Array(frame.dropLast()), frame + [0], []] {
+            #expect(Zstd.decompress(damaged, size: content.count) == nil)
+        }
+        #expect(SHA256.of(content, pause: {}) == SHA256.of(content))
     }
 
     @Test func keysWithCRLFOrBOMAreRead() throws {

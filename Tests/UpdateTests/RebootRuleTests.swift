@@ -90,12 +90,12 @@ import Wire
         #expect(
             Pacing.pause(after: 1_000, in: .milliseconds(300), rate: 1_000) == .milliseconds(700))
         #expect(Pacing.pause(after: 1_000, in: .seconds(2), rate: 1_000) == .seconds(0))
-        let pressures = ["9.99", "25.00", "100.00"].map {
+        let pressures = ["1.99", "2.50", "100.00"].map {
             Pacing.pressure(in: "some avg10=\($0) avg60=0.00\nfull avg10=0.00")
         }
         #expect(
             pressures.map { Pacing.pause(afterWorking: .seconds(1), pressure: $0) } == [
-                .seconds(0), .seconds(2), .seconds(3),
+                .seconds(1), .seconds(2), .seconds(3),
             ])
     }
 

@@ -20,6 +20,9 @@ package final class MemoryTrimmer {
         timer.start(after: MemoryTrimmer.delay)
     }
 
+    /// Trims now, so that what earlier work has touched does not add to the peak of the next.
+    package static func trim() { martlet_give_back() }
+
     /// Makes the allocator keep freed memory until the next trim, for a daemon that allocates
     /// heavily.
     package static func keepFreedMemory() { martlet_keep_memory() }

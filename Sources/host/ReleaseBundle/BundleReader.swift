@@ -23,6 +23,7 @@ package struct BundleReader {
     private let trust: BundleHeader.Trust
     private var depth: Depth
     private let base: BaseReader?
+    private let pause: () -> Void
     package private(set) var header: BundleHeader?
     /// How many bytes were taken from the input.
     package private(set) var consumed = 0
@@ -33,11 +34,16 @@ package struct BundleReader {
     private var offset = 0
     private var partHash = SHA256()
 
-    /// Without `base`, a delta is read as with `Depth.stored`.
-    package init(trust: BundleHeader.Trust, depth: Depth = .content, base: BaseReader? = nil) {
+    /// Without `base`, a delta is read as with `Depth.stored`. `pause` is called after each slice of
+    /// the hashing and decompressing of a segment.
+    package init(
+        trust: BundleHeader.Trust, depth: Depth = .content, base: BaseReader? = nil,
+        pause: @escaping () -> Void = {}
+    ) {
         self.trust = trust
         self.depth = depth
         self.base = base
+        self.pause = pause
     }
 
     /// Takes bytes from the front of `input` until an item is complete; nil when `input` is used up.
@@ -89,7 +95,7 @@ package struct BundleReader {
         let segment = part.segments[segmentIndex]
         fill(to: segment.storedSize, from: &input)
         guard buffer.count == segment.storedSize else { return nil }
-        guard SHA256.of(buffer) == segment.storedSHA256 else {
+        guard SHA256.of(buffer, pause: pause) == segment.storedSHA256 else {
             throw .damagedSegment(part: part.name, number: segmentIndex + 1)
         }
         let content = depth == .stored ? nil : try decode(segment, of: part.name)
@@ -107,8 +113,8 @@ package struct BundleReader {
     ) throws(BundleError) -> [UInt8] {
         let isDelta = !segment.extents.isEmpty
         if let prefix = isDelta ? base?(part, segment.extents) : [],
-            let content = Zstd.decompress(buffer, size: segment.size, prefix: prefix),
-            (depth != .content && !isDelta) || SHA256.of(content) == segment.sha256
+            let content = Zstd.decompress(buffer, size: segment.size, prefix: prefix, pause: pause),
+            (depth != .content && !isDelta) || SHA256.of(content, pause: pause) == segment.sha256
         {
             return content
         }

@@ -14,6 +14,10 @@ package enum BundleLimits {
     package static let nameLength = 64
     package static let clusterVersion = Int(UInt32.max)
 
+    /// Bytes that a reader hashes, and stored bytes that it decompresses, between two pauses.
+    static let hashSlice = 64 << 10
+    static let frameSlice = 32 << 10
+
     package static let defaultSegmentSize = 4 << 20
     package static let deltaSegmentSize = 1 << 20
     package static let defaultLevel = 19

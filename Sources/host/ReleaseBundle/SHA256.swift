@@ -13,8 +13,10 @@ internal import CTLS
 
     deinit { unsafe EVP_MD_CTX_free(context) }
 
-    package func update(_ bytes: [UInt8]) {
-        let status = unsafe EVP_DigestUpdate(context, bytes, bytes.count)
+    package func update(_ bytes: [UInt8]) { unsafe bytes.withUnsafeBytes { unsafe update($0) } }
+
+    package func update(_ bytes: UnsafeRawBufferPointer) {
+        let status = unsafe EVP_DigestUpdate(context, bytes.baseAddress, bytes.count)
         precondition(status == 1, "a digest is not updated after it is finished")
     }
 
@@ -23,6 +25,18 @@ internal import CTLS
         let status = unsafe EVP_DigestFinal_ex(context, &digest, nil)
         precondition(status == 1, "a digest is finished once")
         return Hex.text(digest)
+    }
+
+    /// `pause` is called after each slice.
+    static func of(_ bytes: [UInt8], pause: () -> Void) -> String {
+        let hash = SHA256()
+        for start in stride(from: 0, to: bytes.count, by: BundleLimits.hashSlice) {
+            unsafe bytes[start...].prefix(BundleLimits.hashSlice).withUnsafeBytes {
+                unsafe hash.update($0)
+            }
+            pause()
+        }
+        return hash.finish()
     }
 
     package static func of(_ bytes: [UInt8]) -> String {

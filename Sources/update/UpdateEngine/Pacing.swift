@@ -10,10 +10,10 @@ package enum Pacing {
         return Instant.Span(nanoseconds: due - min(due, elapsed.nanoseconds))
     }
 
-    /// After disk work that took `elapsed`: once as long for each 10 % of the time in which other
-    /// programs waited for IO, and three times at most.
+    /// After work that took `elapsed`: as long again, and once more for each 2 % of the time in which
+    /// other programs waited for IO, but three times at most.
     package static func pause(afterWorking elapsed: Instant.Span, pressure: Int) -> Instant.Span {
-        Instant.Span(nanoseconds: elapsed.nanoseconds * UInt64(min(3, max(0, pressure) / 10)))
+        Instant.Span(nanoseconds: elapsed.nanoseconds * UInt64(min(3, 1 + max(0, pressure) / 2)))
     }
 
     /// The whole percent of "some avg10" in a file of pressure stall information; 0 if it has none.

@@ -24,8 +24,16 @@ enum Limits {
     /// Bytes that are read or written at a time; fewer from the cache, because a delta expands them.
     static let block = 1 << 20
     static let cacheBlock = 64 << 10
-    /// Bytes of a slot after which an installation saves its progress.
+    /// Bytes that paced work reads or writes at a time. Another program's sync waits behind them.
+    static let slice = 128 << 10
+    /// Paced work pauses when it has taken at least this long.
+    static let shortestWork = Instant.Span(nanoseconds: 200_000)
+    /// Between two readings of the IO pressure.
+    static let pressurePoll = Instant.Span.seconds(1)
+    /// Bytes of a slot after which an installation saves its progress. A paced one saves less often,
+    /// because that commits the journal of the store's file system.
     static let checkpoint = 16 << 20
+    static let pacedCheckpoint = 64 << 20
     /// Free space that the cache leaves to the store and the applications.
     static let stateReserve = 128 << 20
     /// Machines that are asked for one bundle or one probe.

@@ -95,14 +95,18 @@ struct BootDisk: Sendable {
     }
 
     /// What a delta refers to; see `BundleReader.BaseReader`.
-    func readRunning(_ part: String, _ extents: [Range<Int>]) -> [UInt8]? {
+    func readRunning(_ part: String, _ extents: [Range<Int>], pacer: Pacer?) -> [UInt8]? {
         let target: DiskStep.Target =
             part == ReleaseManifest.Part.uki ? .kernel(running) : .root(running)
-        guard let file = try? DiskFile(path(of: target), O_RDONLY) else { return nil }
+        guard let file = try? DiskFile(path(of: target), O_RDONLY, pacer: pacer) else { return nil }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(extents.reduce(0) { $0 + $1.count })
         for extent in extents {
-            bytes += (try? file.read(extent.count, at: extent.lowerBound)) ?? []
+            for start in stride(from: extent.lowerBound, to: extent.upperBound, by: file.sliceSize)
+            {
+                let size = min(file.sliceSize, extent.upperBound - start)
+                bytes += (try? file.read(size, at: start)) ?? []
+            }
         }
         return bytes
     }
@@ -113,8 +117,11 @@ struct BootDisk: Sendable {
         try DiskFile.syncDirectory(of: path(of: target))
     }
 
-    func verify(_ target: DiskStep.Target, size: Int, sha256: String) throws(UpdateError) {
-        guard try DiskFile(path(of: target), O_RDONLY).uncachedSHA256(size: size) == sha256 else {
+    func verify(_ target: DiskStep.Target, size: Int, sha256: String, pacer: Pacer? = nil)
+        throws(UpdateError)
+    {
+        let file = try DiskFile(path(of: target), O_RDONLY, pacer: pacer)
+        guard try file.uncachedSHA256(size: size) == sha256 else {
             throw .failed(
                 "'\(path(of: target))' does not hold what was written to it; the disk may be failing"
             )
@@ -122,18 +129,20 @@ struct BootDisk: Sendable {
     }
 
     /// The only place that opens a slot or a kernel image for writing.
-    func openForWriting(_ target: DiskStep.Target) throws(UpdateError) -> DiskFile {
+    func openForWriting(_ target: DiskStep.Target, pacer: Pacer? = nil) throws(UpdateError)
+        -> DiskFile
+    {
         precondition(
             target != .root(running) && target != .kernel(running),
             "the running slot is never written")
         guard case .root = target else {
-            return try DiskFile(path(of: target), O_WRONLY | O_CREAT | O_TRUNC)
+            return try DiskFile(path(of: target), O_WRONLY | O_CREAT | O_TRUNC, pacer: pacer)
         }
         guard identity(of: target) != identity(of: .root(running)) else {
             throw .failed("'\(path(of: target))' is missing, or leads to the running slot")
         }
         // O_EXCL fails on a block device that is mounted or under dm-verity.
-        return try DiskFile(path(of: target), O_WRONLY | O_EXCL)
+        return try DiskFile(path(of: target), O_WRONLY | O_EXCL, pacer: pacer)
     }
 
     private func identity(of target: DiskStep.Target) -> [UInt]? {

@@ -71,11 +71,14 @@ final class CacheWriter: BundleSink {
     private let file: DiskFile
     private let trust: BundleHeader.Trust
     private let expected: Candidate?
+    private let pacer: Pacer?
     private var reader: BundleReader
     private var unwritten: [UInt8] = []
 
     /// With `expected`, it continues an interrupted download of that bundle.
-    init(expecting expected: Candidate?, on disk: BootDisk) throws(UpdateError) {
+    init(expecting expected: Candidate?, on disk: BootDisk, pacer: Pacer? = nil) throws(UpdateError)
+    {
+        MemoryTrimmer.trim()
         let name = expected.map { "\($0.version)@\($0.baseVersion).part" } ?? Self.uploadName
         try? SmallFile.makeFolder(Paths.cache, mode: 0o700)
         for other in BundleCache.partialFiles where other != Self.uploadName {
@@ -85,10 +88,11 @@ final class CacheWriter: BundleSink {
         self.expected = expected
         path = "\(Paths.cache)/\(name)"
         trust = .keys(try disk.trustedKeys())
-        reader = BundleReader(trust: trust, depth: .stored)
-        file = try DiskFile(path, O_RDWR | O_CREAT | (expected == nil ? O_TRUNC : 0))
+        self.pacer = pacer
+        reader = BundleReader(trust: trust, depth: .stored, pause: { pacer?.step() })
+        file = try DiskFile(path, O_RDWR | O_CREAT | (expected == nil ? O_TRUNC : 0), pacer: pacer)
         do {
-            while case let block = try file.read(Limits.block, at: offset), !block.isEmpty {
+            while case let block = try file.read(file.sliceSize, at: offset), !block.isEmpty {
                 try verify(block)
             }
         } catch {
@@ -98,6 +102,7 @@ final class CacheWriter: BundleSink {
 
     /// Keeps what a download has received, for the next attempt.
     deinit {
+        pacer?.resume()
         if expected == nil || offset == 0 { try? SmallFile.remove(path) } else { try? flush() }
     }
 
@@ -107,11 +112,13 @@ final class CacheWriter: BundleSink {
     var isComplete: Bool { offset == header?.bundleSize }
 
     func restart() throws(UpdateError) {
-        (reader, unwritten) = (BundleReader(trust: trust, depth: .stored), [])
+        reader = BundleReader(trust: trust, depth: .stored, pause: { [pacer] in pacer?.step() })
+        unwritten = []
         try file.truncate()
     }
 
     func receive(_ bytes: [UInt8]) throws(UpdateError) {
+        pacer?.resume()
         do {
             try verify(bytes)
             unwritten += bytes
@@ -123,6 +130,7 @@ final class CacheWriter: BundleSink {
     }
 
     func finish() throws(UpdateError) {
+        pacer?.resume()
         try reader.requireEnd()
         try flush()
         try file.sync()

@@ -9,8 +9,13 @@ final class DiskFile {
     private let file: FileDescriptor
     private var descriptor: Int32 { file.raw }
 
-    init(_ path: String, _ flags: Int32) throws(UpdateError) {
+    private let pacer: Pacer?
+    /// Bytes that are read or written at a time.
+    var sliceSize: Int { pacer == nil ? Limits.block : Limits.slice }
+
+    init(_ path: String, _ flags: Int32, pacer: Pacer? = nil) throws(UpdateError) {
         self.path = path
+        self.pacer = pacer
         do throws(FileError) {
             file = try FileDescriptor(opening: path, flags)
         } catch {
@@ -27,9 +32,16 @@ final class DiskFile {
 
     /// Leaves nothing in the page cache, so that a release does not displace the applications' memory.
     func write(_ bytes: [UInt8], at offset: Int) throws(UpdateError) {
+        for start in stride(from: 0, to: bytes.count, by: sliceSize) {
+            try writeOut(bytes[start...].prefix(sliceSize), at: offset + start)
+            pacer?.step()
+        }
+    }
+
+    private func writeOut(_ bytes: ArraySlice<UInt8>, at offset: Int) throws(UpdateError) {
         var done = 0
         while done < bytes.count {
-            let count = unsafe bytes[done...].withUnsafeBytes {
+            let count = unsafe bytes.dropFirst(done).withUnsafeBytes {
                 unsafe pwrite(descriptor, $0.baseAddress, $0.count, offset + done)
             }
             guard count > 0 || errno == EINTR else { throw .system("write", path) }
@@ -54,6 +66,7 @@ final class DiskFile {
         }
         guard result >= 0 else { throw .system("read", path) }
         posix_fadvise(descriptor, offset, size, POSIX_FADV_DONTNEED)
+        pacer?.step()
         return bytes
     }
 
@@ -84,7 +97,7 @@ final class DiskFile {
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
         martlet_pass_cache(descriptor, true)
         let buffer = UnsafeMutableRawBufferPointer.allocate(
-            byteCount: Limits.block, alignment: Limits.sectorAlignment)
+            byteCount: sliceSize, alignment: Limits.sectorAlignment)
         defer { unsafe buffer.deallocate() }
         let hash = SHA256()
         var offset = 0
@@ -94,8 +107,10 @@ final class DiskFile {
             guard count > 0 else {
                 throw .failed("'\(path)' ends after \(offset) of \(size) bytes")
             }
-            hash.update(unsafe Array(buffer[..<min(count, size - offset)]))
+            unsafe hash.update(
+                UnsafeRawBufferPointer(rebasing: buffer[..<min(count, size - offset)]))
             offset += count
+            pacer?.step()
         }
         return hash.finish()
     }

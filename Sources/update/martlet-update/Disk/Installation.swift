@@ -1,4 +1,5 @@
 import BootSlots
+import Daemon
 import Glibc
 import ReleaseBundle
 import UpdateEngine
@@ -11,16 +12,20 @@ final class Installation: BundleSink {
     private var reader: BundleReader
     private var writer: SlotWriter?
     private var outputs: [(target: DiskStep.Target, file: DiskFile)] = []
-    /// Called after each segment that was written.
-    var onWritten: () -> Void = {}
+    private let pacer: Pacer?
 
-    /// `size` is that of the whole bundle.
-    init(on disk: BootDisk, size: Int, _ admission: ReleaseAdmission) throws(UpdateError) {
+    /// `size` is that of the whole bundle. Without a `pacer` it works as fast as it can.
+    init(on disk: BootDisk, size: Int, _ admission: ReleaseAdmission, pacer: Pacer? = nil)
+        throws(UpdateError)
+    {
         self.disk = disk
         self.size = size
         self.admission = admission
+        self.pacer = pacer
+        MemoryTrimmer.trim()
         reader = BundleReader(
-            trust: .keys(try disk.trustedKeys()), depth: .decompressed, base: disk.readRunning)
+            trust: .keys(try disk.trustedKeys()), depth: .decompressed,
+            base: { disk.readRunning($0, $1, pacer: pacer) }, pause: { pacer?.step() })
     }
 
     var header: BundleHeader? { reader.header }
@@ -57,7 +62,7 @@ final class Installation: BundleSink {
         do {
             writer = try SlotWriter(
                 table, release: manifest.version, content: manifest.content, saved: disk.progress,
-                checkpoint: Limits.checkpoint)
+                checkpoint: pacer == nil ? Limits.checkpoint : Limits.pacedCheckpoint)
         } catch {
             throw .refused(error)
         }
@@ -79,13 +84,12 @@ final class Installation: BundleSink {
                 continue
             }
             try output(target).write(content, at: offset)
-            onWritten()
         }
     }
 
     private func output(_ target: DiskStep.Target) throws(UpdateError) -> DiskFile {
         if let open = outputs.first(where: { $0.target == target }) { return open.file }
-        outputs.append((target, try disk.openForWriting(target)))
+        outputs.append((target, try disk.openForWriting(target, pacer: pacer)))
         return outputs.last!.file
     }
 
@@ -96,7 +100,7 @@ final class Installation: BundleSink {
             let manifest = reader.header!.manifest
             let part = if case .root = target { manifest.root } else { manifest.uki }
             do {
-                try disk.verify(target, size: part.size, sha256: part.sha256)
+                try disk.verify(target, size: part.size, sha256: part.sha256, pacer: pacer)
             } catch {
                 try disk.perform(SlotWriter.discard)
                 throw error

@@ -19,6 +19,8 @@ final class TransferThread {
         let percent = Atomic(0)
         let isStopping = Atomic(false)
 
+        func makePacer() -> Pacer { Pacer { self.isStopping.load(ordering: .relaxed) } }
+
         /// Returns false when the daemon is stopping.
         func advance(_ done: Int, of total: Int?) -> Bool {
             percent.store(done * 100 / max(1, total ?? .max), ordering: .relaxed)
@@ -42,7 +44,11 @@ final class TransferThread {
     }
 
     func check(then done: @escaping Completion) {
-        worker.perform({ [source, disk] _ in source!.check(on: disk) }, then: done)
+        worker.perform(
+            { [source, disk] _ in
+                MemoryTrimmer.trim()
+                return source!.check(on: disk)
+            }, then: done)
     }
 
     func report(_ event: OmahaEvent, then done: @escaping Completion) {
@@ -62,7 +68,8 @@ final class TransferThread {
                 var outcome = UpdateAgent.Outcome.done
                 for url in candidate.urls {
                     do {
-                        let writer = try CacheWriter(expecting: candidate, on: disk)
+                        let writer = try CacheWriter(
+                            expecting: candidate, on: disk, pacer: control.makePacer())
                         try Self.download(
                             url, into: writer, Downloader(source!.settings), rate, control)
                         try writer.finish()
@@ -87,7 +94,7 @@ final class TransferThread {
             try downloader.get(url, from: start) { bytes in
                 do throws(UpdateError) { try writer.receive(bytes) } catch { refusal = error }
                 guard refusal == nil else { return false }
-                pause(
+                Pacer.sleep(
                     Pacing.pause(
                         after: writer.offset - start, in: Loop.clock.since(began), rate: rate))
                 return control.advance(writer.offset, of: writer.header?.bundleSize)
@@ -113,7 +120,8 @@ final class TransferThread {
                     if bytes == nil { state = nil }
                     let writer =
                         if let open = state.take() { open } else {
-                            try CacheWriter(expecting: candidate, on: disk)
+                            try CacheWriter(
+                                expecting: candidate, on: disk, pacer: control.makePacer())
                         }
                     try writer.receive(bytes ?? [])
                     _ = control.advance(writer.offset, of: writer.header?.bundleSize)
@@ -147,12 +155,8 @@ final class TransferThread {
         _ bundle: CachedBundle, _ admission: ReleaseAdmission, _ disk: BootDisk, _ control: Control
     ) throws(UpdateError) -> ReleaseManifest {
         let file = try DiskFile(BundleCache.path(of: bundle), O_RDONLY)
-        let installation = try Installation(on: disk, size: Int(bundle.size), admission)
-        var resumed = Loop.clock
-        installation.onWritten = {
-            pause(Pacing.pause(afterWorking: Loop.clock.since(resumed), pressure: foreignPressure))
-            resumed = Loop.clock
-        }
+        let installation = try Installation(
+            on: disk, size: Int(bundle.size), admission, pacer: control.makePacer())
         for offset in stride(from: 0, to: Int(bundle.size), by: Limits.cacheBlock) {
             guard control.advance(offset, of: Int(bundle.size)) else {
                 throw .failed("the daemon is stopping")
@@ -167,16 +171,5 @@ final class TransferThread {
         }
         try installation.finish()
         return installation.header!.manifest
-    }
-
-    /// The IO pressure of the machine without that of this daemon, in percent.
-    private static var foreignPressure: Int {
-        Pacing.pressure(in: BootDisk.text(of: "/proc/pressure/io"))
-            - Pacing.pressure(
-                in: BootDisk.text(of: "/sys/fs/cgroup/\(ProcessFacts.controlGroup)/io.pressure"))
-    }
-
-    private static func pause(_ span: Instant.Span) {
-        if span.nanoseconds > 0 { usleep(UInt32(clamping: span.nanoseconds / 1_000)) }
     }
 }
