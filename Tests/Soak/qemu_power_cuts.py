@@ -112,4 +112,5 @@ def main(seed, kills):
         vm("down")
 
 
-main(int(sys.argv[1]), int(sys.argv[2]))
+if __name__ == "__main__":
+    main(int(sys.argv[1]), int(sys.argv[2]))
