@@ -261,6 +261,20 @@ struct ControllerHarness {
         #expect(town.wishes[0].wish.edition.text == ControllerHarness.text("v1", count))
     }
 
+    @Test(arguments: [1, 3], [false, true])
+    func aTextThatWasTakenBackIsNoWayBack(count: Int, changesLeader: Bool) throws {
+        let options = "Count=\(count)\nUpdate=revert=yes"
+        var town = try town(options)
+        try town.want("w@.service", "bad", options)
+        for _ in 0..<20 where town.rollouts["w@.service"]?.phase != .reverted { try town.turn() }
+        try #require(town.rollouts["w@.service"]?.phase == .reverted)
+        // The next file arrives while the first instance still has the bad one.
+        if changesLeader { try town.changeLeader() }
+        try town.want("w@.service", "v3", options)
+        try town.settle()
+        #expect(town.rollouts["w@.service"]?.before == ControllerHarness.text("v1", options))
+    }
+
     @Test func anotherLeaderGoesOn() throws {
         var town = try town("Count=4")
         town.isSlow = true

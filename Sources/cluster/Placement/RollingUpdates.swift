@@ -12,7 +12,7 @@ package struct RolloutStatus: Equatable, Sendable {
         case done
     }
 
-    /// The previous unit file, and the hash of the new one.
+    /// The previous unit file, and the hash of the new one. When `reverted`, the previous one failed.
     package var before: String
     package var hash: UInt64
     package var phase: Phase
@@ -54,7 +54,7 @@ extension Controller {
         // They may run there still, and come back all at once.
         var unseen: [String] = []
         var begun: [String] = []
-        var before: String?
+        var previous: [Edition] = []
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
@@ -68,10 +68,10 @@ extension Controller {
                     begun.append(label)
                     // It has that until it is assigned the new one.
                     strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
-                    if its != nil, its != desired.edition { before = before ?? its!.text }
+                    if let its, its != desired.edition { previous.append(its) }
                     continue
                 }
-                before = before ?? its.text
+                previous.append(its)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
                 guard !unitSpec.isGlobal else { continue }
@@ -80,10 +80,28 @@ extension Controller {
                 keep(member, its, spec)
             }
         }
-        guard before != nil || isUnfinished(id, desired) else {
+        guard !previous.isEmpty || isUnfinished(id, desired) else {
             return place(name, Controller.desiredState(unitSpec, desired.edition, .running))
         }
-        begin(name, desired, unitSpec, left + unseen, begun, before: before, at: now)
+        let good = lastGoodText(of: id, before: desired.edition, running: previous, replaced: old)
+        begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
+    }
+
+    /// The unit file that a rollback of the update to `new` returns to; empty if none is known.
+    private func lastGoodText(
+        of id: String, before new: Edition, running: [Edition], replaced: Edition?
+    ) -> String {
+        guard let note = rolloutStatuses[id] else { return running.first?.text ?? "" }
+        // What was being spread when this came was never known to be good.
+        guard note.hash != new.hash, note.phase == .done || note.phase == .reverted else {
+            return note.before
+        }
+        // Some instances may still run an older file, or the one that was rolled back.
+        let rejected = note.phase == .reverted ? note.before : nil
+        let good =
+            ([replaced].compactMap { $0 } + running).first { $0.hash == note.hash }
+            ?? running.first { $0.text != rejected }
+        return good?.text ?? ""
     }
 
     /// The leader before this one was not done with it.
@@ -97,15 +115,12 @@ extension Controller {
     private mutating func begin(
         _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, _ left: [String],
         _ begun: [String],
-        before: String?, at now: Instant
+        before good: String, at now: Instant
     ) {
         let id = name.description
         let note = rolloutStatuses[id]
         let isSame = note?.hash == desired.edition.hash
         let isWayBack = isSame && note?.phase == .reverted
-        // What was being spread when this came was never known to be good.
-        let isGood = note == nil || note!.phase == .done || note!.phase == .reverted
-        let good = isSame || !isGood ? note!.before : before ?? ""
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
