@@ -7,6 +7,7 @@ usage: test_provision.py BINARIES
 import email.mime.multipart
 import email.mime.text
 import gzip
+import json
 import os
 import shutil
 import subprocess
@@ -140,6 +141,65 @@ def test_only_what_we_wrote_is_removed_and_a_rollback_restores_it(processes):
     assert [(row["generation"], row["current"]) for row in tree.json("history")] == [(1, True), (2, False)]
     assert "no earlier generation" in tree.run("rollback", code=1)
     assert "no generation 7" in tree.run("rollback", "7", code=1)
+
+
+def site(name):
+    return f"#cloud-config\nwrite_files: [{{path: /etc/site, content: {name}}}]\n"
+
+
+def test_a_rollback_returns_to_what_was_last_in_force(processes):
+    tree = Tree(processes)
+    tree.apply(site("A"))
+    digest = tree.json("status")["digest"]
+    tree.apply(site("B"))
+    assert len(digest) == 8 and tree.json("status")["digest"] != digest
+    tree.run("rollback")
+    tree.apply(site("C"))
+    tree.apply(site("D"))
+    for expected in "CA":
+        tree.run("rollback")
+        assert tree["etc/site"] == expected
+    assert tree.json("status")["digest"] == digest
+    assert digest not in tree[f"{RECORDS}/state.json"] + tree[f"{RECORDS}/history.json"]
+
+
+def test_groups_and_passwords_are_taken_back(processes):
+    if not IS_ROOT:
+        raise Skip("users need root")
+    given = "#cloud-config\nusers: [{name: sam, groups: [sudo], passwd: $6$s3cret}, {name: core, groups: [docker]}]\n"
+    for has_record in (True, False):
+        tree = Tree(processes, f"record-{has_record}")
+        tree.write("etc/group", tree["etc/group"].replace("233:", "233:core"))
+        tree.apply(given)
+        if not has_record:
+            inventory = json.loads(tree[f"{RECORDS}/inventory.json"])
+            del inventory["grants"]
+            tree.write(f"{RECORDS}/inventory.json", json.dumps(inventory))
+        assert tree.apply(given.replace("[sudo]", "[]"))["changes"] == ["remove sam from sudo"]
+        tree.run("rollback")
+        assert "sudo:x:27:sam\n" in tree["etc/group"]
+        readable = [path for path in (tree.path / RECORDS).glob("*.json") if path.stat().st_mode & 0o044]
+        assert readable and not any("s3cret" in path.read_text() for path in readable)
+        tree.apply("#cloud-config\n")
+        assert "sudo:x:27:\ndocker:x:233:core\n" in tree["etc/group"] and "\nsam:*:" in tree["etc/shadow"]
+
+
+def test_a_rollback_restores_the_store_options_that_were_in_force(processes):
+    tree, folder = Tree(processes), processes.folder / "cluster"
+    options = ["--member", "m1=192.0.2.10", "--store-option", "quota=4GiB", "--no-install"]
+    subprocess.run([BINARIES / "martlet", "cluster", "init", folder, *options], check=True, capture_output=True)
+    member, store = (folder / "member.yaml").read_text(), "etc/martlet/store/m1.conf"
+    tree.write("etc/hostname", "m1\n")
+    tree.apply(member)
+    joined = "# Written by martlet-provision, format 1.\nadvertise = 192.0.2.10:2379\nquota = 4GiB\n"
+    tree.write(store, joined)
+    settings = tree["etc/martlet/provision.conf"]
+    tree.apply(site("A"))
+    assert (tree["etc/martlet/provision.conf"], tree[store]) == (settings, joined)
+    tree.apply(member.replace('quota: "4GiB"', 'quota: "8GiB"'))
+    assert "8GiB" in tree[store]
+    tree.run("rollback")
+    assert tree["etc/martlet/provision.conf"] == settings and "4GiB" in tree[store] and "8GiB" not in tree[store]
 
 
 def test_a_plan_shows_a_diff_without_secrets_and_writes_nothing(processes):

@@ -95,6 +95,7 @@ def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     # Only the machine can tell that it lacks this address.
     failed = apply(CONFIG.replace("labels: {disk: ssd}", 'listen: "10.99.0.77:2385"'), code=1)
     assert "martlet-scheduler.service does not start" in errors(failed)[0]
+    assert "10.99.0.77:2385" in errors(failed)[0], failed
     node("n1", "martlet", "provision", "rollback")
     until("the scheduler is back", lambda: labels() == ["disk=hdd"])
 
@@ -122,6 +123,7 @@ def test_what_is_no_longer_listed_is_undone():
     apply("#cloud-config\n")
     assert node("n1", "findmnt", "/media/a-b", check=False).returncode == 1
     assert node("n1", "runuser", "-u", "deploy", "--", "sudo", "-n", "true", check=False).returncode == 1
+    assert output("id", "-nG", "deploy") == "deploy" and "s3cret" not in output("getent", "shadow", "deploy")
     assert output("date", "+%Z") == "UTC" and not is_trusted()
 
 

@@ -13,6 +13,8 @@ package enum Limits {
     package static let items = 200
     /// Generations that are kept for a rollback.
     package static let generations = 10
+    /// Changes of the generation that a machine remembers for rollbacks.
+    static let undoSteps = 100
     /// Items of `martlet.cluster.members`.
     package static let members = 64
     /// Bytes of a path, and of one of its components or a unit name.

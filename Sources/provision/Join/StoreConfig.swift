@@ -11,6 +11,9 @@ package struct StoreOption: Equatable, Sendable {
         "unix-user", "socket-group",
     ]
 
+    /// As the store's config file has it.
+    var line: String { "\(key) = \(quoted(value))" }
+
     package static func list(_ entries: [String]) throws(JoinFailure) -> [StoreOption] {
         var options: [StoreOption] = []
         for entry in entries {
@@ -103,7 +106,14 @@ package struct StoreConfig: Equatable, Sendable {
         } else {
             lines.append("cluster-token = \(seed)")
         }
-        lines += options.map { "\($0.key) = \(quoted($0.value))" }
-        return lines.joined(separator: "\n") + "\n"
+        return (lines + options.map(\.line)).joined(separator: "\n") + "\n"
+    }
+
+    /// A config file that the join has written, with other options.
+    package static func file(_ file: String, with options: [StoreOption]) -> String {
+        let lines = file.split(separator: "\n").map(String.init).filter { line in
+            !StoreOption.keys.contains { line.hasPrefix("\($0) = ") }
+        }
+        return (lines + options.map(\.line)).joined(separator: "\n") + "\n"
     }
 }

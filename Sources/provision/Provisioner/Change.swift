@@ -84,8 +84,10 @@ extension Provisioner {
         if !isRestoring, accounts.isKnown {
             change.accounts = AccountChange.needed(
                 for: config.users, accounts, createsHomes: isLive)
+            change.accounts += inventory.grants?.withdrawals(keeping: config.users, accounts) ?? []
         }
         try compareFiles(&change)
+        try compareStoreOptions(&change, mode)
         compareEnabledUnits(&change)
         if !isLive { change.diagnostics += linksOutOfTree(change) }
         return change

@@ -10,9 +10,12 @@ extension Provisioner {
     func converge(
         _ text: [UInt8], _ validated: Reading, source: String, mode: Mode, generation: Int? = nil
     ) throws(Diagnostic) -> UnitRequests? {
+        if let generation { restoredStoreOptions = try storeOptions(ofGeneration: generation) }
         guard let change = try begin(text, validated, source: source, mode: mode) else {
             return nil
         }
+        let isNewText = try records.text(.applied) != text
+        if isNewText || generation != nil { try recordStoreOptions() }
         try record(change)
         let wasActive = try stopDaemons(for: change)
         try retireUnits(of: change)
@@ -59,6 +62,9 @@ extension Provisioner {
             try saveState(.applying)
         }
         if !first.accounts.isEmpty {
+            let accounts = try facts().accounts
+            inventory.grants?.willGive(to: first.config.users, accounts)
+            try records.save(inventory)
             for account in first.accounts { try perform(account) }
             change = try prepare(text, validated, mode)
         }

@@ -1,6 +1,8 @@
+internal import Base
 internal import CloudConfig
 internal import Daemon
 internal import DataSources
+internal import EventLoop
 
 /// Makes the running system take up the files that a run has written.
 extension Provisioner {
@@ -24,6 +26,7 @@ extension Provisioner {
         if !change.isRestoring {
             released = inventory.didApply(change.plan)
             inventory.users = change.config.users.map(\.name)
+            inventory.grants?.didApply(change.config.users)
         }
         try records.save(inventory)
         for path in released { try records.removeOriginal(of: path) }
@@ -54,14 +57,11 @@ extension Provisioner {
     private func restartDaemon(_ unit: String, waits: Bool) throws(Diagnostic) {
         let block = try systemctl.properties(["ActiveState"], of: [unit])[0]
         guard Provisioner.value(of: "ActiveState", in: block) != "inactive" else { return }
-        let done = systemctl.run(["restart"] + (waits ? [] : ["--no-block"]), [unit])
-        guard done.status != 0 else { return outcome.changes.append("restart \(unit)") }
-        let log = Subprocess(
-            ["journalctl", "--lines=3", "--output=cat", "_SYSTEMD_UNIT=\(unit)"], on: loop)
-        let reason = log.output.split(separator: "\n").last {
-            $0.contains("Error") || $0.contains(".conf")
-        }
-        let detail = reason.map(String.init) ?? "see 'journalctl -u \(unit)'"
+        let began = Loop.wallClock.nanoseconds
+        let done = systemctl.run(
+            ["restart"] + (waits ? [] : ["--no-block"]), [unit], timeout: Limits.jobs)
+        guard done.status != 0 else { return outcome.noteRestart(of: unit) }
+        let detail = lastError(of: unit, since: began)
         outcome.diagnostics.append(
             Diagnostic(.error, "\(unit) does not start with these settings: \(detail)"))
     }
@@ -71,7 +71,7 @@ extension Provisioner {
         if restartsJoin {
             try systemctl.run(["restart", "--no-block"], [Systemctl.joinService])
                 .check("restart '\(Systemctl.joinService)'")
-            outcome.changes.append("restart \(Systemctl.joinService)")
+            outcome.noteRestart(of: Systemctl.joinService)
         }
         if mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
             return

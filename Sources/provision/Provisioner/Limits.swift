@@ -4,7 +4,12 @@ package import Base
 package enum Limits {
     /// How long `martlet provision apply` waits for unit jobs by default.
     package static let jobs = Instant.Span.seconds(120)
-    /// How long the boot waits for them. It delays nothing by waiting.
+    /// How long a daemon may take to become healthy after a trial has restarted it, and how often it is asked.
+    package static let daemonHealth = Instant.Span.seconds(30)
+    static let healthPoll = Instant.Span.milliseconds(500)
+    /// Hexadecimal digits of the digest that tells cloud-configs apart.
+    static let digestDigits = 8
+    /// How long the boot waits for unit jobs. It delays nothing by waiting.
     static let bootJobs = Instant.Span.seconds(24 * 3600)
     /// How long the boot waits for an address that the cloud-config needs.
     static let address = Instant.Span.seconds(300)

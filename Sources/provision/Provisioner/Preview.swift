@@ -19,12 +19,15 @@ extension Provisioner {
     }
 
     /// What `apply` would do. It writes nothing.
-    package func preview(_ data: SourceData) -> (outcome: Outcome, files: [FileChange]) {
+    package func preview(_ data: SourceData, asTrial: Bool = false) -> (
+        outcome: Outcome, files: [FileChange]
+    ) {
         do throws(Diagnostic) {
             let text = data.text ?? Provisioner.emptyText
             guard let reading = validate(text) else { return (outcome, []) }
             if isLive { try checkPrivileges() }
             try loadState()
+            isTrial = asTrial
             metadata = data.metadata ?? metadata
             guard let change = try prepare(text, reading, .manual) else { return (outcome, []) }
             outcome.diagnostics += change.diagnostics

@@ -30,10 +30,19 @@ package final class Provisioner {
         package var changes: [String] = []
         /// The text itself has an error.
         package var isInvalid = false
+        /// The daemons that were restarted for their settings.
+        package var restartedDaemons: [String] = []
+        /// Of a trial: the generation that was in force before it.
+        package var previousGeneration: Int?
 
         package var hasFailed: Bool { diagnostics.contains { $0.kind == .error } }
 
         package init(diagnostics: [Diagnostic] = []) { self.diagnostics = diagnostics }
+
+        mutating func noteRestart(of daemon: String) {
+            changes.append("restart \(daemon)")
+            restartedDaemons.append(daemon)
+        }
     }
 
     static let emptyText = Array("#cloud-config\n".utf8)
@@ -54,6 +63,12 @@ package final class Provisioner {
     var history = History()
     var metadata: Metadata?
     var importedKeys: [String: [String]] = [:]
+    /// This run is a trial, or the plan or the revert of one.
+    var isTrial = false
+    /// Those of the generation that this run returns to.
+    var restoredStoreOptions: [String]?
+    /// The generation that this run has created.
+    var addedGeneration: Int?
     private var savedState: ProvisionState?
     /// The previous run may have left systemd without its last changes.
     private(set) var isRecovering = true
@@ -85,7 +100,8 @@ package final class Provisioner {
             try loadState()
             try adopt(data.metadata)
             try adoptStoredText()
-            history.fallback = asTrial ? history.fallback ?? history.current : nil
+            if asTrial { history.beginTrial() } else { history.endTrial() }
+            (isTrial, outcome.previousGeneration) = (asTrial, history.fallback)
             if asTrial { try records.save(history) }
             let requests = try converge(
                 text, reading, source: data.name, mode: .manual, generation: generation)
@@ -94,6 +110,7 @@ package final class Provisioner {
         } catch {
             outcome.diagnostics.append(error)
             if savedState?.result == .applying { try? saveState(.failed) }
+            try? judgeGeneration()
         }
         return outcome
     }
@@ -129,9 +146,17 @@ package final class Provisioner {
         inventory = try records.inventory(ifDamaged: { outcome.diagnostics.append($0) })
         history = try records.history(ifDamaged: { outcome.diagnostics.append($0) })
         metadata = try records.metadata()
+        if inventory.grants == nil { inventory.grants = try presumedGrants() }
         guard let savedState else { return }
         state = savedState
         isRecovering = ![.applied, .starting].contains(state.result)
+    }
+
+    private func presumedGrants() throws(Diagnostic) -> Grants {
+        guard !inventory.users.isEmpty, let text = try records.text(.applied) else {
+            return Grants()
+        }
+        return Grants(presumedFrom: Validation.read(text).draft.users, try facts().accounts)
     }
 
     /// Later runs use it too, until a source has other metadata.
@@ -171,6 +196,7 @@ package final class Provisioner {
             for unit in requests.units where !report.failed.contains(unit.name) { log.record(unit) }
             try records.save(log)
         }
+        try judgeGeneration()
         try saveState(outcome.hasFailed ? .failed : isLive ? .applied : .written)
     }
 }

@@ -1,4 +1,4 @@
-internal import CloudConfig
+package import CloudConfig
 internal import Daemon
 internal import DataSources
 
@@ -24,11 +24,16 @@ extension Provisioner {
             try tree.write(
                 Plan.Entry(path: Provisioner.resetMarker, content: .file([], mode: 0o600)))
             try finishReset()
-            if reboots { try systemctl.run(["reboot", "--no-block"]).check("reboot") }
+            if reboots { try reboot() }
         } catch {
             outcome.diagnostics.append(error)
         }
         return outcome
+    }
+
+    /// Returns when systemd has queued the reboot.
+    package func reboot() throws(Diagnostic) {
+        try systemctl.run(["reboot", "--no-block"]).check("reboot")
     }
 
     /// Does nothing unless a reset has begun. The lock must be held.

@@ -1,6 +1,7 @@
 package import Base
 package import CloudConfig
 internal import Daemon
+internal import TLS
 
 /// What `martlet provision status` shows.
 extension Provisioner {
@@ -13,7 +14,8 @@ extension Provisioner {
 
     /// `status` changes only with these files.
     package static let statusFiles = [
-        Records.stateFile, Records.historyFile, Records.directory + "/join",
+        Records.stateFile, Records.historyFile, Records.Copy.applied.path,
+        Records.directory + "/join",
     ]
 
     /// As `martlet provision status --json` prints it.
@@ -32,9 +34,16 @@ extension Provisioner {
             .init("messages", .array(state?.diagnostics.map(\.json) ?? [])),
             .init("join", join ?? .null),
             .init("generation", .integer(Int64(history.current))),
+            .init("digest", (history.current == 0 ? nil : digest).map(JSON.string) ?? .null),
             .init("trial", .bool(history.fallback != nil)),
             .init("generations", history.json["generations"] ?? .array([])),
         ])
+    }
+
+    /// The start of the SHA-256 of the cloud-config in force. It is not stored, so that only those who
+    /// may read the text can compute it on this machine.
+    private var digest: String? {
+        (try? records.text(.applied)).map { String(Secret.digest($0).prefix(Limits.digestDigits)) }
     }
 
     /// Nil when no cloud-config was ever applied.

@@ -40,7 +40,6 @@ final class JoinService: Service {
         joiner = Joiner(settings)
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
         observe()
-        updateStoreOptions()
     }
 
     var healthFailure: String? {
@@ -188,25 +187,11 @@ final class JoinService: Service {
         context.log.info("new certificate, valid until \(Day.text(certificate.notAfter))")
     }
 
-    /// The store is not restarted, because all members may get the new options at the same time.
-    private func updateStoreOptions() {
-        guard let machine, machine.cluster != nil, machine.hasPinnedCA, let config = machine.store
-        else { return }
-        do {
-            guard try write(config) else { return }
-            context.log.notice("the store's options have changed; they apply when it restarts")
-        } catch {
-            context.log.warning("cannot change the store's options: \(error)")
-        }
-    }
-
-    /// False if the file had this content.
-    @discardableResult
-    private func write(_ config: StoreConfig) throws(JoinFailure) -> Bool {
+    private func write(_ config: StoreConfig) throws(JoinFailure) {
         let text = config.file(
             pki: MachineFiles.pki, seed: "\(settings.token.caHash.prefix(16))-\(ThisMachine.id)",
             options: settings.storeOptions)
-        return try MachineFiles.write(
+        try MachineFiles.write(
             Array(text.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
     }
 

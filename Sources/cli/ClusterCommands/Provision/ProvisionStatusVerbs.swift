@@ -89,13 +89,13 @@ package struct ProvisionStatusVerb: Verb {
     }
 
     private func table(_ all: [JSON]) -> String {
-        var table = Table(["MACHINE", "GENERATION", "RESULT", "TIME", "SOURCE"])
+        var table = Table(["MACHINE", "GENERATION", "DIGEST", "RESULT", "TIME", "SOURCE"])
         var notes: [String] = []
         for status in all {
             let name = status["machine"]?.text ?? ""
             table.add(
                 [name, generation(status)]
-                    + ["result", "time", "source"].map { status[$0]?.text ?? "-" })
+                    + ["digest", "result", "time", "source"].map { status[$0]?.text ?? "-" })
             notes += ProvisionOutput.messages(of: status).filter {
                 $0.kind == .error || $0.line == 0
             }
@@ -133,9 +133,10 @@ package struct ProvisionHistoryVerb: Verb {
         var table = Table(
             Array(["MACHINE", "GENERATION", "TIME", "SOURCE", "STATE"].dropFirst(skipped)))
         for row in rows {
+            let failure = row["failed"]?.isTrue == true ? "failed" : nil
             let state =
                 row["current"]?.isTrue == true
-                ? "current" : row["reverted"]?.text.map { "reverted: \($0)" }
+                ? "current" : row["reverted"]?.text.map { "reverted: \($0)" } ?? failure
             let cells = [
                 row["machine"]?.text, row["generation"]?.line, row["time"]?.text,
                 row["source"]?.text, state,

@@ -37,7 +37,7 @@ package struct AccountChange: Equatable, Sendable {
                     "create user \(user.name)", "useradd",
                     creation(user, primary, createsHomes) + [user.name])
             }
-            let missing = user.groups.filter { accounts.members[$0]?.contains(user.name) != true }
+            let missing = user.groups.filter { !accounts.lists(user.name, in: $0) }
             if !missing.isEmpty {
                 let list = missing.joined(separator: ",")
                 add(
@@ -59,7 +59,10 @@ package struct AccountChange: Equatable, Sendable {
         let hasShell = user.options.contains { $0.hasPrefix("--shell=") || $0 == "--system" }
         return user.options + (hasShell ? [] : ["--shell=/bin/bash"])
             + (group.map { ["--gid=\($0)"] } ?? [])
-            + ["--password=*", "--home-dir=\(user.home ?? "/home/\(user.name)")"]
+            + [
+                "--password=\(Grants.noPassword)",
+                "--home-dir=\(user.home ?? "/home/\(user.name)")",
+            ]
             + [createsHomes && user.createsHome ? "--create-home" : "--no-create-home"]
     }
 }

@@ -59,6 +59,8 @@ package struct Accounts: Equatable, Sendable {
         return accounts
     }
 
+    func lists(_ user: String, in group: String) -> Bool { members[group]?.contains(user) == true }
+
     private static func records(_ text: String) -> [[String]] {
         text.split(whereSeparator: \.isNewline).map {
             $0.split(separator: ":", omittingEmptySubsequences: false).map(String.init)

@@ -11,6 +11,8 @@ package struct History: Equatable, Sendable {
         package var source: String
         /// Why the machine went back from it by itself.
         package var revertReason: String?
+        /// Its apply failed, and no later one has succeeded.
+        package var hasFailed = false
     }
 
     /// Oldest first.
@@ -19,28 +21,91 @@ package struct History: Equatable, Sendable {
     package var current = 0
     /// During a trial: the generation to go back to unless the trial is confirmed.
     package var fallback: Int?
+    /// The store options that were in force with each generation, as of when it was left.
+    package var storeOptions: [Int: [String]] = [:]
+    /// The generations that led to the current one, oldest first. A rollback walks it backwards.
+    private var chain: [Int] = []
+    /// During a trial: `chain` as it was before.
+    private var fallbackChain: [Int] = []
 
     package init() {}
 
-    /// The target of a rollback: the newest earlier generation that was not reverted.
-    package var previous: Int? {
-        generations.last { $0.number < current && $0.revertReason == nil }?.number
+    /// The target of a rollback: the last generation that was in force before the current, and worked.
+    package var previous: Int? { previousIndex.map { chain[$0] } }
+
+    /// The state before the first cloud-config is a target only by its number, 0.
+    private var previousIndex: Int? {
+        chain.indices.last { index in
+            guard chain[index] != current else { return false }
+            guard chain[index] != 0 else { return index > 0 }
+            return generations.contains {
+                $0.number == chain[index] && $0.revertReason == nil && !$0.hasFailed
+            }
+        }
     }
 
-    /// Makes a new generation the current one. Returns the numbers of those that are no longer kept.
+    /// Makes a new generation the current one. Returns the numbers of those that are no longer kept:
+    /// first those to which no rollback leads, and then the oldest.
     package mutating func add(source: String, time: String) -> [Int] {
-        let kept = [current, fallback]
-        current = (generations.last?.number ?? 0) + 1
+        let left = current
+        advance(to: (generations.last?.number ?? 0) + 1)
+        let kept = [left, fallback, previous]
+        let others = generations.map(\.number).filter { !kept.contains($0) }
         generations.append(Generation(number: current, time: time, source: source))
-        let dropped = generations.map(\.number).filter { !kept.contains($0) }
+        let dropped = (others.filter { !chain.contains($0) } + others.filter(chain.contains))
             .prefix(max(0, generations.count - Limits.generations))
         generations.removeAll { dropped.contains($0.number) }
+        for number in dropped { storeOptions[number] = nil }
         return Array(dropped)
+    }
+
+    /// Makes a stored generation the current one. A step back undoes the last change; a jump to any
+    /// other generation is a change that the next rollback undoes.
+    package mutating func restore(_ number: Int) {
+        guard number != current else { return }
+        guard let index = chain.last == number ? chain.count - 1 : previousIndex,
+            chain[index] == number
+        else { return advance(to: number) }
+        chain.removeSubrange(index...)
+        current = number
+    }
+
+    private mutating func advance(to number: Int) {
+        chain = (chain + [current]).suffix(Limits.undoSteps)
+        current = number
+    }
+
+    /// A trial that is under way keeps its fallback.
+    package mutating func beginTrial() {
+        if fallback == nil { (fallback, fallbackChain) = (current, chain) }
+    }
+
+    /// What is in force stays.
+    package mutating func endTrial() { (fallback, fallbackChain) = (nil, []) }
+
+    /// Before a revert. A generation that worked before the trial stays a target of rollbacks.
+    package mutating func rejectTrial(because reason: String) {
+        guard current != fallback, !fallbackChain.contains(current) else { return }
+        markReverted(current, because: reason)
+    }
+
+    /// After a revert: rollbacks lead where they led before the trial.
+    package mutating func undoTrial() {
+        guard let fallback else { return }
+        (current, chain) = (fallback, fallbackChain)
+        endTrial()
     }
 
     package mutating func markReverted(_ number: Int, because reason: String) {
         guard let index = generations.firstIndex(where: { $0.number == number }) else { return }
         generations[index].revertReason = reason
+    }
+
+    /// Records how an apply of the current generation has ended.
+    package mutating func markCurrent(hasFailed: Bool) {
+        guard let index = generations.firstIndex(where: { $0.number == current }) else { return }
+        generations[index].hasFailed = hasFailed
+        if !hasFailed { generations[index].revertReason = nil }
     }
 
     package var json: JSON {
@@ -49,13 +114,20 @@ package struct History: Equatable, Sendable {
                 .init("generation", .integer(Int64($0.number))), .init("time", .string($0.time)),
                 .init("source", .string($0.source)),
                 .init("reverted", $0.revertReason.map(JSON.string) ?? .null),
+                .init("failed", .bool($0.hasFailed)),
             ])
+        }
+        let options = storeOptions.sorted { $0.key < $1.key }.map {
+            JSON.Member("\($0)", .array($1.map(JSON.string)))
         }
         return .object([
             .init("version", .integer(History.formatVersion)),
             .init("current", .integer(Int64(current))),
             .init("fallback", fallback.map { .integer(Int64($0)) } ?? .null),
             .init("generations", .array(rows)),
+            .init("chain", .array(chain.map { .integer(Int64($0)) })),
+            .init("fallback_chain", .array(fallbackChain.map { .integer(Int64($0)) })),
+            .init("store_options", .object(options)),
         ])
     }
 
@@ -68,8 +140,19 @@ package struct History: Equatable, Sendable {
             number(row["generation"]).map {
                 Generation(
                     number: $0, time: row["time"]?.text ?? "", source: row["source"]?.text ?? "",
-                    revertReason: row["reverted"]?.text)
+                    revertReason: row["reverted"]?.text, hasFailed: row["failed"]?.isTrue == true)
             }
+        }
+        // A release without chains went back in the order of the numbers.
+        let numbers = [0] + generations.map(\.number)
+        let readChain = { (name: String, end: Int) in
+            json[name]?.items?.compactMap(number) ?? numbers.filter { $0 < end }
+        }
+        chain = readChain("chain", current)
+        fallbackChain = readChain("fallback_chain", fallback ?? 0)
+        for member in json["store_options"]?.members ?? [] {
+            guard let generation = Int(member.name) else { continue }
+            storeOptions[generation] = member.value.items?.compactMap(\.text)
         }
     }
 }

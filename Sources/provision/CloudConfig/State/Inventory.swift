@@ -26,6 +26,8 @@ package struct Inventory: Equatable, Sendable {
     /// The units that we enabled, and whether only until the next boot.
     package var enabledUnits: [String: Bool] = [:]
     package var users: [String] = []
+    /// Nil in the file of a release that did not record them.
+    package var grants: Grants?
     package var pending: [Step] = []
     /// A run has begun to write and has not finished.
     package var isIncomplete = false
@@ -121,16 +123,18 @@ extension Plan.Entry {
 
 extension Inventory {
     package var json: JSON {
-        .object([
-            .init("version", .integer(Inventory.formatVersion)),
-            .init("files", .object(files.sorted { $0.key < $1.key }.map { .init($0, $1.json) })),
-            .init(
-                "enabled",
-                .object(enabledUnits.sorted { $0.key < $1.key }.map { .init($0, .bool($1)) })),
-            .init("users", .array(users.map(JSON.string))),
-            .init("pending", .array(pending.map { .string($0.word) })),
-            .init("incomplete", .bool(isIncomplete)),
-        ])
+        .object(
+            [
+                .init("version", .integer(Inventory.formatVersion)),
+                .init(
+                    "files", .object(files.sorted { $0.key < $1.key }.map { .init($0, $1.json) })),
+                .init(
+                    "enabled",
+                    .object(enabledUnits.sorted { $0.key < $1.key }.map { .init($0, .bool($1)) })),
+                .init("users", .array(users.map(JSON.string))),
+                .init("pending", .array(pending.map { .string($0.word) })),
+                .init("incomplete", .bool(isIncomplete)),
+            ] + (grants.map { [JSON.Member("grants", $0.json)] } ?? []))
     }
 
     package init(parsing bytes: [UInt8]) throws(ProvisionState.Failure) {
@@ -142,6 +146,7 @@ extension Inventory {
             enabledUnits[member.name] = member.value.isTrue
         }
         users = json["users"]?.items?.compactMap(\.text) ?? []
+        grants = json["grants"].map(Grants.init)
         pending = json["pending"]?.items?.compactMap(\.text).map(Step.init) ?? []
         isIncomplete = json["incomplete"]?.isTrue ?? false
     }
