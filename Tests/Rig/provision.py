@@ -1,5 +1,6 @@
 """Provisioning on nodes that boot the image: the boot unit, `apply` by hand, and later boots."""
 
+import base64
 import json
 
 from image_nodes import main, node, reboot, slow, until, up, write
@@ -215,6 +216,62 @@ def test_member_is_named_by_its_address_and_keeps_its_secrets():
     shown = output("journalctl", "--boot") + console() + json.dumps(status())
     assert secret not in shown and key not in shown
     assert apply(config)["changes"] == []
+
+
+def change_key(kind):
+    return base64.b64encode(f"\0provision/{kind}/m1".encode()).decode()
+
+
+def request(name, action, generation=None, confirmed=False):
+    """Writes a request to the machine as a rollout does."""
+    fields = {"version": 1, "id": name, "action": action, "generation": generation, "confirmed": confirmed}
+    value = json.dumps({**fields, "job_seconds": 60, "confirmation_seconds": 120}).encode()
+    output("martlet", "store", "put", "--base64", change_key("requests"), base64.b64encode(value).decode())
+
+
+def report(name, state):
+    def read():
+        value = node("n1", "martlet", "store", "get", "--raw", "--base64", change_key("reports"), check=False).stdout
+        found = json.loads(value or "{}")
+        return found if (found.get("id"), found.get("state")) == (name, state) else None
+
+    return until(f"the request '{name}' is {state}", read)
+
+
+@slow
+def test_a_trial_restarts_the_store_for_its_options_and_always_ends():
+    def generation_with(option):
+        """An apply by hand, and its rollback, leave the store running."""
+        apply(config.replace("    role: member\n", f"    role: member\n    store-options: {{{option}}}\n"))
+        number = status()["generation"]
+        output("martlet", "provision", "rollback")
+        return number
+
+    store, settings = "martlet-store@m1.service", "/etc/martlet/store/m1.conf"
+    config = node("n1", "cat", "/var/lib/martlet/provision/applied-config").stdout.removesuffix(UNITS)
+    apply("#cloud-config\n")
+    before, process = status()["generation"], show(store, "MainPID")
+    bad, good = generation_with("crl-file: /etc/martlet/pki/ca.clr"), generation_with("quota: 4GiB")
+    assert show(store, "MainPID") == process
+
+    request("bad", "rollback", bad)
+    assert "ca.clr" in errors(report("bad", "reverted")["outcome"])[0]
+    assert "crl-file" not in output("cat", settings, "/etc/martlet/provision.conf")
+
+    request("withdrawn", "rollback", good)
+    trial = report("withdrawn", "trial")
+    assert trial["previous_generation"] == before and f"restart {store}" in trial["outcome"]["changes"]
+    output("martlet", "store", "delete", "--base64", change_key("requests"))
+    assert "withdrawn" in errors(report("withdrawn", "reverted")["outcome"])[0]
+
+    request("interrupted", "rollback", good)
+    report("interrupted", "trial")
+    restart()
+    assert "restarted" in errors(report("interrupted", "reverted")["outcome"])[0]
+    assert status()["generation"] == before and "quota" not in output("cat", settings)
+
+    request("kept", "rollback", good, confirmed=True)
+    assert report("kept", "done")["previous_generation"] == before and "quota" in output("cat", settings)
 
 
 def cluster_config(role):

@@ -17,7 +17,8 @@ struct ChangeCommand: ParsableCommand {
         discussion: """
             The daemon starts this for 'martlet provision --machines' and 'martlet machine reset'. A change \
             is a trial: it is reverted if it fails, or if the operator's confirmation does not arrive \
-            through a new connection to the store.
+            through a new connection to the store. If the store stays unreachable after the revert, the \
+            machine reboots once.
             """)
 
     func run() throws { try ChangeRun().perform() }
@@ -28,30 +29,26 @@ private final class ChangeRun {
     private let loop = Loop()
     private let log = Log(program: "martlet-provision")
     private let machine = ThisMachine.name
+    /// Why the last call to the store has failed.
+    private var storeFailure = ""
 
     func perform() throws {
-        let jobs = Provisioner::Limits.jobs
-        let leftover = try provisioner().revertTrial(
-            because: "the run that applied it was interrupted", timeout: jobs)
-        if let leftover { write(leftover) }
-        guard let request = read(ChangeRequest.key(of: machine)).flatMap(ChangeRequest.init) else {
-            return
-        }
-        if let report = read(ChangeReport.key(of: machine)).flatMap(ChangeReport.init),
-            report.id == request.id
-        {
-            if [.accepted, .trial].contains(report.state) { send(request, .reverted, leftover) }
-            return
-        }
-        guard send(request, .accepted) else { return }
+        guard try finishEarlierRequest(),
+            let request = read(ChangeRequest.key(of: machine)).flatMap(ChangeRequest.init),
+            let answer = range(ChangeReport.key(of: machine)),
+            answer.kvs.first.flatMap({ ChangeReport(decoding: $0.value) })?.id != request.id,
+            send(ChangeReport(id: request.id, state: .accepted))
+        else { return }
         log.info("request to \(request.action.rawValue): \(TerminalText.escape(request.source))")
         let timeout = Instant.Span.seconds(UInt64(request.jobSeconds))
         switch request.action {
         case .plan:
-            let preview = try provisioner().preview(try source(of: request))
+            let preview = try provisioner().preview(try source(of: request), asTrial: true)
             send(
-                request, preview.outcome.hasFailed ? .failed : .done,
-                json: preview.outcome.json(files: preview.files, limit: Limits.reportedContents))
+                ChangeReport(
+                    id: request.id, state: preview.outcome.hasFailed ? .failed : .done,
+                    outcome: preview.outcome.json(
+                        files: preview.files, limit: Limits.reportedContents)))
         case .apply:
             try conclude(
                 request,
@@ -62,11 +59,17 @@ private final class ChangeRun {
                 try provisioner().rollback(
                     to: request.generation.map(Int.init), timeout: timeout, asTrial: true))
         case .reboot:
-            send(request, .done)
-            _ = Systemctl(loop: loop).run(["--no-block", "reboot"])
+            let report = ChangeReport(id: request.id, state: .done)
+            // Without the report in the store or on the disk, the next boot would repeat the request.
+            if send(report) || OwedReport.load() == report { try provisioner().reboot() }
         case .reset:
-            guard awaitConfirmation(of: request, nil) else { return }
-            send(request, .done)
+            if let error = awaitConfirmation(
+                of: request, ChangeReport(id: request.id, state: .trial))
+            {
+                send(ChangeReport(request.id, .failed, Provisioner.Outcome(diagnostics: [error])))
+                return
+            }
+            send(ChangeReport(id: request.id, state: .done))
             write(try provisioner().reset(reboots: true))
         }
     }
@@ -76,51 +79,136 @@ private final class ChangeRun {
     private func source(of request: ChangeRequest) throws -> SourceData {
         guard let text = read(ChangeRequest.textKey(of: machine)) else {
             let error = Diagnostic(.error, "cannot read the cloud-config from the store")
-            send(request, .failed, Provisioner.Outcome(diagnostics: [error]))
+            send(ChangeReport(request.id, .failed, Provisioner.Outcome(diagnostics: [error])))
             throw error
         }
         return SourceData(name: request.source, text: text)
     }
 
+    /// Reverts a trial that was interrupted, and sends the report that is missing. False if the store
+    /// does not have it yet; the daemon then starts this again.
+    private func finishEarlierRequest() throws -> Bool {
+        let reason = "the machine or its provisioning restarted before the change was confirmed"
+        let leftover = try provisioner().revertTrial(
+            because: reason, timeout: Provisioner::Limits.jobs)
+        if let leftover { write(leftover) }
+        let owed = OwedReport.load()
+        if let owed, owed.isFinal { return send(owed) }
+        guard var report = owed ?? read(ChangeReport.key(of: machine)).flatMap(ChangeReport.init),
+            !report.isFinal
+        else {
+            OwedReport.remove()
+            return true
+        }
+        // The run may have ended between the confirmation and its report.
+        let current = try? provisioner().generations().current
+        if leftover == nil, report.state == .trial, let previous = report.previousGeneration,
+            let current, current != previous
+        {
+            report.state = .done
+            return send(report)
+        }
+        let outcome = Provisioner.Outcome(
+            diagnostics: [Diagnostic(.error, reason)] + (leftover?.errors ?? []))
+        return try reportRevert(
+            of: report.id, leftover?.hasFailed == true ? .failed : .reverted, outcome,
+            mayReboot: owed != nil && leftover?.changes.isEmpty == false)
+    }
+
+    // MARK: Trials
+
     /// Confirms or reverts the trial.
     private func conclude(_ request: ChangeRequest, _ applied: Provisioner.Outcome) throws {
         write(applied)
-        // systemd-networkd and the units take up a change only after their jobs have ended.
-        if !applied.changes.isEmpty, !applied.hasFailed {
-            _ = loop.run(for: Limits.trialDelay) { false }
+        var outcome = applied
+        if !applied.hasFailed, let error = try judge(request, &outcome) {
+            log.error(error.description)
+            outcome.diagnostics.append(error)
         }
-        if !applied.hasFailed, applied.changes.isEmpty || awaitConfirmation(of: request, applied) {
+        guard let error = outcome.errors.first else {
             try provisioner().confirmTrial()
-            send(request, .done, applied)
+            send(ChangeReport(request.id, .done, outcome))
             return
         }
-        let reason =
-            applied.diagnostics.first { $0.kind == .error }?.description
-            ?? "no confirmation came through the cluster within \(request.confirmationSeconds) s"
-        var outcome = applied
-        let timeout = Instant.Span.seconds(UInt64(request.jobSeconds))
-        let reverted = try provisioner().revertTrial(because: reason, timeout: timeout)
+        let reverted = try provisioner().revertTrial(
+            because: error.description, timeout: .seconds(UInt64(request.jobSeconds)))
         if let reverted { write(reverted) }
-        if !applied.hasFailed { outcome.diagnostics.append(Diagnostic(.error, reason)) }
-        outcome.diagnostics += reverted?.diagnostics.filter { $0.kind == .error } ?? []
-        let isReverted = reverted?.hasFailed == false && !applied.changes.isEmpty
-        send(request, isReverted ? .reverted : .failed, outcome)
+        outcome.diagnostics += reverted?.errors ?? []
+        let isReverted = reverted?.hasFailed == false && !outcome.changes.isEmpty
+        try reportRevert(
+            of: request.id, isReverted ? .reverted : .failed, outcome,
+            mayReboot: reverted != nil && !applied.changes.isEmpty)
     }
 
-    private func awaitConfirmation(of request: ChangeRequest, _ outcome: Provisioner.Outcome?)
-        -> Bool
+    /// Why a trial that was applied without an error must be reverted; nil if it may stay.
+    private func judge(_ request: ChangeRequest, _ outcome: inout Provisioner.Outcome) throws
+        -> Diagnostic?
+    {
+        if outcome.changes.isEmpty {
+            // Another text with the same effect is still something to undo.
+            let current = try provisioner().generations().current
+            guard current != outcome.previousGeneration else { return nil }
+            outcome.changes.append("switch to generation \(current)")
+        } else {
+            // systemd-networkd and the units take up a change only after their jobs have ended.
+            _ = loop.run(for: Limits.trialDelay) { false }
+            if let error = try healthFailure(of: outcome.restartedDaemons) { return error }
+        }
+        return awaitConfirmation(of: request, ChangeReport(request.id, .trial, outcome))
+    }
+
+    /// A store is healthy if it answers a linearizable read, for which it must follow the leader.
+    private func healthFailure(of daemons: [String]) throws -> Diagnostic? {
+        let (provisioner, store) = (try provisioner(), Provisioner.storeUnit(of: machine))
+        do throws(Diagnostic) {
+            try provisioner.awaitHealth(of: daemons)
+        } catch {
+            return error
+        }
+        guard daemons.contains(store) else { return nil }
+        let answer = range(
+            ChangeRequest.key(of: machine), until: Loop.clock + Provisioner::Limits.daemonHealth,
+            only: try Address(Join.endpoint("127.0.0.1", Join.storeClientPort)))
+        guard answer == nil else { return nil }
+        return Diagnostic(.error, "\(store) is not healthy with these settings: \(storeFailure)")
+    }
+
+    /// Reports the trial. Returns why it was not confirmed; nil if it was.
+    private func awaitConfirmation(of request: ChangeRequest, _ report: ChangeReport) -> Diagnostic?
     {
         let deadline = Loop.clock + .seconds(UInt64(request.confirmationSeconds))
-        let report = ChangeReport(id: request.id, state: .trial, outcome: outcome?.json ?? .null)
-        let put = PutRequest(key: ChangeReport.key(of: machine), value: report.encoded)
-        guard call(until: deadline, { $0.put(put, $1, then: $2) }) != nil else { return false }
-        while Loop.clock < deadline {
-            let present = read(ChangeRequest.key(of: machine), until: deadline).flatMap(
-                ChangeRequest.init)
-            guard let present, present.id == request.id else { return false }
-            if present.isConfirmed { return true }
+        send(report, until: deadline)
+        while Loop.clock < deadline,
+            let answer = range(ChangeRequest.key(of: machine), until: deadline)
+        {
+            guard let present = answer.kvs.first.flatMap({ ChangeRequest(decoding: $0.value) }),
+                present.id == request.id
+            else { return Diagnostic(.error, "the request was withdrawn before it was confirmed") }
+            if present.isConfirmed { return nil }
             _ = loop.run(for: Limits.changePoll) { false }
         }
+        return Diagnostic(
+            .error,
+            "no confirmation came through the cluster within \(request.confirmationSeconds) s")
+    }
+
+    /// A revert does not undo what a unit has done to the kernel, such as a firewall rule; a reboot does.
+    /// The final report is on the disk before the reboot, and no later run reboots for such a report.
+    @discardableResult
+    private func reportRevert(
+        of id: String, _ state: ChangeReport.State, _ outcome: Provisioner.Outcome, mayReboot: Bool
+    ) throws -> Bool {
+        try? OwedReport.save(ChangeReport(id, state, outcome))
+        guard mayReboot,
+            range(ChangeRequest.key(of: machine), until: Loop.clock + Limits.revertGrace) == nil
+        else { return send(ChangeReport(id, state, outcome)) }
+        var outcome = outcome
+        outcome.diagnostics.append(
+            Diagnostic(
+                .warning, "the machine rebooted, because the revert left the store unreachable"))
+        try OwedReport.save(ChangeReport(id, state, outcome))
+        log.warning("rebooting, because the store is still unreachable after the revert")
+        try provisioner().reboot()
         return false
     }
 
@@ -137,29 +225,39 @@ private final class ChangeRun {
 
     // MARK: The store
 
-    private func read(_ key: [UInt8], until deadline: Instant = Loop.clock + Limits.changeCall)
-        -> [UInt8]?
-    {
-        call(until: deadline) { $0.range(RangeRequest(key: key), $1, then: $2) }?.kvs.first?.value
+    /// Nil if the store does not answer.
+    private func range(
+        _ key: [UInt8], until deadline: Instant = Loop.clock + Limits.changeCall,
+        only endpoint: Address? = nil
+    ) -> RangeResponse? {
+        call(until: deadline, only: endpoint) { $0.range(RangeRequest(key: key), $1, then: $2) }
     }
 
+    private func read(_ key: [UInt8]) -> [UInt8]? { range(key)?.kvs.first?.value }
+
+    /// Whether the store has taken the report. If not, the next run sends a final one.
     @discardableResult
     private func send(
-        _ request: ChangeRequest, _ state: ChangeReport.State,
-        _ outcome: Provisioner.Outcome? = nil, json: JSON? = nil
+        _ report: ChangeReport, until deadline: Instant = Loop.clock + Limits.changeCall
     ) -> Bool {
-        let report = ChangeReport(
-            id: request.id, state: state, outcome: json ?? outcome?.json ?? .null)
+        do {
+            try OwedReport.save(report)
+        } catch {
+            log.warning("cannot save the report: \(error)")
+        }
         let put = PutRequest(key: ChangeReport.key(of: machine), value: report.encoded)
-        return call(until: Loop.clock + Limits.changeCall) { $0.put(put, $1, then: $2) } != nil
+        guard call(until: deadline, { $0.put(put, $1, then: $2) }) != nil else { return false }
+        if report.isFinal { OwedReport.remove() }
+        return true
     }
 
     /// Each call opens a connection: an old one can outlive a change that prevents new ones.
     private func call<Answer>(
-        until deadline: Instant, _ begin: (Client, CallPolicy, @escaping Client.Then<Answer>) -> Any
+        until deadline: Instant, only endpoint: Address? = nil,
+        _ begin: (Client, CallPolicy, @escaping Client.Then<Answer>) -> Any
     ) -> Answer? {
-        var reason = "this machine has not joined a cluster"
-        while Loop.clock < deadline, let client = StoreConnection.open(on: loop) {
+        storeFailure = "this machine has not joined a cluster"
+        while Loop.clock < deadline, let client = StoreConnection.open(on: loop, only: endpoint) {
             defer { client.close() }
             let policy = CallPolicy(
                 timeout: min(deadline.since(Loop.clock), Limits.probe), rounds: nil, mayRepeat: true
@@ -169,11 +267,22 @@ private final class ChangeRun {
             }
             switch result {
             case .success(let answer): return answer
-            case .failure(let failure): reason = failure.message
+            case .failure(let failure): storeFailure = failure.message
             }
             _ = loop.run(for: Limits.changePoll) { false }
         }
-        log.warning("cannot use the store: \(reason)")
+        log.warning("cannot use the store: \(storeFailure)")
         return nil
     }
+}
+
+extension ChangeReport {
+    fileprivate init(_ id: String, _ state: State, _ outcome: Provisioner.Outcome) {
+        self.init(id: id, state: state, outcome: outcome.json)
+        previousGeneration = outcome.previousGeneration.map(Int64.init)
+    }
+}
+
+extension Provisioner.Outcome {
+    fileprivate var errors: [Diagnostic] { diagnostics.filter { $0.kind == .error } }
 }

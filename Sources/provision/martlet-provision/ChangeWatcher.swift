@@ -24,7 +24,8 @@ final class ChangeWatcher: Service {
     private var replicas: [Replica] = []
     private var timer: Timer?
     private var requestID: String?
-    private var reportID: String?
+    private var report: ChangeReport?
+    private var nextUnfinishedCheck = Instant.zero
     /// The machine's status, and the stamps of the files that it was read from.
     private var status: (stamps: [FileStamp?], value: [UInt8])?
     private var storedStatus: [UInt8]?
@@ -66,7 +67,7 @@ final class ChangeWatcher: Service {
                 $0.requestID = $1.flatMap(ChangeRequest.init)?.id
             },
             watch(ChangeReport.key(of: machine), client) {
-                $0.reportID = $1.flatMap(ChangeReport.init)?.id
+                $0.report = $1.flatMap(ChangeReport.init)
             },
             watch(statusKey, client) { $0.storedStatus = $1 },
         ]
@@ -91,8 +92,14 @@ final class ChangeWatcher: Service {
     }
 
     /// The unit may still be finishing the previous request, so this repeats until it has answered.
+    /// A request without a final report may have been interrupted; a start does nothing while the unit runs.
     private func startIfRequested() {
-        guard requestID != nil, requestID != reportID, !isStarting else { return }
+        let isNew = requestID != nil && requestID != report?.id
+        let isUnfinished =
+            client != nil && Loop.clock >= nextUnfinishedCheck
+            && (report?.isFinal == false || OwedReport.exists)
+        guard isNew || isUnfinished, !isStarting else { return }
+        nextUnfinishedCheck = Loop.clock + Limits.unfinishedCheck
         isStarting = true
         Systemctl(loop: context.loop).start(["start", "--no-block"], [ChangeWatcher.unit]) {
             [weak self] done in

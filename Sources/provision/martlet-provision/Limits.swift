@@ -19,6 +19,12 @@ enum Limits {
     /// How long a read or a report of a change is retried, and how often.
     static let changeCall = Instant.Span.seconds(60)
     static let changePoll = Instant.Span.milliseconds(100)
+    /// How long the store may stay unreachable after a revert before the machine reboots.
+    static let revertGrace = Instant.Span.seconds(30)
+    /// Between starts of the change unit for a request that has no final report.
+    static let unfinishedCheck = Instant.Span.seconds(5)
+    /// Bytes of a report.
+    static let report = 4 << 20
     /// Bytes of file contents in the report of a plan.
     static let reportedContents = 200 << 10
     /// A certificate must outlive two checks of whether it is due.

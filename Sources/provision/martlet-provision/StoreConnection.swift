@@ -15,7 +15,8 @@ enum StoreConnection {
     }
 
     /// Nil while the machine has not joined its cluster, or cannot load its certificate.
-    static func open(on loop: Loop) -> Client? {
+    /// With `only`, the client uses no other endpoint.
+    static func open(on loop: Loop, only endpoint: Address? = nil) -> Client? {
         guard
             FileStamp(of: StoreSettings.clusterFile) != nil
                 || FileStamp(of: MachineFiles.settings) == nil,
@@ -27,7 +28,8 @@ enum StoreConnection {
             keyring = Keyring(context)
         }
         return Client(
-            on: loop, settings.endpoints, software: "martlet-provision/\(DaemonMain.version)",
+            on: loop, endpoint.map { [$0] } ?? settings.endpoints,
+            software: "martlet-provision/\(DaemonMain.version)",
             keyring: keyring)
     }
 }
