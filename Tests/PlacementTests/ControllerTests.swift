@@ -107,10 +107,10 @@ struct ControllerHarness {
 
     /// Plans until only waiting is left, allowing for the time that an instance must stay healthy.
     mutating func settle() throws {
-        var end = now + UpdatePolicy().healthy
+        var end = now + max(UpdatePolicy().healthy, Limits.successor)
         for _ in 0..<100 {
             if try turn() > 0 {
-                end = now + UpdatePolicy().healthy
+                end = now + max(UpdatePolicy().healthy, Limits.successor)
             } else if controller.due <= end {
                 now = max(now, controller.due)
             } else {

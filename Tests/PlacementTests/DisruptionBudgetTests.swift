@@ -81,7 +81,11 @@ import UnitFiles
         harness.placement.heard(try UnitName("a"), on: "m2", .up, version: 1)
         #expect(harness.placement.plan(at: harness.now) == [.assign("a.service", to: "m2")])
         harness.placement.heard(try UnitName("a"), on: "m2", .up, version: 2)
-        #expect(harness.placement.plan(at: harness.now) == [.release("a.service", from: "m1")])
+        #expect(harness.placement.plan(at: harness.now) == [])
+        #expect(
+            harness.placement.plan(at: harness.now + Limits.successor) == [
+                .release("a.service", from: "m1")
+            ])
     }
 
     /// They are on their way to another machine when a text comes, and there when the next one does.

@@ -176,7 +176,11 @@ struct PlacementHarness {
         harness.machine(first, isDraining: true)
         #expect(harness.placement.plan(at: harness.now) == [.assign("a.service", to: second)])
         harness.placement.heard(try UnitName("a"), on: second, .up, version: 1)
-        #expect(harness.placement.plan(at: harness.now) == [.release("a.service", from: first)])
+        #expect(harness.placement.plan(at: harness.now) == [])
+        #expect(
+            harness.placement.plan(at: harness.now + Limits.successor) == [
+                .release("a.service", from: first)
+            ])
     }
 
     @Test func whatRunsAndIsNotWellGoesWhenAnotherIsWell() throws {

@@ -22,6 +22,18 @@ import Testing
         #expect(reboots.grantLocks(at: .zero) == ["m2"])
     }
 
+    @Test func onlyTheMachinesOfOneWaveShareTheLock() {
+        var reboots = RebootLocks()
+        for (index, wave) in [7, 0, 7, 8].enumerated() {
+            reboots.set("m\(index)", zone: "z\(index)")
+            _ = reboots.set(
+                .init(asked: UInt64(index + 1), wave: UInt64(wave), keepsUnits: index == 2),
+                of: "m\(index)")
+        }
+        #expect(reboots.grantLocks(at: .zero) == ["m0", "m2"])
+        #expect(reboots.drains("m0") && !reboots.drains("m2"))
+    }
+
     @Test func whoMayGoDownKeepsItsTurn() {
         var reboots = RebootLocks()
         for name in ["m1", "m2", "m3"] { reboots.set(name, zone: "a") }

@@ -29,7 +29,7 @@ import UnitFiles
             cluster.versions == "v1 v1 v1" && cluster.rollouts["w@.service"]?.phase == .reverted)
     }
 
-    @Test func aFailingCheckDoesNotHoldUpADrain() throws {
+    @Test func aCheckThatFailsOnBothMachinesDoesNotHoldUpADrain() throws {
         var cluster = try cluster()
         let moved = try #require(cluster.work.first { $0.key.hasPrefix("m1/") }).key.dropFirst(3)
         var drained = ControllerHarness.machine("m1")
@@ -41,6 +41,9 @@ import UnitFiles
         let (machine, unit) = try ControllerHarness.halves(copy.key)
         #expect(machine != "m1")
         cluster.controller.heard(unit, on: machine, .unwell, version: copy.edition.version)
+        try cluster.settle()
+        #expect(cluster.work.contains { $0.key.hasPrefix("m1/") })
+        cluster.controller.heard(unit, on: "m1", .unwell, version: copy.edition.version)
         try cluster.settle()
         #expect(!cluster.work.contains { $0.key.hasPrefix("m1/") })
     }

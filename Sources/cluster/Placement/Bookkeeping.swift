@@ -198,6 +198,9 @@ extension Placement {
         if (assignment.condition == .hopeless) != (old.condition == .hopeless) {
             countFailing(job, on: host, old.condition == .hopeless ? -1 : 1)
         }
+        if jobs[job].hasExtras, extras[job]?.successor?.host == host, assignment.reported != .up {
+            updateExtras(job) { $0.successor = nil }
+        }
         let isCurrent = assignment.isAssigned && assignment.assigned?.revision == jobs[job].revision
         if !assignment.usesCapacity {
             assignment.kind = nil

@@ -137,7 +137,7 @@ package struct Controller: Equatable, Sendable {
     /// Who is to go down is emptied, whatever people have marked it with.
     private mutating func tell(of name: String, at now: Instant) {
         var machine = machines[name]
-        if reboots.holdsLock(name) { machine?.isDraining = true }
+        if reboots.drains(name) { machine?.isDraining = true }
         placement.set(machine: name, machine, at: now)
     }
 
@@ -182,6 +182,8 @@ package struct Controller: Equatable, Sendable {
     package mutating func set(_ binding: VolumeBinding, isStored: Bool) {
         placement.set(binding, isStored: isStored)
     }
+
+    package mutating func set(_ hints: RolloutHints) { hints.apply(to: &placement) }
 
     /// What a leader before this one has noted.
     package mutating func remember(rollout note: RolloutStatus, of unit: String) {
@@ -378,12 +380,17 @@ package struct Controller: Equatable, Sendable {
                 placement.anchor(of: $0, on: machine) == nil
             }
             let deadline = reboots.drainDeadline(of: machine)
-            let first = now < deadline ? left.first?.description : nil
+            let first = now < deadline && reboots.drains(machine) ? left.first : nil
             if first != nil { wake(at: deadline) }
-            if let note = reboots.updateDrain(machine, left: first, count: left.count, clock: clock)
-            {
-                decisions.append(.noteReboot(machine, note))
+            let successor = first.flatMap { unit in
+                placement.statuses(of: unit).first {
+                    $0.machine != machine && $0.assigned?.target == .running
+                }
             }
+            let note = reboots.updateDrain(
+                machine, left: first?.description, successor: successor?.machine,
+                count: left.count, clock: clock)
+            if let note { decisions.append(.noteReboot(machine, note)) }
         }
     }
 }

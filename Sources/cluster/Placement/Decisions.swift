@@ -130,6 +130,12 @@ extension Placement {
         if !volumeTable.isEmpty, !jobs[job].assignments.isEmpty {
             leaveWrongCopies(job, &decisions)
         }
+        if !hints.trials.isEmpty,
+            let trial = Trial(of: job, on: hints.trials[jobs[job].name.description], in: self),
+            trial.start(in: &self, &decisions)
+        {
+            return explain(job, nil, &decisions)
+        }
         var place = jobs[job].assignments.isEmpty ? nil : staying(job)
         if place == nil {
             if jobs[job].hasExtras { recordFoundCopies(of: job, &decisions) }
@@ -171,11 +177,18 @@ extension Placement {
     /// Where it is and may stay: best where it runs by what is wanted, then where it is about to do so, which
     /// ends it nowhere, and where it runs rather than where it is to.
     private mutating func staying(_ job: Int) -> Int? {
-        var best: (rank: Int, host: Int)?
+        var best: (rank: Int, penalty: Double, host: Int)?
         for assignment in jobs[job].assignments
         where assignment.isAssigned && obstacle(job, Int(assignment.host)) == nil {
             let rank = rank(of: assignment, job)
-            if rank < best?.rank ?? 4 { best = (rank, Int(assignment.host)) }
+            // Of two that run, the one stays that passes its checks, and then the one that a rollout
+            // leaves alone.
+            let penalty =
+                rank == 0 && assignment.reported != .up
+                ? .infinity : machines.capacities[Int(assignment.host)].rolloutPenalty
+            if rank < 4, (rank, penalty) < (best?.rank ?? 4, best?.penalty ?? 0) {
+                best = (rank, penalty, Int(assignment.host))
+            }
         }
         let place = best?.host
         if place != nil || jobs[job].assignments.contains(where: \.isAssigned) { return place }
@@ -222,7 +235,9 @@ extension Placement {
         _ job: Int, _ place: Int, _ target: Target, _ decisions: inout [Decision]
     ) {
         let isThere =
-            target == .held || jobs[job].assignments[on: place].map { isSteady(job, $0) } ?? false
+            target == .held
+            || jobs[job].assignments[on: place].map { isSteady(job, $0) } == true
+                && hasProvenSuccessor(job, on: place)
         let isExclusive = kinds[jobs[job].kind!].need.isExclusive
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
@@ -231,6 +246,23 @@ extension Placement {
                 release(job, Int(assignment.host), &decisions)
             }
         }
+    }
+
+    /// Whether the unit on `place` may replace a healthy one that is being drained.
+    private mutating func hasProvenSuccessor(_ job: Int, on place: Int) -> Bool {
+        let replacesHealthy = jobs[job].assignments.contains {
+            $0.host != place && $0.isAssigned && $0.reported == .up
+                && machines.hosts[Int($0.host)].machine?.isDraining == true
+        }
+        guard replacesHealthy else { return true }
+        guard jobs[job].assignments[on: place]?.reported == .up else { return false }
+        let known = extras[job]?.successor.flatMap { $0.host == place ? $0 : nil }
+        let successor = known ?? UnitExtras.Successor(host: place, healthySince: planned)
+        let end = successor.healthySince + Limits.successor
+        let isProven = planned >= end
+        updateExtras(job) { $0.successor = isProven ? nil : successor }
+        if known == nil { alarms.add(job, at: end) }
+        return isProven
     }
 
     /// There is no place for it. Better at one that does not suit than nowhere, but where others need the

@@ -131,6 +131,8 @@ struct Capacity: Equatable, Sendable {
     private(set) var pressure = 0.0
     /// A penalty for units that keep failing on the machine.
     var failurePenalty = 0.0
+    /// See `RolloutHints`.
+    var rolloutPenalty = 0.0
 
     var freeCPU: Int { max(0, cpuSize - cpu) }
     var freeMemory: Int { max(0, memorySize - memory) }
@@ -192,6 +194,6 @@ struct Capacity: Equatable, Sendable {
             memoryShare + weight.likelyMemory * perMemory)
     }
 
-    /// The penalty for pressure and failing units.
-    var penalty: Double { pressure + failurePenalty }
+    /// The penalty for pressure, failing units and a rollout.
+    var penalty: Double { pressure + failurePenalty + rolloutPenalty }
 }

@@ -10,7 +10,7 @@ struct HostAssignment: Equatable, Sendable {
     /// The condition that the machine reports.
     var reported: Placement.Condition?
     /// The condition for placement: a unit that only fails its service checks counts as up, so that
-    /// it blocks no drain. `Placement.put` derives it.
+    /// it blocks no drain unless it replaces a healthy one. `Placement.put` derives it.
     var condition: Placement.Condition?
     /// The version that runs there; see `DesiredState`.
     var version: UInt64 = 0
@@ -117,6 +117,11 @@ struct UnitExtras: Equatable, Sendable {
         var since: Instant?
     }
 
+    struct Successor: Equatable, Sendable {
+        var host: Int
+        var healthySince: Instant
+    }
+
     /// Capacity that is reserved for this unit while others are preempted.
     struct Claim: Equatable, Sendable {
         var host: Int
@@ -131,6 +136,8 @@ struct UnitExtras: Equatable, Sendable {
     /// The machine that it must leave, for preemption or for rebalancing.
     var mustLeave: Int?
     var isMovedForBalance = false
+    /// During a drain: where its successor is healthy, and since when.
+    var successor: Successor?
     /// The units that name it in `MachineOf=`.
     var followers: [Int] = []
     /// See `UnitSpec.keepsData`.

@@ -37,6 +37,12 @@ package enum Limits {
     static let failure = 0.1
     /// Outweighs all of those: a new unit shares a volume by accident only if nothing else suits.
     static let sharedVolume = 1_000_000.0
+    /// For a machine that a rollout drains later, one whose turn is near, and one to avoid.
+    static let drainedLater = 0.5
+    static let drainedSoon = 1.0
+    static let avoided = 100.0
+    /// How long a unit must be healthy on its new machine before a drain stops it on the old one.
+    package static let successor = Instant.Span.seconds(5)
     /// What a measured load counts of a requested one.
     static let measured = 0.7
     /// What a unit is taken to need that asks for nothing: thousandths of a core, and bytes.

@@ -11,8 +11,8 @@
 /// - `Reconciler` is the agent's side: it turns assignments and systemd's state into actions.
 ///
 /// The units of a lost machine move to the least loaded eligible machines. A unit on a healthy,
-/// eligible machine moves only for a drain, for preemption, after repeated failures, or with
-/// rebalancing enabled.
+/// eligible machine moves only for a drain, for preemption, after repeated failures, for the trial of
+/// a rollout, or with rebalancing enabled.
 ///
 /// Invariants:
 /// - A unit that keeps data is assigned only to the machine that has it, until an operator abandons
@@ -20,6 +20,7 @@
 /// - A running unit is removed from a machine only if it is no longer desired there, already runs
 ///   elsewhere, is `Exclusive=`, is preempted (`Priority=`), runs without its data, or a drain's
 ///   deadline has passed.
+/// - A drain stops a healthy unit only after its successor has been healthy for `Limits.successor`.
 /// - The number of a template's instances that the scheduler takes down at once is limited
 ///   (`Update=`, `Drain=`).
 /// - Decisions depend on the inputs and the seed, not on the order of the inputs between two plans.
@@ -120,6 +121,7 @@ package struct Placement: Equatable, Sendable {
     var kinds = Kinds()
     var rules = Rules()
     var volumeTable = VolumeTable()
+    var hints = RolloutHints()
     /// Units with data that may have an assignment and no binding.
     var adoptions: [Int] = []
     var ports: [UInt16: HostCounts] = [:]

@@ -1,6 +1,7 @@
 package import Base
 
 /// Grants reboot locks: one machine at a time in each zone, or in the whole cluster if it asks for that.
+/// The machines of one wave of a rollout share the lock, and exclude all others.
 ///
 /// A machine requests the lock, is drained once it holds it, and may reboot when it is empty.
 /// Deleting the request releases the lock.
@@ -13,16 +14,27 @@ package struct RebootLocks: Equatable, Sendable {
         package var isExclusive: Bool
         /// After draining for this long the lock is granted although units remain; 0: never.
         package var drainSeconds: UInt32
+        /// 0 outside a rollout.
+        package var wave: UInt64
+        /// The machine is not drained.
+        package var keepsUnits: Bool
 
         package init(
             asked: UInt64, granted: UInt64 = 0, reason: String = "", isExclusive: Bool = false,
-            drainSeconds: UInt32 = 0
+            drainSeconds: UInt32 = 0, wave: UInt64 = 0, keepsUnits: Bool = false
         ) {
             self.asked = asked
             self.granted = granted
             self.reason = reason
             self.isExclusive = isExclusive
             self.drainSeconds = drainSeconds
+            self.wave = wave
+            self.keepsUnits = keepsUnits
+        }
+
+        fileprivate func excludes(_ other: Request, inSameZone: Bool) -> Bool {
+            guard wave == 0, other.wave == 0 else { return wave != other.wave }
+            return isExclusive || other.isExclusive || inSameZone
         }
     }
 
@@ -47,8 +59,9 @@ package struct RebootLocks: Equatable, Sendable {
     /// Records the zone of a present machine. A lost machine keeps its last zone.
     package mutating func set(_ machine: String, zone: String?) { zones[machine] = zone ?? "" }
 
-    package func holdsLock(_ machine: String) -> Bool {
-        queue.contains { $0.machine == machine && $0.holdsLock }
+    /// Whether the machine holds the lock, and its units must leave for that.
+    package func drains(_ machine: String) -> Bool {
+        queue.contains { $0.machine == machine && $0.holdsLock && !$0.note.keepsUnits }
     }
 
     /// Applies a machine's request from the store. Returns true if this releases its lock.
@@ -56,9 +69,11 @@ package struct RebootLocks: Equatable, Sendable {
         let place = queue.firstIndex { $0.machine == machine }
         let old = place.map { queue.remove(at: $0) }
         guard let note else { return old?.holdsLock == true }
-        let waiter = Waiter(machine: machine, note: note, since: old?.since)
+        // A request that has replaced another one does not inherit its lock.
+        let isSame = old?.note.wave == note.wave && old?.note.keepsUnits == note.keepsUnits
+        let waiter = Waiter(machine: machine, note: note, since: isSame ? old?.since : nil)
         queue.insert(waiter, at: queue.firstIndex { $0.rank > waiter.rank } ?? queue.count)
-        return false
+        return !isSame && old?.holdsLock == true
     }
 
     /// Hands out locks and returns the new holders. A machine that is already allowed to reboot
@@ -81,8 +96,8 @@ package struct RebootLocks: Equatable, Sendable {
         guard let zone = zones[waiter.machine] else { return false }
         return !queue.contains { other in
             other.holdsLock
-                && (waiter.note.isExclusive || other.note.isExclusive
-                    || (zones[other.machine] ?? zone) == zone)
+                && waiter.note.excludes(
+                    other.note, inSameZone: (zones[other.machine] ?? zone) == zone)
         }
     }
 
@@ -100,15 +115,18 @@ package struct RebootLocks: Equatable, Sendable {
     }
 
     /// Updates the request of a draining machine, which still runs `count` units including `left`.
+    /// `successor` is the machine on which that one is starting.
     /// Returns nil if nothing changed.
     package mutating func updateDrain(
-        _ machine: String, left: String?, count: Int, clock: UInt64
+        _ machine: String, left: String?, successor: String?, count: Int, clock: UInt64
     ) -> Request? {
         guard let place = queue.firstIndex(where: { $0.machine == machine }) else { return nil }
         var note = queue[place].note
         if let left {
             note.reason =
-                "still running '\(left)'" + (count > 1 ? " and \(count - 1) more" : "")
+                "still running '\(left)'"
+                + (successor.map { " until it is healthy on '\($0)'" } ?? "")
+                + (count > 1 ? ", and \(count - 1) more" : "")
         } else {
             note.reason = ""
             note.granted = clock * 1_000_000_000

@@ -44,11 +44,12 @@ package struct Drain {
         for case .staysWithData(let unit, _) in moves ?? [] { immovable.insert(unit) }
     }
 
-    /// The units that have found no other place so far. Each is returned only once.
+    /// The units that have found no other place so far, or are not healthy there. Each is returned
+    /// only once.
     package mutating func newlyBlocked(in view: ClusterView) -> [(unit: String, reason: String)] {
         var blocked: [(unit: String, reason: String)] = []
         for unit in view.toMove(from: machine) where !immovable.contains(unit) {
-            guard let reason = view.verdicts[unit]?.reason, explained.insert(unit).inserted else {
+            guard let reason = reason(for: unit, in: view), explained.insert(unit).inserted else {
                 continue
             }
             blocked.append((unit, reason))
@@ -56,11 +57,25 @@ package struct Drain {
         return blocked
     }
 
+    private func reason(for unit: String, in view: ClusterView) -> String? {
+        let successor = view.currentLocations(unit).first {
+            $0.machine != machine
+                && ($0.report?.health == .unproven || $0.report?.cause.isEmpty == false)
+        }
+        let unhealthy = successor.map { place in
+            let cause = place.report?.cause ?? ""
+            return cause.isEmpty
+                ? "it has not passed its checks on '\(place.machine)'"
+                : "it fails on '\(place.machine)': \(cause)"
+        }
+        return view.verdicts[unit]?.reason ?? unhealthy
+    }
+
     package func outcome(in view: ClusterView) -> Outcome {
         let left = view.toMove(from: machine)
         guard !left.isEmpty else { return .drained }
         guard !hasDeadline, left.allSatisfy(immovable.contains) else {
-            return .moving(left, reason: left.compactMap { view.verdicts[$0]?.reason }.first)
+            return .moving(left, reason: left.compactMap { reason(for: $0, in: view) }.first)
         }
         return .stuck(left, byMachineID: view.pinnedUnits(on: machine) == Set(left))
     }

@@ -91,13 +91,13 @@ extension RebootRecord {
     package var note: RebootLocks.Request {
         RebootLocks.Request(
             asked: asked, granted: granted, reason: reason, isExclusive: exclusive,
-            drainSeconds: drainSeconds)
+            drainSeconds: drainSeconds, wave: wave, keepsUnits: keepsUnits)
     }
 
     package init(_ note: RebootLocks.Request) {
         self.init(
             asked: note.asked, granted: note.granted, reason: note.reason,
-            exclusive: note.isExclusive, drainSeconds: note.drainSeconds)
+            exclusive: note.isExclusive, drainSeconds: note.drainSeconds, wave: note.wave, keepsUnits: note.keepsUnits)
     }
 }
 

@@ -22,7 +22,7 @@ package struct MachineDrainVerb: Verb {
         entry(
             "drain", "Cordon a machine and move its units to other machines.",
             more: """
-                Each unit is started on another machine before it is stopped on this one, unless \
+                Each unit is healthy on another machine before it is stopped on this one, unless \
                 it sets Exclusive=. A unit that fits on no other machine stays, unless --deadline \
                 is given, and so does one with a volume or Sticky=yes. Global units also stay. The \
                 command waits until no units are left to move, for at most --timeout (default: \

@@ -151,7 +151,10 @@ extension Controller.Decision {
         case .revert(let unit, _, _, let status):
             LogLine(.warning, "rolling back '\(unit)' to its previous unit file: \(status.reason)")
         case .noteReboot(let machine, let request) where request.granted != 0:
-            LogLine(.info, "machine '\(machine)' is drained and may reboot")
+            LogLine(
+                .info,
+                "machine '\(machine)' "
+                    + (request.keepsUnits ? "may be changed" : "is drained and may reboot"))
         case .bind(let binding):
             LogLine(.info, "'\(binding.unit)' keeps the \(binding.volume) on '\(binding.machine)'")
         case .explain, .noteRollout, .noteRun, .noteReboot, .unbind: nil

@@ -13,6 +13,7 @@ package struct Dispatcher: Core {
         case store(StoreEvent<Call>)
         /// Nil: the probe could not be made.
         case probed(Probe, isReached: Bool?)
+        case rollouts(RolloutHints)
         /// Gives up the leadership. Completed by `stopped`.
         case stop
     }
@@ -72,6 +73,7 @@ package struct Dispatcher: Core {
     var commits = Commits()
     var nextPlan = Instant.never
     var wasStorm = false
+    private var hints = RolloutHints()
     var effects: [Effect] = []
 
     package init(machine: String, isBalancing: Bool, seed: UInt64) {
@@ -106,6 +108,10 @@ package struct Dispatcher: Core {
         switch event {
         case .start: requestLease(at: time.now)
         case .stop: stop()
+        case .rollouts(let new):
+            hints = new
+            state.controller.set(new)
+            nextPlan = .zero
         case .store(.reply(let call, let reply)): handle(reply, to: call, at: time)
         case .store(.update(let prefix, let update)): apply(update, under: prefix, at: time.now)
         case .store(.leaseLost(let reason)): stepDown(reason, at: time.now)
@@ -200,6 +206,7 @@ package struct Dispatcher: Core {
         let calls = commits.openCalls + state.auditor.reading.map(Call.audit)
         effects += calls.map { .store(.cancel($0)) } + [.store(.unwatchAll)]
         state = ClusterState(machine: machine, seed: generator.next(), isBalancing: isBalancing)
+        state.controller.set(hints)
         commits = Commits()
         nextPlan = .never
     }

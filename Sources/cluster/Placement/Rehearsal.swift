@@ -1,0 +1,85 @@
+package import Base
+package import UnitFiles
+
+extension Placement {
+    package enum Move: Equatable, Sendable {
+        case moves(String, to: String)
+        case stays(String, because: String)
+        /// It keeps running, and is down while the machine reboots.
+        case staysWithData(String, UnitVolume)
+    }
+
+    /// What becomes of a machine's units when it is emptied, by name.
+    package func rehearse(emptying machine: Machine, at start: Instant) -> [Move] {
+        var rehearsal = Rehearsal(self, at: start)
+        return rehearsal.empty(machine)
+    }
+}
+
+/// What would happen, tried on a copy in which every decision is carried out at once.
+package struct Rehearsal {
+    private var placement: Placement
+    private var now: Instant
+
+    package init(_ placement: Placement, at start: Instant = .zero) {
+        (self.placement, now) = (placement, start)
+    }
+
+    package mutating func set(_ hints: RolloutHints) { hints.apply(to: &placement) }
+
+    /// The machine keeps draining until `reopen`.
+    package mutating func empty(_ machine: Machine) -> [Placement.Move] {
+        var reasons: [String: String] = [:]
+        var emptied = machine
+        emptied.isCordoned = true
+        emptied.isDraining = true
+        let units = placement.units(toMoveFrom: machine.name)
+        placement.set(machine: machine.name, emptied, at: now)
+        for _ in 0..<(Limits.rehearsal + units.count) {
+            let decisions = placement.plan(at: now)
+            guard !decisions.isEmpty || placement.due != .never else { break }
+            for decision in decisions { carryOut(decision, &reasons) }
+            if placement.due != .never { now = max(now, placement.due) }
+        }
+        return units.map { unit in
+            let places = placement.statuses(of: unit).filter { $0.assigned?.target != nil }
+            let name = unit.description
+            if let place = places.first(where: { $0.machine != machine.name }) {
+                return .moves(name, to: place.machine)
+            }
+            if let volume = placement.anchor(of: unit, on: machine.name) {
+                return .staysWithData(name, volume)
+            }
+            return .stays(name, because: reasons[name] ?? "the unit keeps running there")
+        }
+    }
+
+    package mutating func reopen(_ machine: Machine) {
+        placement.set(machine: machine.name, machine, at: now)
+    }
+
+    /// Whether a trial of the unit on the machine would start. If so, its capacity is taken.
+    package mutating func startTrial(of unit: String, on machine: String) -> Bool {
+        var decisions: [Placement.Decision] = []
+        let trial = placement.places[unit].flatMap {
+            Trial(of: Int($0), on: machine, in: placement)
+        }
+        return trial?.start(in: &placement, &decisions) ?? false
+    }
+
+    private mutating func carryOut(
+        _ decision: Placement.Decision, _ reasons: inout [String: String]
+    ) {
+        switch decision {
+        case .assign(let unit, let machine):
+            guard let name = try? UnitName(unit), let job = placement.places[unit] else { return }
+            placement.heard(name, on: machine, .up, version: placement.jobs[Int(job)].version)
+        case .release(let unit, let machine):
+            guard let name = try? UnitName(unit) else { return }
+            placement.heard(name, on: machine, nil)
+            placement.set(name, on: machine, nil)
+        case .explain(let unit, let reason): reasons[unit] = reason
+        case .bind, .unbind: break
+        }
+    }
+}
