@@ -35,7 +35,8 @@ let optimised = [
 /// The simulators, and the cores that need speed only there. Swift optimises them but LLVM does not,
 /// which takes 40% less time.
 let simulated = [
-    "UnitFiles", "Placement", "Scheduling", "BootSlots", "UpdateEngine", "Simulation",
+    "UnitFiles", "Placement", "Scheduling", "BootSlots", "UpdateEngine", "RolloutEngine",
+    "Simulation",
     "ClusterSimulation", "UpdateSimulation",
 ]
 
@@ -180,6 +181,12 @@ let package = Package(
         library(
             "cluster/Plans",
             ["ClusterModel", "Placement", "Records", "UnitFiles", "Volumes", "Wire", "Base"]),
+        library(
+            "cluster/RolloutEngine",
+            [
+                "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
+                "UnitFiles", "Wire", "Base",
+            ]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library(
             "cluster/UserOperations",
@@ -190,8 +197,8 @@ let package = Package(
         library(
             "cluster/UpdateOperations",
             [
-                "Client", "ClusterModel", "ClusterOperations", "Daemon", "EventLoop", "Placement",
-                "Records", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire", "Base",
+                "Records", "RolloutEngine", "Client", "ClusterModel", "ClusterOperations", "Daemon",
+                "EventLoop", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire", "Base",
             ]),
         // store
         library("store/Raft", ["Base"]),
@@ -261,11 +268,11 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
-                "Prometheus", "ClusterOperations", "Fetch", "Problems", "SchedulerConfig",
-                "ClusterModel", "Scheduling", "Containers", "Timeline", "Volumes", "Records",
-                "Placement", "UnitFiles", "Tickets", "Offers", "Probes", "SystemdBus", "CLinux",
-                "RPC", "TLS", "Client", "Fleet", "HTTP", "EventLoop", "Daemon", "Wire", "Roff",
-                "Base", "DaemonMain", argumentParser,
+                "RolloutEngine", "UserOperations", "Prometheus", "ClusterOperations", "Fetch",
+                "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
+                "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
+                "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
+                "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
         library("update/Omaha", ["CExpat", "Base"]),
@@ -288,14 +295,15 @@ let package = Package(
         program(
             "update/martlet-update",
             [
-                "UpdateConfig", "ClusterModel", "UpdateEngine", "BootSlots", "ReleaseBundle",
-                "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "RPC", "TLS", "Fetch",
-                "EventLoop", "CLinux", "Wire", "UnitFiles", "Roff", "Base", argumentParser,
+                "ClusterOperations", "UpdateConfig", "ClusterModel", "UpdateEngine", "BootSlots",
+                "ReleaseBundle", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "RPC",
+                "TLS", "Fetch", "EventLoop", "CLinux", "Wire", "UnitFiles", "Roff", "Base",
+                argumentParser,
             ]),
         program(
             "update/martlet-update-server",
             [
-                "Records", "UpdateOperations", "UserOperations", "ClusterModel",
+                "RolloutEngine", "Records", "UpdateOperations", "UserOperations", "ClusterModel",
                 "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
                 "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client",
                 "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
@@ -331,9 +339,9 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "Problems", "TLS", "UserOperations", "Plans", "ClusterModel", "ClusterOperations",
-                "CommandBase", "Join", "Records", "UnitFiles", "Client", "EventLoop", "Wire",
-                "Base",
+                "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
+                "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
+                "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/StoreCommands",
@@ -364,17 +372,19 @@ let package = Package(
         library(
             "cli/UpdateCommands",
             [
-                "UserOperations", "UpdateOperations", "ClusterOperations", "ClusterModel",
-                "ClusterQueries", "CommandBase", "Daemon", "Omaha", "OmahaServer", "Records",
-                "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "RolloutEngine", "UserOperations", "UpdateOperations", "ClusterOperations",
+                "ClusterModel", "ClusterQueries", "CommandBase", "Daemon", "Omaha", "OmahaServer",
+                "Records", "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base",
+                argumentParser,
             ]),
         library(
             "cli/ClusterCommands",
             [
-                "Problems", "Plans", "ClusterModel", "ClusterQueries", "CommandBase", "CloudConfig",
-                "Daemon", "DataSources", "Installer", "Join", "Provisioner", "Records",
-                "ReleaseBundle", "Templates", "Timeline", "UnitFiles", "Client", "EventLoop", "TLS",
-                "Wire", "Base", argumentParser,
+                "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
+                "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
+                "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
+                argumentParser,
             ]),
         library(
             "cli/Command",
@@ -406,7 +416,10 @@ let package = Package(
             ]),
         library(
             "testing/UpdateSimulation",
-            ["ClusterModel", "UpdateEngine", "BootSlots", "Placement", "Wire", "Base"]),
+            [
+                "Records", "RolloutEngine", "UnitFiles", "ClusterModel", "UpdateEngine",
+                "BootSlots", "Placement", "Wire", "Base",
+            ]),
         program(
             "testing/martlet-simulate",
             [
@@ -494,7 +507,8 @@ let package = Package(
                 "Base",
             ],
             resources: ["Fixtures"]),
-        tests("UpdateOperationsTests", ["UpdateOperations", "Base", "ClusterModel", "Wire"]),
+        tests(
+            "RolloutEngineTests", ["RolloutEngine", "Placement", "Base", "ClusterModel", "Wire"]),
         tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),
         tests("HouseTests", []),

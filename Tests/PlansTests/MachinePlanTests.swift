@@ -74,14 +74,14 @@ import Wire
         }
     }
 
-    @Test func workersGetAChangeFirst() throws {
-        func order(provisioned: [String] = [], isForMembers: Bool? = nil) throws -> [String] {
-            try MachineSelector.rolloutOrder(
-                of: try MachineSelector("all").matches(in: view, provisioned: provisioned),
+    @Test func aCloudConfigGoesOnlyToOnlineMachinesOfItsRole() throws {
+        func check(provisioned: [String] = [], isForMembers: Bool? = nil) throws {
+            try MachineSelector.checkRecipients(
+                try MachineSelector("all").matches(in: view, provisioned: provisioned),
                 members: ["m1", "m2"], isForMembers: isForMembers)
         }
-        #expect(try order() == ["w1", "m1", "m2"])
-        #expect(throws: PlanRefusal.self) { try order(isForMembers: true) }
-        #expect(throws: PlanRefusal.self) { try order(provisioned: ["offline"]) }
+        try check()
+        #expect(throws: PlanRefusal.self) { try check(isForMembers: true) }
+        #expect(throws: PlanRefusal.self) { try check(provisioned: ["offline"]) }
     }
 }

@@ -18,7 +18,20 @@ import UpdateSimulation
     @Test(arguments: PlantedBug.allCases) func plantedBugsAreFound(bug: PlantedBug) {
         #expect(
             (1...2_000).contains {
-                UpdateSimulation.run(.machine, seed: $0, bug: bug).violation != nil
+                UpdateSimulation.run(.machine, seed: $0, .init(bug: bug)).violation != nil
             })
+    }
+
+    @Test(arguments: RolloutBug.allCases) func blindSpotsOfRolloutsAreFound(bug: RolloutBug) {
+        let seed = (1...300).first {
+            UpdateSimulation.run(.rollout, seed: $0, .init(rolloutBug: bug)).violation != nil
+        }
+        #expect(seed.map { UpdateSimulation.run(.rollout, seed: $0).violation == nil } == true)
+    }
+
+    @Test func aLargeClusterTakesFewWavesAndMovesEachUnitAboutOnce() {
+        let report = UpdateSimulation.run(.rollout, seed: 1, .init(machines: 40, isCalm: true))
+        #expect(report.violation == nil && report.completions == 1 && report.waves <= 20)
+        #expect(report.unitStarts <= report.units * 3 / 2)
     }
 }

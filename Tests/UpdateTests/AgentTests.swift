@@ -148,12 +148,12 @@ import Wire
         try machine.stage()
         var survey = RebootSurvey()
         survey.voters = ["m1", "m2", "m3"].map {
-            .init(machine: $0, isHealthy: $0 != "m3", isLeader: $0 == "m1")
+            .init(machine: $0, fault: $0 == "m3" ? "is down" : nil, isLeader: $0 == "m1")
         }
         try machine.answer(.surveyed(survey))
         #expect(
             machine.next() == nil && machine.agent.progress.contains("the member on 'm3' is down"))
-        survey.voters[2].isHealthy = true
+        survey.voters[2].fault = nil
         try machine.answer(.surveyed(survey))
         var lock = RebootRecord(asked: 1_000_000_000_000_000, exclusive: true)
         #expect(try machine.answer(.done) == .requestLock(lock))
@@ -175,6 +175,75 @@ import Wire
         #expect(try machine.answer(.failed("store")) == .checkHealth)
         #expect(try machine.answer(.done) == .checkHealth)
         #expect(machine.next() == .releaseLock && machine.agent.journal.floor == "2")
+    }
+
+    @Test func anUnhealthyMachineBeginsNoTrialBoot() throws {
+        var machine = Harness()
+        try machine.stage()
+        var survey = RebootSurvey()
+        survey.failures = ["gate.service is failed"]
+        try machine.answer(.surveyed(survey))
+        #expect(machine.next() == nil)
+        #expect(
+            machine.agent.progress
+                == "waiting to reboot: it is unhealthy already: gate.service is failed")
+    }
+
+    @Test(arguments: [
+        (UpdateAgent.Outcome.done, false),
+        (.failed("martlet-store is unhealthy (no leader)"), true),
+        (.failed("other.service is failed"), false),
+    ])
+    func aFallbackIsBlamedOnlyWhenTheOldVersionIsKnown(
+        check: UpdateAgent.Outcome, isMachineFault: Bool
+    ) throws {
+        var machine = Harness(
+            journal: UpdateJournal(pending: PendingUpdate(version: "2", origin: .rollout)))
+        machine.view.table = MachineModel([Harness.good, ("martlet-b+0-1.conf", "2", 2)]).table
+        machine.view.bootFailure = BootFailure(
+            of: machine.view.table.entry(of: .b)!,
+            reason: "not healthy at the boot deadline: martlet-store is unhealthy (no quorum)")
+        #expect(
+            try machine.answer(.failed("martlet-store does not respond (refused)")) == .checkHealth)
+        #expect(machine.agent.record(machine.view).failure == nil)
+        machine.view.now = machine.view.now + .seconds(60)
+        try machine.answer(check)
+        let failure = try #require(machine.agent.record(machine.view).failure)
+        #expect(failure.booted && failure.machineFault == isMachineFault)
+    }
+
+    @Test func aRolloutsMachineInstallsAheadAndRebootsInItsTurn() throws {
+        var machine = Harness { $0.hasSource = false }
+        machine.view.bundles = [Harness.bundle]
+        var rollout = ReleaseRollout(
+            attempt: 1, version: "2", content: "c", machines: [RolloutMachine(name: "m1")], id: 5,
+            wave: 2)
+        func next(at stage: RolloutStage) -> UpdateAgent.Action? {
+            rollout.machines[0].stage = stage
+            machine.view.cluster?.releaseRollout = rollout
+            return machine.next()
+        }
+        #expect(next(at: .pending) == nil)
+        #expect(next(at: .preparing) == .install(Harness.bundle, allowsDowngrade: false))
+        machine.view.table = MachineModel([Harness.good, ("martlet-b+3.conf", "2", 2)]).table
+        #expect(
+            next(at: .preparing) == nil && machine.agent.progress.hasPrefix("waiting for its turn"))
+        #expect(next(at: .changing) == .survey)
+        machine.agent.finish(.survey, .surveyed(RebootSurvey()), machine.view)
+        #expect(
+            next(at: .changing)
+                == .requestLock(
+                    RebootRecord(asked: 1_000_000_000_000_000, exclusive: true, wave: 14)))
+        #expect(next(at: .pending) == .rollBack)
+    }
+
+    @Test func aRolledBackRolloutRestoresTheFloor() {
+        var machine = Harness(journal: UpdateJournal(floor: "2"))
+        machine.view.cluster?.releaseRollout = ReleaseRollout(
+            version: "2", machines: [RolloutMachine(name: "m1", floor: "1.5")], phase: .finished,
+            rollingBack: true)
+        _ = machine.next()
+        #expect(machine.agent.record(machine.view).floor == "1.5")
     }
 
     @Test func aBootLoaderThatIgnoresTheNewSlotCausesNoLoop() throws {

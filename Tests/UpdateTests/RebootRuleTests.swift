@@ -12,7 +12,9 @@ import Wire
     ])
     func theQuorumIsKept(members: String, mayReboot: Bool) {
         var survey = RebootSurvey()
-        survey.voters = members.enumerated().map { .init(machine: "m\($0)", isHealthy: $1 == "+") }
+        survey.voters = members.enumerated().map {
+            .init(machine: "m\($0)", fault: $1 == "+" ? nil : "is down")
+        }
         #expect((survey.obstacle(for: "m0") == nil) == mayReboot)
         #expect(survey.obstacle(for: "worker") == nil)
     }
@@ -46,6 +48,18 @@ import Wire
         }
         survey.unitsWithData = ["db@0"]
         #expect((survey.obstacle(for: "m0") == nil) == mayReboot)
+    }
+
+    @Test func instancesThatGoDownInTheSameWaveDoNotCount() {
+        var survey = RebootSurvey()
+        survey.instances = (0..<3).map {
+            Instance(service: "web", machine: "m\($0)", condition: .healthy, minimum: 2)
+        }
+        #expect(survey.serviceObstacle(for: "m0") == nil)
+        survey.goingDown = ["m1"]
+        #expect(
+            survey.serviceObstacle(for: "m0")
+                == "service 'web' would have 1 healthy instance, and needs 2")
     }
 
     @Test func onlyWhatPeersReachedBeforeMustComeBack() {

@@ -44,7 +44,9 @@ async function showPlan(file, options = {}) {
     list([...plan.blockers.map((text) => [badge("blocker", "bad"), " ", text]),
       ...plan.warnings.map((text) => [badge("warning"), " ", text])]),
     plan.machines.length ? table({
-      "Reboot order": (row) => row.machine, Role: (row) => row.role, From: (row) => row.version,
+      Wave: (row) => `${row.wave}${row.canary ? " (canary)" : ""}`,
+      Machine: (row) => row.machine, Role: (row) => row.role, From: (row) => row.version,
+      "Units that are down": (row) => row.outages.join(", ") || "–",
       "Units that move": (row) => row.moves.join(", ") || "–",
     }, plan.machines) : empty("Every machine runs this version."),
     option("now", "Ignore maintenance windows"), option("allow-downgrade", "Allow a downgrade"),

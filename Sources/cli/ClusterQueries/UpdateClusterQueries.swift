@@ -7,8 +7,8 @@ internal import Wire
 
 /// The cluster's versions, rollout and reboot lock, for `martlet status` and others.
 extension ClusterView {
-    package var rolloutLine: String? {
-        releaseRollout.map { "rollout of version \($0.version): \($0.summary(in: self))".printable }
+    package func rolloutLine(_ kind: RolloutKind) -> String? {
+        self[kind].map { "rollout of \($0.subject): \($0.summary(in: self))".printable }
     }
 
     private var versions: [(version: String, machines: [String])] {
@@ -31,17 +31,19 @@ extension ClusterView {
         let holds = machines { !$0.hold.isEmpty }.map {
             "'\($0)' is on hold: \(updateRecords[$0]!.hold)"
         }
-        return (activeRollout == nil ? [] : [rolloutLine!])
+        return RolloutKind.allCases.filter { active($0) != nil }.compactMap(rolloutLine)
             + (lockHolders.map(describeLock) + holds).map(\.printable)
     }
 
     package var statusJSON: [JSON.Member] {
-        guard !updateRecords.isEmpty else { return [] }
-        return [
+        let config =
+            configRollout == nil ? [] : [JSON.Member("config_rollout", rolloutJSON(.config))]
+        guard !updateRecords.isEmpty else { return config }
+        return config + [
             .init(
                 "versions",
                 .object(versions.map { .init($0.version, .integer(Int64($0.machines.count))) })),
-            .init("rollout", rolloutJSON),
+            .init("rollout", rolloutJSON(.release)),
             .init("reboot_locks", .array(lockHolders.map(JSON.string))),
         ]
     }

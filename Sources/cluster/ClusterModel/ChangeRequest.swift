@@ -1,7 +1,7 @@
 package import Base
-internal import Wire
+package import Wire
 
-/// An operator's request to one machine; see proto/join.proto.
+/// A request to one machine, by an operator or a rollout; see proto/join.proto.
 package struct ChangeRequest: Equatable, Sendable {
     package enum Action: String, Sendable { case plan, apply, rollback, reboot, reset }
 
@@ -99,4 +99,28 @@ package struct ChangeReport: Equatable, Sendable {
     package static func key(of machine: String) -> [UInt8] {
         SystemKeys.changeReports + Array(machine.utf8)
     }
+}
+
+/// The ID of a request that a rollout has written. A machine carries out each ID once.
+package struct RolloutRequestID: Equatable, Sendable {
+    package enum Purpose: String, Sendable { case change, undo, reboot }
+
+    package var attempt: UInt64
+    package var wave: UInt32
+    package var purpose: Purpose
+
+    package init(_ purpose: Purpose, in rollout: ReleaseRollout) {
+        (attempt, wave, self.purpose) = (rollout.attempt, rollout.wave, purpose)
+    }
+
+    /// Fails for the ID of any other request.
+    package init?(_ text: String) {
+        let parts = text.split(separator: "-")
+        guard parts.count == 4, parts[0] == "rollout", let attempt = UInt64(parts[1]),
+            let wave = UInt32(parts[2]), let purpose = Purpose(rawValue: String(parts[3]))
+        else { return nil }
+        (self.attempt, self.wave, self.purpose) = (attempt, wave, purpose)
+    }
+
+    package var text: String { "rollout-\(attempt)-\(wave)-\(purpose.rawValue)" }
 }

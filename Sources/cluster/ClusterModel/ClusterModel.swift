@@ -2,7 +2,7 @@
 ///
 /// - `RecordKind` names the ranges of system keys, and `ClusterRecord` decodes one key of them.
 /// - `ClusterView` holds the records that a program has read. Its extensions answer questions about
-///   units, jobs, rolling updates, machines and release rollouts.
+///   units, jobs, rolling updates, machines and rollouts.
 /// - `StoreReport` is what the store's members say about themselves.
 /// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
 /// - `RolloutControl` is an operator's change to a rollout, and `RequestError` why one is refused.

@@ -15,7 +15,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case mark(of: String, MachineMark?)
     case reboot(of: String, RebootRecord?)
     case update(of: String, UpdateRecord?)
-    case releaseRollout(ReleaseRollout?)
+    case rollout(RolloutKind, ReleaseRollout?)
     case provisioning(of: String, ProvisioningStatus?)
     case instance(InstanceID, Instance?)
     case node(String, NodeRecord?)
@@ -57,7 +57,7 @@ package enum ClusterRecord: Equatable, Sendable {
     }
 
     private static func decodeNested(_ key: [UInt8], _ value: [UInt8]?) -> Self? {
-        if key == SystemKeys.releaseRollout { return .releaseRollout(.init(stored: value)) }
+        if let kind = RolloutKind(key: key) { return .rollout(kind, .init(stored: value)) }
         if key == SystemKeys.webhookStatus { return .webhookStatus(.init(stored: value)) }
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)

@@ -29,8 +29,9 @@ package struct ClusterView: Equatable, Sendable {
     package var rebootLocks: [String: RebootRecord] = [:]
     package var updateRecords: [String: UpdateRecord] = [:]
     package var releaseRollout: ReleaseRollout?
-    /// The mod revision of `releaseRollout`; 0 if there is none.
-    package var rolloutRevision: Int64 = 0
+    package var configRollout: ReleaseRollout?
+    /// The mod revisions of those two.
+    package private(set) var rolloutRevisions: [RolloutKind: Int64] = [:]
 
     package var problemRecords: [String: ProblemRecord] = [:]
     package var webhookStatus: WebhookStatus?
@@ -43,8 +44,8 @@ package struct ClusterView: Equatable, Sendable {
 
     /// `value` is nil for a deleted key.
     package mutating func apply(_ pair: KeyValue, _ value: [UInt8]?) {
-        if pair.key == SystemKeys.releaseRollout {
-            rolloutRevision = value == nil ? 0 : pair.modRevision
+        if let kind = RolloutKind(key: pair.key) {
+            rolloutRevisions[kind] = value == nil ? nil : pair.modRevision
         }
         apply(pair.key, value)
     }
@@ -68,7 +69,7 @@ package struct ClusterView: Equatable, Sendable {
         case .mark(let name, let mark): marks[name] = mark
         case .reboot(let name, let record): rebootLocks[name] = record
         case .update(let name, let record): updateRecords[name] = record
-        case .releaseRollout(let rollout): releaseRollout = rollout
+        case .rollout(let kind, let rollout): self[kind] = rollout
         case .provisioning(let name, let status): provisioning[name] = status
         case .instance(let id, let instance): instances[id] = instance
         case .node(let name, let record): nodes[name] = record
@@ -95,7 +96,7 @@ package struct ClusterView: Equatable, Sendable {
         case .nodes: nodes = [:]
         case .provisioning: provisioning = [:]
         case .reboots: rebootLocks = [:]
-        case .updates: (updateRecords, releaseRollout, rolloutRevision) = ([:], nil, 0)
+        case .updates: (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
         case .health: (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
         }
     }

@@ -1,17 +1,19 @@
 internal import Base
 package import Wire
 
-/// What the cluster looks like just before a machine reboots.
+/// The disruption budget of machines: whether one may go down, given the store's members and the
+/// services. Coordinated reboots, automatic updates, rollouts and their plans all ask it.
 package struct RebootSurvey: Equatable, Sendable {
     package struct Voter: Equatable, Sendable {
         /// The machine that the member runs on.
         package var machine: String
-        package var isHealthy: Bool
+        /// Why it cannot be counted on, such as "is down"; nil if it takes new entries.
+        package var fault: String?
         package var isLeader: Bool
 
-        package init(machine: String, isHealthy: Bool, isLeader: Bool = false) {
+        package init(machine: String, fault: String? = nil, isLeader: Bool = false) {
             self.machine = machine
-            self.isHealthy = isHealthy
+            self.fault = fault
             self.isLeader = isLeader
         }
     }
@@ -23,25 +25,14 @@ package struct RebootSurvey: Equatable, Sendable {
     /// Those of its units that stay with their data.
     package var unitsWithData: Set<String> = []
     package var lock: RebootRecord?
+    /// The other machines of its wave that may be down at the same time.
+    package var goingDown: Set<String> = []
+    /// The checks of a trial boot that the machine fails already.
+    package var failures: [String] = []
     /// What a peer sees of the machine.
     package var probe: [ProbedService] = []
 
     package init() {}
-
-    package static func voters(
-        _ members: [(member: MemberInfo, status: StatusResponse?)],
-        machines: [String: MachineRecord]
-    ) -> [Voter] {
-        let commit = members.compactMap { $0.status?.commitIndex }.max() ?? 0
-        return members.map { member, status in
-            return Voter(
-                machine: machines.machine(ofMember: member.name, at: member.peerAddress),
-                isHealthy: status.map {
-                    $0.leaderID != 0 && $0.appliedIndex + Limits.voterLag >= commit
-                } == true,
-                isLeader: status?.leaderID == member.id)
-        }
-    }
 
     /// Why the machine must not ask for the lock or, if it has it, reboot.
     package func obstacle(for machine: String) -> String? {
@@ -59,12 +50,18 @@ package struct RebootSurvey: Equatable, Sendable {
             return nil
         }
         let others = voters.filter { $0.machine != machine }
-        guard others.count(where: \.isHealthy) <= voters.count / 2 else { return nil }
-        let down = others.filter { !$0.isHealthy }.map { "'\($0.machine)'" }
+        let faults = others.compactMap { voter in
+            voter.fault.map { "the member on '\(voter.machine)' \($0)" }
+        }
+        guard others.count - faults.count <= voters.count / 2 else { return nil }
         return "the store would lose its quorum: "
-            + (down.isEmpty
-                ? "it needs a third member"
-                : "the member on \(down.joined(separator: ", ")) is down")
+            + (faults.isEmpty ? "it needs a third member" : faults.joined(separator: ", and "))
+    }
+
+    /// Why a trial boot would fail whatever the release.
+    package func trialObstacle(for machine: String) -> String? {
+        let fault = voters.first { $0.machine == machine }?.fault.map { "its store member \($0)" }
+        return (fault ?? failures.first).map { "it is unhealthy already: \($0)" }
     }
 
     /// `moving` are units that the drain starts elsewhere first.
@@ -72,7 +69,10 @@ package struct RebootSurvey: Equatable, Sendable {
         for own in instances where own.machine == machine && own.condition == .healthy {
             guard !moving.contains(own.unit) else { continue }
             let others = instances.filter { $0.service == own.service && $0.machine != machine }
-            let healthy = others.count { $0.condition == .healthy }
+            let healthy = others.count {
+                $0.condition == .healthy
+                    && (!goingDown.contains($0.machine) || moving.contains($0.unit))
+            }
             var minimum = max(Int(own.minimum), min(1, others.count))
             // No successor will start elsewhere, so waiting for one would never end.
             if unitsWithData.contains(own.unit) { minimum = min(minimum, others.count) }
@@ -99,5 +99,33 @@ package struct RebootSurvey: Equatable, Sendable {
             return
                 "its peers cannot use '\(old.service)' (\(now.first?.failure ?? "not registered"))"
         }
+    }
+}
+
+extension StoreReport {
+    /// Nil unless the list of members is known.
+    package func voters(on machines: [String: MachineRecord]) -> [RebootSurvey.Voter]? {
+        guard members.contains(where: { !$0.peerAddress.isEmpty }) else { return nil }
+        return members.filter { !$0.isLearner }.map { member in
+            RebootSurvey.Voter(
+                machine: machines.machine(ofMember: member.name, at: member.peerAddress),
+                fault: votingFault(of: member), isLeader: member.id == leading?.id)
+        }
+    }
+
+    private func votingFault(of member: Member) -> String? {
+        guard let status = member.status else { return "is down" }
+        guard leading != nil else { return "has no leader" }
+        switch fault(of: member) {
+        case .unreachable: return "is down"
+        case .cutOff: return "is cut off from its peers"
+        case .withoutRoom, .stalled: return "takes no new entries"
+        case nil: break
+        }
+        if lag(status) > Limits.voterLag { return "is \(lag(status)) entries behind" }
+        let alarm = alarms.alarms.first {
+            $0.member == member.id && [.disk, .corrupt].contains($0.kind)
+        }
+        return alarm.map { "has the alarm '\($0.kind.word)'" }
     }
 }

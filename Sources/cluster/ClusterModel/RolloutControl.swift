@@ -17,10 +17,10 @@ package enum RolloutControl: Equatable, Sendable {
     }
 
     /// Returns the changed rollout. `time` counts from 1970.
-    package func apply(to cluster: ClusterView, at time: Instant) throws(RequestError)
+    package func apply(to kind: RolloutKind, in cluster: ClusterView, at time: Instant) throws(RequestError)
         -> ReleaseRollout
     {
-        guard var rollout = cluster.activeRollout else {
+        guard var rollout = cluster.active(kind) else {
             throw .failed("cannot \(verb) the rollout: none is in progress")
         }
         switch self {
@@ -37,9 +37,7 @@ package enum RolloutControl: Equatable, Sendable {
             rollout.resume(skipping: skipped, at: time)
         case .abort: rollout.phase = .aborted
         case .rollBack:
-            if !rollout.rollingBack {
-                (rollout.rollingBack, rollout.cause) = (true, "an operator aborted it")
-            }
+            if !rollout.rollingBack { rollout.turnBack(because: "an operator aborted it") }
             rollout.resume(skipping: [], at: time)
         }
         return rollout

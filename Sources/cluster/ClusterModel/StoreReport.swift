@@ -19,6 +19,7 @@ package struct StoreReport: Equatable, Sendable {
         /// It is a learner that becomes a voter when it has caught up.
         package var isJoining = false
         package var peerAddress = ""
+        package var clientAddresses: [String] = []
         /// It lacks committed entries, and applied none while it was observed.
         package var isStalled = false
 

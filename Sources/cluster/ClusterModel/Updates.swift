@@ -1,20 +1,45 @@
+package import Base
 package import Wire
 
-/// Updates of the operating system; see proto/update.proto.
-extension ClusterView {
-    /// The rollout, unless it has finished or was aborted.
-    package var activeRollout: ReleaseRollout? {
-        releaseRollout.flatMap { $0.phase == .finished || $0.phase == .aborted ? nil : $0 }
+/// What a rollout changes. The cluster has one record of each kind.
+package enum RolloutKind: String, CaseIterable, Sendable {
+    case config, release
+
+    package var key: [UInt8] {
+        self == .release ? SystemKeys.releaseRollout : SystemKeys.configRollout
     }
+    package var logKey: [UInt8] { SystemKeys.rolloutLogs + Array(rawValue.utf8) }
+    package var other: RolloutKind { self == .release ? .config : .release }
+    /// The CLI's command for it.
+    package var command: String { self == .release ? "martlet update" : "martlet provision" }
+
+    init?(key: [UInt8]) {
+        guard key.starts(with: SystemKeys.releaseRollout) else { return nil }
+        self = key.count == SystemKeys.releaseRollout.count ? .release : .config
+        guard key == self.key else { return nil }
+    }
+}
+
+/// Updates of the operating system, and rollouts; see proto/update.proto.
+extension ClusterView {
+    package subscript(kind: RolloutKind) -> ReleaseRollout? {
+        get { kind == .release ? releaseRollout : configRollout }
+        set { if kind == .release { releaseRollout = newValue } else { configRollout = newValue } }
+    }
+
+    /// The rollout, unless it has finished or was aborted.
+    package func active(_ kind: RolloutKind) -> ReleaseRollout? {
+        self[kind].flatMap { $0.hasEnded ? nil : $0 }
+    }
+
+    /// That of a release.
+    package var activeRollout: ReleaseRollout? { active(.release) }
+
+    package func rolloutJSON(_ kind: RolloutKind) -> JSON { self[kind]?.json(in: self) ?? .null }
 
     /// The machines whose record passes the test, by name.
     package func machines(where isIncluded: (UpdateRecord) -> Bool) -> [String] {
         updateRecords.filter { isIncluded($0.value) }.keys.sorted()
-    }
-
-    /// A rollout leaves the others until the end, so that the loss of a machine does not stop it.
-    package func isAvailable(_ machine: String) -> Bool {
-        machines[machine] != nil && updateRecords[machine]?.hold.isEmpty == true
     }
 
     /// The machines that may reboot or are being drained for it, by name.
@@ -22,11 +47,19 @@ extension ClusterView {
         rebootLocks.filter { $0.value.granted != 0 || !$0.value.reason.isEmpty }.keys.sorted()
     }
 
-    /// Stores `changed`, unless another client has changed the rollout first.
-    package func replacingRollout(with changed: ReleaseRollout) -> TxnRequest {
-        let put = PutRequest(key: SystemKeys.releaseRollout, value: changed.encoded)
-        return TxnRequest(
-            compare: [Compare(target: .mod, key: put.key, number: rolloutRevision)],
-            success: [Operation(operation: .put(put))])
+    package func describeLock(of machine: String) -> String {
+        let lock = rebootLocks[machine] ?? RebootRecord()
+        let since = UTC.text(seconds: max(lock.granted, lock.asked) / 1_000_000_000)
+        let progress = updateRecords[machine].flatMap { $0.progress.isEmpty ? nil : $0.progress }
+        let state =
+            machines[machine] == nil
+            ? "is offline. If it will not come back, use 'martlet update unlock \(machine)'"
+            : lock.keepsUnits ? "is trying a cloud-config" : "is \(progress ?? "online")"
+        return "'\(machine)' has had the reboot lock since \(since), and \(state)"
+    }
+
+    /// A condition that holds while the rollout's record is as this view has it.
+    package func isUnchanged(_ kind: RolloutKind) -> Compare {
+        Compare(target: .mod, key: kind.key, number: rolloutRevisions[kind] ?? 0)
     }
 }

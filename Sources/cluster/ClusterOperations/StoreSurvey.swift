@@ -196,7 +196,7 @@ package final class StoreSurvey {
         var member = member(
             info.id, info.name.isEmpty ? Hex.id(info.id) : info.name, addresses: info.addresses)
         (member.isLearner, member.isJoining) = (info.learner, info.learner && !info.standing)
-        member.peerAddress = info.peerAddress
+        (member.peerAddress, member.clientAddresses) = (info.peerAddress, info.clientAddresses)
         return member
     }
 

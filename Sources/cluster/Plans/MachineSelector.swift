@@ -41,21 +41,10 @@ package struct MachineSelector {
     package func matches(in view: ClusterView, provisioned: [String]) throws(PlanRefusal)
         -> [Match]
     {
-        let has = { (glob: Glob, name: String) in
-            let bytes = Array(name.utf8)
-            return glob.matches(bytes.span)
-        }
         let known = Set(view.machineNames + provisioned).sorted()
-        let names = known.filter { name in
-            let labels = (view.machines[name] ?? MachineRecord()).labels(marked: view.marks[name])
-            return (patterns.isEmpty || patterns.contains { has($0.glob, name) })
-                && !exclusions.contains { has($0.glob, name) }
-                && requirements.allSatisfy { wanted in
-                    wanted.isMet(by: labels.filter { $0.name == wanted.label }.map(\.value))
-                }
-        }
+        let names = known.filter { selects($0, in: view) }
         let unmatched = (patterns + exclusions).first { term in
-            !known.contains { has(term.glob, $0) }
+            !known.contains { Self.matches(term.glob, $0) }
         }?.text
         guard unmatched == nil, !names.isEmpty else {
             throw .failed(
@@ -65,13 +54,24 @@ package struct MachineSelector {
         return names.map { Match(name: $0, isOnline: view.machines[$0] != nil) }
     }
 
-    /// The order in which the machines get a cloud-config. Workers come first: a mistake then costs
-    /// no quorum. `isForMembers` is nil if the cloud-config has no role.
-    package static func rolloutOrder(
-        of machines: [Match], members: Set<String>, isForMembers: Bool?
-    )
-        throws(PlanRefusal) -> [String]
-    {
+    package func selects(_ name: String, in view: ClusterView) -> Bool {
+        let labels = (view.machines[name] ?? MachineRecord()).labels(marked: view.marks[name])
+        return (patterns.isEmpty || patterns.contains { Self.matches($0.glob, name) })
+            && !exclusions.contains { Self.matches($0.glob, name) }
+            && requirements.allSatisfy { wanted in
+                wanted.isMet(by: labels.filter { $0.name == wanted.label }.map(\.value))
+            }
+    }
+
+    private static func matches(_ glob: Glob, _ name: String) -> Bool {
+        let bytes = Array(name.utf8)
+        return glob.matches(bytes.span)
+    }
+
+    /// Refuses machines that must not be sent a cloud-config. `isForMembers` is nil if it has no role.
+    package static func checkRecipients(
+        _ machines: [Match], members: Set<String>, isForMembers: Bool?
+    ) throws(PlanRefusal) {
         if let offline = machines.first(where: { !$0.isOnline }) {
             let name = TerminalText.escape(offline.name)
             throw .failed(
@@ -86,6 +86,5 @@ package struct MachineSelector {
                 "the cloud-config is for a \(isForMembers ? "member" : "worker"), and "
                     + "'\(TerminalText.escape(other))' is not one. Narrow --machines")
         }
-        return names.filter { !members.contains($0) } + names.filter(members.contains)
     }
 }

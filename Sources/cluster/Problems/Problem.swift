@@ -72,6 +72,8 @@ package struct Problem: Equatable, Sendable {
     package let command: String
     /// It counts from 1970.
     package internal(set) var since = Instant.zero
+    /// Where it shows, if that is one machine.
+    package private(set) var machine: String?
 
     /// The texts may come from users and other machines, and are made one line each.
     init(
@@ -81,6 +83,13 @@ package struct Problem: Equatable, Sendable {
         (self.id, self.kind, self.severity) = (Problem.line(id), kind, severity)
         self.subject = Subject(subject.kind, Problem.line(subject.name))
         (self.cause, self.command) = (Problem.line(cause), Problem.line(command))
+        machine = subject.kind == .machine ? subject.name : nil
+    }
+
+    package func on(_ machine: String) -> Problem {
+        var problem = self
+        problem.machine = machine
+        return problem
     }
 
     private static func line(_ text: String) -> String {

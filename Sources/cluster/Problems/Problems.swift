@@ -54,7 +54,10 @@ extension ClusterView {
         guard
             finding.isDue(at: now)
                 || record?.kind == finding.problem.kind.rawValue && finding.delay != nil
-        else { return record.flatMap { Problem(finding.problem.id, $0) } }
+        else {
+            let earlier = record.flatMap { Problem(finding.problem.id, $0) }
+            return finding.problem.machine.flatMap { earlier?.on($0) } ?? earlier
+        }
         var problem = finding.problem
         problem.since =
             record.map { Instant(nanoseconds: $0.since) } ?? min(finding.since ?? now, now)

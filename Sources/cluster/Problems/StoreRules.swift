@@ -35,7 +35,7 @@ extension ClusterView {
             let machine = machines.machine(ofMember: member.name, at: member.peerAddress)
             guard let fault = store.fault(of: member) else { return nil }
             let delay = member.isJoining && fault != .withoutRoom ? Limits.join : .seconds(0)
-            return Finding(problem(fault, of: member, in: store), after: delay)
+            return Finding(problem(fault, of: member, in: store).on(machine), after: delay)
                 .excused(if: reboots.machines.contains(machine))
         }
         return inconsistency(store) + members + alarms(store, at: now)

@@ -2,10 +2,10 @@ internal import ClusterModel
 internal import Wire
 
 extension ClusterView {
-    /// Of rolling updates, the release rollout and the webhook.
+    /// Of rolling updates, rollouts and the webhook.
     var updateFindings: [Finding] {
         rollingUpdates.compactMap(stoppedUpdate)
-            + [rolloutFinding, webhookFinding].compactMap { $0 }
+            + (RolloutKind.allCases.map(rolloutFinding) + [webhookFinding]).compactMap { $0 }
     }
 
     private func stoppedUpdate(of unit: String, _ record: RolloutRecord) -> Finding? {
@@ -19,20 +19,20 @@ extension ClusterView {
         return Finding(problem, since: record.since)
     }
 
-    private var rolloutFinding: Finding? {
-        guard let rollout = activeRollout, rollout.phase == .halted || rollout.rollingBack else {
+    private func rolloutFinding(_ kind: RolloutKind) -> Finding? {
+        guard let rollout = active(kind), rollout.phase == .halted || rollout.rollingBack else {
             return nil
         }
         let isHalted = rollout.phase == .halted
         return Finding(
             Problem(
-                "rollout", isHalted ? .rolloutHalted : .rolloutRollingBack,
+                kind == .release ? "rollout" : "rollout/config", isHalted ? .rolloutHalted : .rolloutRollingBack,
                 isHalted ? .error : .warning,
-                .init(.rollout, rollout.version),
+                .init(.rollout, kind == .release ? rollout.version : "cloud-config"),
                 isHalted
                     ? "has halted. The reason at that time: \(rollout.halt)"
                     : "is rolling back: \(rollout.cause)",
-                run: "martlet update rollout"))
+                run: "\(kind.command) rollout"))
     }
 
     static let webhookID = "webhook"

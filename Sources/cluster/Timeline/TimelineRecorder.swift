@@ -71,7 +71,7 @@ package struct TimelineRecorder: Sendable {
         case .instance(let id, let record):
             (.health, id.machine, id.unit, instance(record, id.service, isNew))
         case .update(let name, let record): (.update, name, nil, update(record))
-        case .releaseRollout(let record): (.update, "", nil, rollout(record))
+        case .rollout(_, let record): (.update, "", nil, rollout(record))
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
             .webhookStatus:
@@ -187,7 +187,7 @@ package struct TimelineRecorder: Sendable {
                 rollout.rollingBack ? "is rolling back: \(rollout.cause)" : "is running"
             }
         let isWarning = rollout.phase == .halted || rollout.rollingBack
-        return [Fact("the rollout of version \(rollout.version) \(state)", isWarning: isWarning)]
+        return [Fact("the rollout of \(rollout.subject) \(state)", isWarning: isWarning)]
     }
 
     private static func configuration(_ status: ProvisioningStatus?) -> [Fact] {

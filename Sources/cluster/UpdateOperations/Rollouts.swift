@@ -3,10 +3,13 @@ internal import Client
 package import ClusterModel
 internal import ClusterOperations
 internal import EventLoop
+internal import Records
+internal import ReleaseBundle
+package import RolloutEngine
 package import UserOperations
 internal import Wire
 
-/// Plans, starts and controls rollouts of releases.
+/// Plans, starts and controls rollouts of releases and cloud-configs.
 package final class Rollouts {
     private let caller: Caller
     private let timeout: Instant.Span?
@@ -19,24 +22,28 @@ package final class Rollouts {
     }
 
     package func plan(
-        _ release: RolloutPlan.Release, _ options: RolloutPlan.Options,
+        _ change: RolloutPlan.Change, _ options: RolloutPlan.Options,
         then: @escaping Completion<RolloutPlan>
     ) {
         let kinds = RecordKind.scheduling + [.updates, .reboots, .services]
-        read(ClusterReader(kinds, optional: [.volumes]), else: then) {
+        read(ClusterReader(kinds, optional: [.volumes, .provisioning]), else: then) {
             [self] view throws(RequestError) in
-            var options = options
+            var (view, options) = (view, options)
             options.skipped = try options.skipped.map(view.resolveMachine)
-            caller.client.voters(
-                then: onSuccess(of: "list the members", else: then) { [self] members in
-                    let voters = RebootSurvey.voters(members, machines: view.machines)
-                    findUnreachable(view) {
-                        then(
-                            .success(
-                                RolloutPlan(release, options, view, voters: voters, unreachable: $0)
-                            ))
-                    }
-                })
+            let finish = { (unreachable: [String: String]) in
+                then(
+                    .success(
+                        RolloutPlan(
+                            change, options, view, unreachable: unreachable, at: Loop.wallClock)))
+            }
+            StoreSurvey.run(with: caller.client) { [self] findings in
+                view.store = findings.report
+                if case .release = change {
+                    findUnreachable(view, then: finish)
+                } else {
+                    finish([:])
+                }
+            }
         }
     }
 
@@ -56,10 +63,12 @@ package final class Rollouts {
         }
     }
 
-    /// Sends the files of `BundleFile.release` to the machine that reboots last, and starts the
-    /// rollout. Completes with the cluster as it is then, or with nil if no machine needs the release.
+    /// Starts the rollout: of a cloud-config with its `text`, and of a release once the files of
+    /// `BundleFile.release` are on the machine that reboots last. Completes with the cluster as it is
+    /// then, or with nil if no machine needs the change.
     package func start(
-        _ plan: RolloutPlan, files: [BundleFile], then: @escaping Completion<ClusterView?>
+        _ plan: RolloutPlan, files: [BundleFile] = [], text: [UInt8]? = nil,
+        then: @escaping Completion<ClusterView?>
     ) {
         do {
             guard try plan.rollout(at: Loop.wallClock) != nil else { return then(.success(nil)) }
@@ -67,10 +76,12 @@ package final class Rollouts {
             return then(.failure(.request(error)))
         }
         let machine = plan.steps[plan.steps.count - 1].machine
+        let secret = text.map { [Operation.put(SystemKeys.rolloutText, $0)] } ?? []
         let commit: Completion<Void> = onSuccess(else: then) { [self] _ in
-            change("start the rollout", then: { then($0.map { $0 }) }) {
+            change("start the rollout", with: secret, then: { then($0.map { $0 }) }) {
                 view throws(RequestError) in
-                guard view.activeRollout == nil, let rollout = try plan.rollout(at: Loop.wallClock)
+                guard plan.conflict(in: view) == nil,
+                    let rollout = try plan.rollout(at: Loop.wallClock)
                 else { throw .failed("another rollout has just started") }
                 return rollout
             }
@@ -95,26 +106,31 @@ package final class Rollouts {
     }
 
     /// Completes with the cluster after the change.
-    package func control(_ control: RolloutControl, then: @escaping Completion<ClusterView>) {
+    package func control(
+        _ control: RolloutControl, of kind: RolloutKind, then: @escaping Completion<ClusterView>
+    ) {
         change("\(control.verb) the rollout", then: then) { view throws(RequestError) in
-            try control.apply(to: view, at: Loop.wallClock)
+            try control.apply(to: kind, in: view, at: Loop.wallClock)
         }
     }
 
     private func change(
-        _ what: String, then: @escaping Completion<ClusterView>,
+        _ what: String, with others: [Operation] = [], then: @escaping Completion<ClusterView>,
         to next: @escaping (ClusterView) throws(RequestError) -> ReleaseRollout
     ) {
-        func plan(_ planned: @escaping Completion<(KeyValue, ClusterView)>) {
+        func plan(_ planned: @escaping Completion<([GuardedWrite], ClusterView)>) {
             read(ClusterReader(RecordKind.updating), else: planned) { view throws(RequestError) in
                 let rollout = try next(view)
-                var (pair, changed) = (KeyValue(key: SystemKeys.releaseRollout), view)
-                (pair.value, pair.modRevision) = (rollout.encoded, view.rolloutRevision)
-                changed.releaseRollout = rollout
-                planned(.success((pair, changed)))
+                var writes = (rollout.writes + others).map {
+                    GuardedWrite(key: $0.key, operation: $0)
+                }
+                writes[0].revision = view.rolloutRevisions[rollout.kind] ?? 0
+                var changed = view
+                changed[rollout.kind] = rollout
+                planned(.success((writes, changed)))
             }
         }
-        caller.replace(what, planning: plan, then: then)
+        caller.commit(what, planning: plan, then: then)
     }
 
     private func read<Final>(
@@ -126,5 +142,13 @@ package final class Rollouts {
             then: onSuccess(of: "read the state of updates", else: then) {
                 snapshot throws(RequestError) in try next(snapshot.view)
             })
+    }
+}
+
+extension RolloutPlan.Release {
+    package init(_ file: BundleFile) {
+        self.init(version: file.header.manifest.version)
+        (content, signers) = (file.header.manifest.content, file.header.signers.map(\.fingerprint))
+        clusterVersions = file.clusterVersions
     }
 }

@@ -37,43 +37,43 @@ extension Caller {
         client.transact(request, policy, then: next)
     }
 
-    /// Writes the pair that `plan` yields, if its key is still at the pair's mod revision. Otherwise
-    /// it plans again. Completes with the value that came with the written pair.
-    package func replace<Value>(
+    /// Makes the writes that `plan` yields, if their conditions still hold. Otherwise it plans again.
+    /// Completes with the value that came with the writes.
+    package func commit<Value>(
         _ what: String, attempts: Int = Limits.commitAttempts,
-        planning plan: @escaping (@escaping Completion<(KeyValue, Value)>) -> Void,
+        planning plan: @escaping (@escaping Completion<([GuardedWrite], Value)>) -> Void,
         then: @escaping Completion<Value>
     ) {
         guard attempts > 0 else { return then(.failure(.conflicts(what))) }
         plan(
-            onSuccess(else: then) { (planned: (KeyValue, Value)) in
-                let (pair, value) = planned
-                let write = GuardedWrite(
-                    key: pair.key, revision: pair.modRevision, operation: .put(pair.key, pair.value)
-                )
+            onSuccess(else: then) { (planned: ([GuardedWrite], Value)) in
                 let next: Completion<Bool> = onSuccess(else: then) { isCommitted in
-                    guard !isCommitted else { return then(.success(value)) }
-                    replace(what, attempts: attempts - 1, planning: plan, then: then)
+                    guard !isCommitted else { return then(.success(planned.1)) }
+                    commit(what, attempts: attempts - 1, planning: plan, then: then)
                 }
-                commit(what, [write], then: next)
+                commit(what, planned.0, then: next)
             })
     }
 
-    /// The same for a decision that depends only on the keys below `prefix`.
+    /// The same for one pair, which must still be at its mod revision, and a decision that depends
+    /// only on the keys below `prefix`.
     package func replace<Value>(
         _ what: String, below prefix: [UInt8],
         deciding decide: @escaping Decision<[KeyValue], (KeyValue, Value)>,
         then: @escaping Completion<Value>
     ) {
         let range = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        func plan(_ planned: @escaping Completion<(KeyValue, Value)>) {
+        func plan(_ planned: @escaping Completion<([GuardedWrite], Value)>) {
             var pairs: [KeyValue] = []
             client.scan(
                 range, policy, onPart: { pairs += $0.kvs },
                 then: onSuccess(of: what, else: planned) { _ throws(RequestError) in
-                    planned(.success(try decide(pairs)))
+                    let (pair, value) = try decide(pairs)
+                    let write = GuardedWrite(
+                        key: pair.key, revision: pair.modRevision, operation: .put(pair.key, pair.value))
+                    planned(.success(([write], value)))
                 })
         }
-        replace(what, planning: plan, then: then)
+        commit(what, planning: plan, then: then)
     }
 }

@@ -4,8 +4,8 @@
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
 /// - `EtcdBootstrap` decides the same as `Joiner` for a cluster that etcd's settings describe.
-/// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus`, `StoreConfig` and
-///   `ChangeRequest` are the formats.
+/// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the
+///   formats.
 ///
 /// Invariants:
 /// - Only the first listed member bootstraps, and only if a majority of the list responds and none

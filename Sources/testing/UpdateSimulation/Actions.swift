@@ -15,7 +15,7 @@ extension SimulatedMachine {
             bundles, BootFailure.latest(recorded: failure, in: table)
         )
         (view.cluster, view.isWorker) = (
-            world.hasStore ? world.cluster : nil, !world.members.contains(name)
+            world.hasStore && isOnline ? world.cluster : nil, !world.members.contains(name)
         )
         return view
     }
@@ -28,10 +28,10 @@ extension SimulatedMachine {
                 try world.mayCutPower()
                 journal = agent!.journal
             }
-            if world.hasStore {
+            if before.cluster != nil {
                 var record = agent!.record(before)
-                record.address = name
-                world.cluster.updateRecords[name] = record
+                record.address = "\(name):2387"
+                if record != world.cluster.updateRecords[name] { world.cluster.updateRecords[name] = record }
             }
             guard let action else { return }
             let outcome = try perform(action)
@@ -52,7 +52,7 @@ extension SimulatedMachine {
         case .download(let candidate, let peers):
             let isServed =
                 !candidate.urls.isEmpty
-                || world.machines.contains { peers.contains($0.name) && $0.agent != nil }
+                || peers.contains { world.machine(String($0.prefix { $0 != ":" })).isOnline }
             guard isServed, !world.happens(perMillion: 100_000) else {
                 return .unavailable("connection refused")
             }
@@ -76,7 +76,7 @@ extension SimulatedMachine {
         case .releaseLock: world.cluster.rebootLocks[name] = nil
         case .checkHealth: return isHealthy ? .done : .failed("broken")
         case .reboot:
-            world.checkReboot(of: name)
+            world.checkReboot(of: self)
             powerOff()
         }
         return .done

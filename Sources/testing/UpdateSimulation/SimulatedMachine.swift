@@ -1,5 +1,6 @@
 internal import Base
 internal import BootSlots
+internal import ClusterModel
 internal import UpdateEngine
 internal import Wire
 
@@ -32,6 +33,13 @@ final class SimulatedMachine {
     /// Whether the disk has changed a block since a slot was last read back.
     var isCorrupted = false
     private var cachedTable: SlotTable?
+    var units = SimulatedUnits()
+    var config = SimulatedProvisioning()
+    /// Until then its store member takes no entries.
+    var stallEnd: UInt64 = 0
+    var needsReboot = false
+    /// Whether the store has its record.
+    private(set) var isRegistered = false
 
     init(_ name: String, _ world: World) {
         self.name = name
@@ -53,21 +61,58 @@ final class SimulatedMachine {
     /// Also whether its store member runs.
     var isHealthy: Bool { agent != nil && world.behaviour(of: release, on: name) == .good }
 
-    func tick() {
+    var isOnline: Bool { agent != nil && !config.isCutOff }
+    var isStalled: Bool { world.time < stallEnd }
+    /// Whether its store member counts for the quorum.
+    var votes: Bool { isHealthy && isOnline && !isStalled }
+
+    func tick(_ assignments: [(unit: String, Assignment)], isAwake: Bool) {
         do throws(Interruption) {
             if agent == nil, world.now >= bootTime { try boot() }
             if agent != nil, table.isTrialBoot { try runTrial() }
-            try runAgent()
+            if isAwake || agent?.progress != "" { try runAgent() }
         } catch {
             guard case .powerCut = error else { return world.fail("\(name): \(error)") }
             world.report.powerCuts += 1
             powerOff(for: world.downtime)
         }
+        if agent != nil { runWorkloads(assignments) }
+        if world.hasStore, isRegistered != isOnline { register(assignments.map(\.unit)) }
+    }
+
+    /// Both work on copies, because they look at the whole world.
+    private func runWorkloads(_ assignments: [(unit: String, Assignment)]) {
+        var provisioning = config
+        provisioning.tick(on: self)
+        config = provisioning
+        var running = units
+        running.tick(on: self, assignments) { units = $0 }
+        units = running
+        if exchange(&needsReboot, with: false) { powerOff() }
+    }
+
+    /// Machines with an even number have an SSD, and there are two zones.
+    private func register(_ assigned: [String]) {
+        isRegistered = isOnline
+        let number = Int(name.dropFirst())!
+        var record = MachineRecord(id: name, cpu: 1_000, memory: 1 << 30, listen: "\(name):2385")
+        record.labels = [
+            MachineLabel(name: "disk", value: number % 2 == 0 ? "ssd" : "hdd"),
+            MachineLabel(name: "zone", value: number <= world.names.count * 2 / 3 ? "a" : "b"),
+        ]
+        record.runsRollouts = true
+        world.cluster.machines[name] = isOnline ? record : nil
+        world.cluster.apply(SystemKeys.provisioning + Array(name.utf8), Array(#"{"generation":1}"#.utf8))
+        if !isOnline { units.expire(assigned, on: self) }
     }
 
     func powerOff(for span: Instant.Span = .seconds(2)) {
         disk.cutPower(&world.generator)
         (agent, bootTime) = (nil, world.now + span)
+        var provisioning = config
+        provisioning.powerOff(self)
+        config = provisioning
+        units.stopAll()
     }
 
     private func boot() throws(Interruption) {
@@ -89,7 +134,7 @@ final class SimulatedMachine {
         disk.write(.rename(entry.name, to: entry.countedName))
         disk.sync(nil)
         (running, release, boots, cachedTable) = (entry.slot, entry.release, boots + 1, nil)
-        world.booted(release, on: name)
+        if release == 2, world.scenario == .rollout { world.touched(.release, name) }
         try world.mayCutPower()
         guard world.behaviour(of: release, on: name) != .panics else { return powerOff() }
         agent = UpdateAgent(

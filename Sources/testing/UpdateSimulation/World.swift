@@ -1,7 +1,8 @@
 internal import Base
 internal import BootSlots
 internal import ClusterModel
-internal import Placement
+internal import RolloutEngine
+internal import UnitFiles
 internal import UpdateEngine
 internal import Wire
 
@@ -10,34 +11,69 @@ final class World {
     enum Behaviour { case good, unhealthy, panics }
 
     private static let lastRelease = 5
-    /// Seconds with faults, and seconds after them in which the update must end.
-    private static let (faultTime, calmTime): (UInt64, UInt64) = (400, 2_000)
+    /// From this many machines, rollouts use the default size of waves.
+    static let largeCluster = 30
+    /// Seconds: for the applications to start, with faults, and after them for the update to end.
+    private static let (startTime, faultTime, calmTime): (UInt64, UInt64, UInt64) = (
+        40, 400, 20_000
+    )
 
     let scenario: UpdateSimulation.Scenario
     let bug: PlantedBug?
+    let rolloutBug: RolloutBug?
+    private let isCalm: Bool
+    let names: [String]
     let members: [String]
     var generator: SeededGenerator
     var report = UpdateSimulation.Report()
     var cluster = ClusterView()
-    private(set) var policy = UpdatePolicy()
+    var inputs = RolloutInputs()
+    var clusterID: UInt64 = 1
+    /// Nil until one is elected.
+    var scheduler: SimulatedScheduler?
+    private(set) var policy = UpdateEngine::UpdatePolicy()
     private(set) var machines: [SimulatedMachine] = []
+    private(set) var applications: [SimulatedApplication] = []
+    private(set) var units: [UnitName] = []
     private(set) var time: UInt64 = 0
     private(set) var offered = 2
-    private var behaviours: [Behaviour] = []
-    /// The machine on which a bad release fails; nil for all.
-    private var fragile: String?
-    private var bootedBy: Set<String> = []
-    private var locks = RebootLocks()
-    private let cutRate: UInt64
+    private(set) var hasStore = true
+    private(set) var kinds: [RolloutKind] = []
+    /// Whether the operator pauses and restores, and whether that or a joining machine has happened.
+    private(set) var isMeddled = false
+    var hasInterference = false
+    /// The store was restored, and the operator has not resumed the rollout.
+    var isRestored = false
+    var lastBackup: Backup?
+    var lastFault: UInt64?
+    var touchedMachines: [RolloutKind: Set<String>] = [:]
+    var silentSteps = 0
 
-    init(_ scenario: UpdateSimulation.Scenario, seed: UInt64, bug: PlantedBug?) {
-        self.scenario = scenario
-        self.bug = bug
+    private var byName: [String: SimulatedMachine] = [:]
+    private var behaviours: [Behaviour] = []
+    /// The application that release 2 or the new cloud-config breaks, and how.
+    private var victim = (service: "web", failure: SimulatedApplication.Failure.exitsAtOnce)
+    private var breaksApplication = false
+    private var configEffect = SimulatedProvisioning.Effect.nothing
+    /// The machine on which a bad change fails; nil for all.
+    private var fragile: String?
+    private var cutRate: UInt64 = 0
+    private var stallRate: UInt64 = 0
+    /// The services that had a healthy instance in the last second.
+    private var available: Set<String> = []
+
+    init(_ scenario: UpdateSimulation.Scenario, seed: UInt64, _ options: UpdateSimulation.Options) {
+        (self.scenario, bug, rolloutBug) = (scenario, options.bug, options.rolloutBug)
+        isCalm = options.isCalm
         generator = SeededGenerator(seed: seed, name: "updates")
-        let names = scenario == .machine ? ["m1"] : ["w1", "w2", "m1", "m2", "m3"]
-        members = names.filter { $0.hasPrefix("m") }
-        cutRate = scenario == .machine ? 20_000 + generator.below(200_000) : generator.below(30_000)
+        let drawn = scenario == .machine ? 1 : 5 + Int(generator.below(8))
+        let count = scenario == .machine ? 1 : options.machines ?? drawn
+        let members = (1...min(count, 3)).map { "m\($0)" }
+        (self.members, names) = (
+            members, (0..<count - members.count).map { "w\($0 + 1)" } + members
+        )
         machines = names.map { SimulatedMachine($0, self) }
+        byName = Dictionary(uniqueKeysWithValues: zip(names, machines))
         behaviours =
             [.good, .good]
             + (2...Self.lastRelease).map { _ in
@@ -46,59 +82,195 @@ final class World {
         policy.checkInterval = .seconds(2)
         policy.hasSource = scenario == .machine
         policy.strategy = generator.below(2) == 0 ? .cluster : .reboot
-        guard scenario == .rollout else { return }
-        if generator.below(2) == 0 { fragile = names[Int(generator.below(5))] }
-        machines[4].bundles = [CachedBundle(version: "2", content: "2")]
-        cluster.releaseRollout = ReleaseRollout(
-            attempt: 1, version: "2", content: "2",
-            machines: names.map { RolloutMachine(name: $0, previous: "1") }, rebootSeconds: 30)
+        if scenario == .machine {
+            cutRate = 20_000 + generator.below(200_000)
+        } else {
+            setUpCluster()
+        }
+    }
+
+    private func setUpCluster() {
+        applications = SimulatedApplication.all(machines: names.count, &generator)
+        units = applications.flatMap(\.units)
+        for application in applications {
+            cluster.apply(
+                .unit(
+                    application.name.description,
+                    UnitWish(text: application.text, target: .launched)))
+        }
+        cluster.volumes = []
+        (behaviours[2], kinds) = (.good, [.release])
+        guard !isCalm else { return }
+        kinds = [[.release], [.release], [.config], [.config, .release]][Int(generator.below(4))]
+        if kinds.contains(.release) {
+            behaviours[2] =
+                [.good, .good, .good, .good, .unhealthy, .panics][Int(generator.below(6))]
+            breaksApplication = behaviours[2] == .good && generator.below(2) == 0
+        }
+        if kinds.contains(.config), generator.below(3) > 0 {
+            configEffect = SimulatedProvisioning.Effect.allCases.randomElement(using: &generator)!
+        }
+        victim = (
+            ["web", "web", "db", "proxy", "fast"].randomElement(using: &generator)!,
+            SimulatedApplication.Failure.allCases.randomElement(using: &generator)!
+        )
+        if generator.below(3) == 0, victim.failure != .exitsLater {
+            fragile = names.randomElement(using: &generator)
+        }
+        if generator.below(2) == 0 { cutRate = generator.below(150_000) / UInt64(names.count) }
+        stallRate = generator.below(4) == 0 ? 20_000 : 0
+        isMeddled = generator.below(3) == 0
     }
 
     var now: Instant { .zero + .seconds(time) }
-    var hasStore: Bool {
-        machines.count { members.contains($0.name) && $0.isHealthy } > members.count / 2
-    }
+    var hasBegun: Bool { scenario == .machine || time >= Self.startTime }
     var downtime: Instant.Span { .seconds(scenario == .machine ? 1 : 1 + generator.below(60)) }
+
+    func machine(_ name: String) -> SimulatedMachine { byName[name]! }
+    func application(of unit: String) -> SimulatedApplication {
+        applications.first { unit.utf8.starts(with: $0.service.utf8) }!
+    }
+    func healthyInstances(of service: String) -> Int {
+        machines.reduce(0) { $0 + $1.units.healthy.count { $0.utf8.starts(with: service.utf8) } }
+    }
+    func hasHealthyInstance(of service: String) -> Bool { available.contains(service) }
+
+    // MARK: What is wrong with the changes
 
     func behaviour(of release: Int, on machine: String) -> Behaviour {
         fragile ?? machine == machine ? behaviours[release] : .good
     }
-    func happens(perMillion parts: UInt64) -> Bool {
-        time < Self.faultTime && generator.happens(perMillion: parts)
+
+    func configEffect(on machine: String) -> SimulatedProvisioning.Effect {
+        fragile ?? machine == machine ? configEffect : .nothing
     }
-    func mayCutPower() throws(Interruption) { if happens(perMillion: cutRate) { throw .powerCut } }
+
+    func isBroken(
+        _ application: SimulatedApplication, by kind: RolloutKind, on machine: SimulatedMachine
+    ) -> Bool {
+        guard application.service == victim.service, fragile ?? machine.name == machine.name else {
+            return false
+        }
+        return kind == .release
+            ? breaksApplication && machine.release == 2
+            : configEffect == .breaksApplication && machine.config.generation == 2
+    }
+
+    func failure(of application: SimulatedApplication, on machine: SimulatedMachine)
+        -> SimulatedApplication.Failure?
+    {
+        if application.service == "broken" { return .exitsAtOnce }
+        return RolloutKind.allCases.contains { isBroken(application, by: $0, on: machine) }
+            ? victim.failure : nil
+    }
+
+    /// No successor of such a unit can be relied on.
+    func exitsLater(_ unit: String) -> Bool {
+        hasBreakage && victim.failure == .exitsLater
+            && application(of: unit).service == victim.service
+    }
+
+    var hasBreakage: Bool {
+        behaviours[2] != .good || breaksApplication || configEffect != .nothing
+    }
+
+    /// Whether the first canary must show it. The database and the labelled unit may run elsewhere.
+    func isBadEverywhere(_ kind: RolloutKind) -> Bool {
+        let showsAnywhere = ["web", "proxy"].contains(victim.service)
+        guard fragile == nil else { return false }
+        return kind == .release
+            ? behaviours[2] != .good || breaksApplication && showsAnywhere
+            : configEffect != .nothing && (configEffect != .breaksApplication || showsAnywhere)
+    }
+
+    // MARK: Faults
+
+    func happens(perMillion parts: UInt64) -> Bool {
+        !isCalm && (scenario == .machine || time > Self.startTime) && time < Self.faultTime
+            && generator.happens(perMillion: parts)
+    }
+
+    func mayCutPower() throws(Interruption) {
+        guard happens(perMillion: cutRate) else { return }
+        lastFault = time
+        throw .powerCut
+    }
+
+    private func mayStallMember() {
+        guard happens(perMillion: stallRate) else { return }
+        machine(members.randomElement(using: &generator)!).stallEnd = time + generator.below(120)
+        lastFault = time
+    }
+
     func fail(_ reason: String) { report.violation = report.violation ?? "at \(time) s: \(reason)" }
 
-    func run() {
-        // The operator has seen every machine's record before the rollout begins.
-        for machine in machines {
-            cluster.updateRecords[machine.name] = UpdateRecord(version: "1", confirmed: true)
-        }
+    // MARK: The run
+
+    func run(trace: ((String) -> Void)?) {
+        var traced = ""
         while report.violation == nil, !isOver {
             time += 1
-            for machine in machines {
-                machine.tick()
-                cluster.machines[machine.name] = machine.agent.map { _ in MachineRecord() }
-            }
-            if hasStore { schedule() }
-            operate()
+            step()
+            if let trace, state != exchange(&traced, with: state) { trace("\(time): \(state)") }
             if time > Self.faultTime + Self.calmTime { fail("the update does not end: \(state)") }
         }
-        guard scenario == .rollout, let rollout = cluster.releaseRollout else { return }
-        if machines.contains(where: { $0.release != (rollout.rollingBack ? 1 : 2) }) {
-            fail("the versions differ: \(state)")
-        }
-        if behaviours[2] != .good, !rollout.rollingBack {
-            fail("a bad release was not rolled back")
-        }
+        report.seconds = time
+        report.units = applications.first?.count ?? 0
+        if report.violation == nil { checkEnd() }
     }
 
-    private var state: String {
-        let lines = machines.map {
+    private func step() {
+        mayStallMember()
+        hasStore = members.count { machine($0).votes } > members.count / 2
+        if hasStore {
+            if scheduler == nil || happens(perMillion: 3_000) {
+                scheduler = SimulatedScheduler(seed: generator.next())
+            }
+            var leader = scheduler.take()
+            leader?.tick(in: self)
+            scheduler = leader
+        }
+        var assignments: [String: [(unit: String, Assignment)]] = [:]
+        for unit in units.map(\.description) {
+            for place in cluster.locations[unit] ?? [] {
+                if let assignment = place.assignment {
+                    assignments[place.machine, default: []].append((unit, assignment))
+                }
+            }
+        }
+        let wave = Set(
+            (cluster.activeRollout?.machines ?? []).filter {
+                [.preparing, .changing].contains($0.stage)
+            }.map(\.name))
+        for (index, machine) in machines.enumerated() {
+            // In a large cluster, a machine that has nothing to do looks at the store less often.
+            let isAwake =
+                names.count < World.largeCluster || wave.contains(machine.name)
+                || (Int(time) + index) % 10 == 0
+            machine.tick(assignments[machine.name] ?? [], isAwake: isAwake)
+        }
+        available = Set(
+            applications.map(\.service).filter { $0 == "db" && healthyInstances(of: $0) > 0 })
+        operate()
+    }
+
+    private func operate() {
+        guard scenario == .machine else {
+            return time == Self.startTime ? beginRollouts() : operateRollouts()
+        }
+        if offered < Self.lastRelease, hasOfferEnded || generator.below(100) == 0 { offered += 1 }
+    }
+
+    var state: String {
+        let lines = machines.filter { $0.agent?.progress != "" }.prefix(12).map {
             "\($0.name) runs \($0.release) and is '\($0.agent?.progress ?? "off")'"
         }
-        return (lines + (cluster.releaseRollout.map { [$0.summary(in: cluster)] } ?? [])).joined(
-            separator: "; ")
+        let rollouts = RolloutKind.allCases.compactMap { kind in
+            cluster[kind].map {
+                "\(kind): \($0.summary(in: cluster))" + ($0.rollingBack ? " [\($0.cause)]" : "")
+            }
+        }
+        return (rollouts + lines).joined(separator: "; ")
     }
 
     private var isSettled: Bool {
@@ -114,67 +286,22 @@ final class World {
 
     private var isOver: Bool {
         (scenario == .machine
-            ? offered == Self.lastRelease && hasOfferEnded : cluster.activeRollout == nil)
+            ? offered == Self.lastRelease && hasOfferEnded
+            : hasBegun && RolloutKind.allCases.allSatisfy { cluster.active($0) == nil })
             && isSettled
-    }
-
-    /// A drain takes a random time.
-    private func schedule() {
-        for machine in machines {
-            locks.set(machine.name, zone: machine.name)
-            let request = cluster.rebootLocks[machine.name].map {
-                RebootLocks.Request(asked: $0.asked, granted: $0.granted, isExclusive: $0.exclusive)
-            }
-            _ = locks.set(request, of: machine.name)
-        }
-        _ = locks.grantLocks(at: now)
-        for name in locks.draining where generator.below(2) == 0 {
-            cluster.rebootLocks[name]?.granted = time * 1_000_000_000
-        }
-        if let next = RolloutController.advance(cluster, at: time) { cluster.releaseRollout = next }
-    }
-
-    private func operate() {
-        if scenario == .machine, offered < Self.lastRelease,
-            hasOfferEnded || generator.below(100) == 0
-        {
-            offered += 1
-        }
-        guard hasStore, let phase = cluster.activeRollout?.phase else { return }
-        if phase == .running {
-            if happens(perMillion: 10_000) { cluster.releaseRollout?.phase = .paused }
-        } else if generator.below(10) == 0 {
-            cluster.releaseRollout?.resume(skipping: [], at: now)
-        }
     }
 
     func survey(for machine: String) -> RebootSurvey {
         var survey = RebootSurvey()
-        survey.voters = machines.filter { members.contains($0.name) }.map {
-            RebootSurvey.Voter(machine: $0.name, isHealthy: $0.isHealthy)
-        }
+        survey.voters = storeReport.voters(on: cluster.machines) ?? []
         survey.lock = cluster.rebootLocks[machine]
+        survey.instances = cluster.instances.values.map {
+            rolloutBug == .minimumsIgnored ? RolloutBug.withoutMinimum($0) : $0
+        }.sorted { ($0.unit, $0.machine) < ($1.unit, $1.machine) }
+        for (unit, places) in cluster.locations {
+            survey.assignments[unit] = places.first { $0.machine == machine }?.assignment?.target
+        }
+        survey.unitsWithData = Set(survey.assignments.keys.filter { $0.hasPrefix("db") })
         return survey
-    }
-
-    func checkReboot(of machine: String) {
-        guard scenario == .rollout else { return }
-        if cluster.lockHolders != [machine] {
-            fail("\(machine) reboots, and the lock is with \(cluster.lockHolders)")
-        }
-        if members.contains(machine),
-            machines.contains(where: { members.contains($0.name) && !$0.isHealthy })
-        {
-            fail("the reboot of \(machine) costs the quorum")
-        }
-    }
-
-    func booted(_ release: Int, on machine: String) {
-        guard scenario == .rollout, release == 2, behaviours[2] != .good, fragile == nil else {
-            return
-        }
-        if bootedBy.insert(machine).inserted, bootedBy.count > 1 {
-            fail("a bad release has reached \(bootedBy.sorted())")
-        }
     }
 }

@@ -29,11 +29,7 @@ struct SchedulerFlags: ParsableArguments {
 
     func validate() throws {
         guard units > 0 else { throw ValidationError("--units must be at least 1") }
-        let range = large ? 1...100_000 : ClusterSimulation.machines
-        if let machines, !range.contains(machines) {
-            throw ValidationError(
-                "--machines must be \(range.lowerBound) to \(range.upperBound), not \(machines)")
-        }
+
     }
 }
 

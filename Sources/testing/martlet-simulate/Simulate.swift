@@ -155,6 +155,10 @@ struct Simulate: ParsableCommand {
         guard seeds > 0 else { throw ValidationError("--seeds must be at least 1") }
         try check("--members", members, Simulation.members)
         try check("--clients", clients, Simulation.clients)
+        let machines =
+            updates.update != nil
+            ? 5...1_000 : cluster.large ? 1...100_000 : ClusterSimulation.machines
+        try check("--machines", cluster.machines, machines)
         if let pace, Plan.Pace(rawValue: pace) == nil {
             throw ValidationError("--pace must be 'dense' or 'long', not '\(pace)'")
         }

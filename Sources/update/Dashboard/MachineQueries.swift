@@ -6,7 +6,7 @@ internal import Wire
 extension DashboardView {
     func state(of name: String) -> String {
         let isUpdating =
-            cluster.activeRollout?.phase == .running && cluster.releaseRollout?.current == name
+            cluster.activeRollout?.phase == .running && cluster.activeRollout?.isChanging(name) == true
         guard cluster.machines[name] != nil else { return isUpdating ? "rebooting" : "offline" }
         return isUpdating
             ? "updating"

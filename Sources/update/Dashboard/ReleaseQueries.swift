@@ -13,7 +13,7 @@ extension DashboardView {
                 $0.version == rollout.version ? $0.reason : nil
             }
             let hasArrived = record?.version == rollout.version && record?.confirmed == true
-            let isCurrent = rollout.current == machine.name && cluster.activeRollout != nil
+            let isCurrent = cluster.activeRollout?.isChanging(machine.name) == true
             let state =
                 failure != nil && !hasArrived
                 ? "failed"

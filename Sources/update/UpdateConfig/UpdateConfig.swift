@@ -26,7 +26,6 @@ package struct UpdateConfig {
     package static let socket = "/run/martlet-update/update.sock"
 
     package var listen: Address
-    package var bootDeadline: Instant.Span
     package var policy: UpdatePolicy
     package var timeZone: String?
     package var source: Source?
@@ -38,8 +37,8 @@ package struct UpdateConfig {
 
     package init(_ flags: Flags, isTimeZone: (String) -> Bool) throws {
         let automatic = flags.automatic
-        bootDeadline = try UpdateFlags.span(flags.bootDeadline, "boot-deadline")
         policy = try automatic.policy()
+        policy.bootDeadline = try UpdateFlags.span(flags.bootDeadline, "boot-deadline")
         downloadRate = try automatic.rate()
         downloadTimeout = try UpdateFlags.span(automatic.downloadTimeout, "download-timeout")
         source = try automatic.releaseSource()

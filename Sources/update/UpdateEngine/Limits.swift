@@ -14,6 +14,9 @@ enum Limits {
     static let longestBackoff = Instant.Span.seconds(4 * 3_600)
     /// Between attempts at something that waits for the cluster.
     static let retry = Instant.Span.seconds(1)
+    /// After a fallback the previous version has a fifth of the boot deadline to become healthy,
+    /// within these bounds.
+    static let diagnosis = (shortest: Instant.Span.seconds(15), longest: Instant.Span.seconds(60))
     /// A maintenance window is noticed this late at most.
     static let idlePoll = Instant.Span.seconds(30)
     /// Seconds that the clock may be before the image's build time without an alarm.

@@ -1,16 +1,15 @@
-/// The decisions of updates, on one machine and in the cluster.
+/// The decisions of updates on one machine.
 ///
 /// - `UpdateAgent` decides a machine's next action from its slots, its journal and the cluster's
 ///   records: check, download, install, take the reboot lock, reboot, release the lock.
-/// - `RolloutController` moves a rollout from machine to machine. Every member runs it, and writes
-///   the result only if the rollout is unchanged, so there is no leader to lose.
+/// - In a rollout it acts on the stage that `RolloutEngine` gives the machine.
 /// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
 ///
-/// Both cores act on present state, not on past events, so they continue after a crash at any point.
+/// The agent acts on present state, not on past events, so it continues after a crash at any point.
 ///
 /// Invariants:
 /// - A coordinated reboot needs the granted lock, and the lock is released only by a healthy machine.
-/// - A rollout has at most one machine between its old version and its new one.
+/// - A machine that is unhealthy already begins no trial boot under the lock.
 /// - A version that failed or was rolled back is installed again only on an operator's order.
 ///
 /// Imports: `BootSlots`, `ReleaseBundle` (for versions), `Omaha`, `Wire`, `Base`. Never: files,
@@ -31,6 +30,7 @@ package struct UpdatePolicy: Equatable, Sendable {
     /// Empty if any time will do.
     package var windows: [MaintenanceWindow] = []
     package var checkInterval = Instant.Span.seconds(45 * 60)
+    package var bootDeadline = Instant.Span.seconds(5 * 60)
     /// As in `RebootRecord`.
     package var drainSeconds: UInt32 = 0
 

@@ -110,7 +110,6 @@ final class AgentRunner {
 
     private func step() {
         let view = view
-        link?.advanceRollout(at: view.time)
         if action == nil, !isSuspended() {
             let next = agent.next(view)
             action = next
@@ -121,10 +120,7 @@ final class AgentRunner {
             }
         }
         link?.publish(record, port: port)
-        let isTimed = view.cluster?.activeRollout?.phase == .running
-        timer?.start(
-            at: min(agent.due(after: view.now), isTimed ? view.now + Limits.healthInterval : .never)
-        )
+        timer?.start(at: agent.due(after: view.now))
     }
 
     private func save(then done: @escaping (UpdateError?) -> Void) {
@@ -163,7 +159,7 @@ final class AgentRunner {
         case .install(let bundle, let allowsDowngrade): install(bundle, allowsDowngrade, then: done)
         case .rollBack:
             admission(allowsDowngrade: true) { [self] in rollBack($0) { done(.init($0)) } }
-        case .survey: link!.survey(forReboot: true, then: done)
+        case .survey: survey(then: done)
         case .requestLock(let record): link!.requestLock(record, then: done)
         case .releaseLock: link!.releaseLock(then: done)
         case .checkHealth:
@@ -177,6 +173,18 @@ final class AgentRunner {
                     log.warning("cannot transfer the store's leadership: \(failure.message)")
                 }
                 reboot { done(.init($0)) }
+            }
+        }
+    }
+
+    private func survey(then done: @escaping TransferThread.Completion) {
+        link!.survey(forReboot: true) { [self] outcome in
+            guard case .surveyed(var survey) = outcome, view.startsTrial else {
+                return done(outcome)
+            }
+            health.run(baseline: []) {
+                survey.failures = $0
+                done(.surveyed(survey))
             }
         }
     }

@@ -7,6 +7,7 @@ import Fetch
 import Glibc
 import Roff
 import UpdateConfig
+import UpdateEngine
 
 /// martlet-update: the daemon that installs signed releases into the passive root slot, and confirms
 /// or reverts their trial boot. `UpdateEngine` and `BootSlots` make the decisions.
@@ -58,7 +59,7 @@ struct MartletUpdate: DaemonCommand {
                 config.policy, disk,
                 TransferThread(boot, source, rate: config.downloadRate, on: loop), health, on: loop,
                 context.log)
-            server.updater = Updater(disk, runner, health, deadline: config.bootDeadline, context)
+            server.updater = Updater(disk, runner, health, deadline: config.policy.bootDeadline, context)
         }
         server.listenWithTLS(on: config.listen, flags.store, context)
         context.log.info(server.summary)

@@ -8,55 +8,101 @@ internal import EventLoop
 internal import Join
 internal import Plans
 internal import Provisioner
+internal import RolloutEngine
+internal import UpdateOperations
 internal import Wire
 
-/// Sends one change to the selected machines, one at a time, and halts at the first that does not keep it.
+/// Plans, starts and follows the rollout of a cloud-config to the selected machines.
 struct ChangeRollout {
     private let session: CommandContext
     private let machines: [MachineSelector.Match]
-    private let revertAfter: Instant.Span
+    private let options: RolloutPlan.Options
+    private var change: ConfigChange
 
     /// Nil without `--machines`.
-    init?(_ target: ProvisionTargetFlags, _ trial: TrialFlags?, _ session: CommandContext)
+    init?(
+        _ target: ProvisionTargetFlags, _ waves: WaveFlags, _ trial: TrialFlags?,
+        _ session: CommandContext
+    )
         throws(CommandError)
     {
-        guard let machines = try target.selected(session) else { return nil }
-        self.session = session
-        self.machines = machines
-        revertAfter = trial?.revertAfter?.span ?? Limits.revertAfter
+        guard let machines = try target.selected(session) else {
+            guard waves.isGiven || trial?.noBlock == true else { return nil }
+            throw .usage("--parallel, --soak and --no-block need --machines")
+        }
+        (self.session, self.machines, options) = (session, machines, try waves.options())
+        change = ConfigChange(
+            jobSeconds: session.jobTimeout.wholeSeconds,
+            confirmationSeconds: (trial?.revertAfter?.span ?? Limits.revertAfter).wholeSeconds,
+            selector: target.machines ?? "")
     }
 
-    func run(_ action: ChangeRequest.Action, _ data: SourceData?, generation: Int? = nil)
-        throws(CommandError)
-    {
-        let reading = try data.map { (data) throws(CommandError) in try validate(data.text ?? []) }
-        let order = try order(reading?.config)
-        let channel = try ChangeChannel(session, locks: action != .plan)
+    /// Asks each machine what it would change, and shows the waves.
+    mutating func preview(_ data: SourceData) throws(CommandError) {
+        let (plan, diagnostics) = try plan(data)
+        let channel = try ChangeChannel(session, locks: false)
         defer { channel.close() }
-        var request = ChangeRequest(id: "", action: action)
-        request.source = "\(data?.name ?? "martlet provision rollback") --machines"
-        request.generation = generation.map(Int64.init)
-        request.jobSeconds = Int64(session.jobTimeout.nanoseconds / 1_000_000_000)
-        request.confirmationSeconds = Int64(revertAfter.nanoseconds / 1_000_000_000)
-        var hasFailed = false
-        for (index, machine) in order.enumerated() {
-            let progress = progress(done: order[..<index], rest: order[(index + 1)...])
-            if action != .plan {
-                session.recordRequest(
-                    "change the configuration", machine: machine, at: Loop.wallClock)
-            }
-            let report: ChangeReport?
-            do {
-                report = try channel.send(request, text: data?.text, to: machine)
-            } catch {
-                throw action == .plan ? error : CommandError(error.kind, error.message + progress)
-            }
-            print(report, of: machine, omitting: reading?.diagnostics ?? [])
+        var request = ChangeRequest(id: "", action: .plan)
+        (request.source, request.jobSeconds) = (change.source, Int64(change.jobSeconds))
+        let output = ChangeReports(omitting: diagnostics, session)
+        var hasFailed = !plan.blockers.isEmpty
+        for machine in plan.steps.map(\.machine) {
+            let report = try channel.send(request, text: data.text, to: machine)
+            output.print(report, of: machine)
             hasFailed = hasFailed || report?.state != .done
-            guard report?.state != .done, action != .plan else { continue }
-            throw .failed(halt(at: machine, report) + progress)
         }
+        show(plan)
         if hasFailed { throw CommandError(.exited(1), "") }
+    }
+
+    /// Without `data` the machines roll back.
+    mutating func run(_ data: SourceData?, generation: Int? = nil, waits: Bool) throws(CommandError)
+    {
+        guard generation ?? 1 > 0 else {
+            throw .usage("a generation is a number from 'martlet provision history'")
+        }
+        (change.rollback, change.generation) = (data == nil, Int64(generation ?? 0))
+        let (plan, diagnostics) = try plan(data)
+        show(plan)
+        let started = try OperationRunner(session).run {
+            Rollouts($0).start(plan, text: data?.text, then: $1)
+        }
+        let follower = RolloutFollower(.config, session)
+        guard waits, let id = started?.configRollout?.id else {
+            return try follower.run(waits: false)
+        }
+        let reports = ChangeReports(omitting: diagnostics, session)
+        try reports.follow(since: id)
+        defer { reports.end(follower.rollout) }
+        follower.printsRecord = false
+        try follower.follow(started!)
+    }
+
+    private mutating func plan(_ data: SourceData?) throws(CommandError) -> (
+        RolloutPlan, [Diagnostic]
+    ) {
+        let reading = try data.map { (data) throws(CommandError) in try validate(data.text ?? []) }
+        let role = reading?.config?.cluster?.role
+        let members = Set(try session.members().members.map(\.name))
+        try planned { () throws(PlanRefusal) in
+            try MachineSelector.checkRecipients(
+                machines, members: members, isForMembers: role.map { $0 == .member })
+        }
+        change.source = "\(data?.name ?? "martlet provision rollback") --machines"
+        change.role = role?.rawValue ?? ""
+        let plan = try OperationRunner(session).run { [self] in
+            Rollouts($0).plan(.config(change, machines: machines.map(\.name)), options, then: $1)
+        }
+        return (plan, reading?.diagnostics ?? [])
+    }
+
+    private func show(_ plan: RolloutPlan) {
+        if session.isJSON {
+            plan.notes.forEach(session.terminal.printError)
+        } else {
+            session.terminal.print(plan.text)
+        }
+        session.terminal.flush()
     }
 
     private func validate(_ text: [UInt8]) throws(CommandError) -> Reading {
@@ -79,48 +125,5 @@ struct ChangeRollout {
             session.terminal.printError(diagnostic.description)
         }
         return reading
-    }
-
-    private func order(_ config: CloudConfig?) throws(CommandError) -> [String] {
-        let members = Set(try session.members().members.map(\.name))
-        return try planned { () throws(PlanRefusal) in
-            try MachineSelector.rolloutOrder(
-                of: machines, members: members,
-                isForMembers: config?.cluster.map { $0.role == .member })
-        }
-    }
-
-    private func print(_ report: ChangeReport?, of machine: String, omitting: [Diagnostic]) {
-        guard session.isJSON else {
-            return ProvisionOutput(session, machine: machine).print(
-                report?.outcome ?? .null, omitting: omitting)
-        }
-        let state = report?.state.rawValue ?? "lost"
-        session.print(
-            .object(
-                [.init("machine", .string(machine)), .init("state", .string(state))]
-                    + (report?.outcome.members ?? [])))
-        session.terminal.flush()
-    }
-
-    private func halt(at machine: String, _ report: ChangeReport?) -> String {
-        let what =
-            switch report?.state {
-            case .reverted: "has reverted the change"
-            case nil:
-                "has not reported back. It reverts by itself; see 'martlet provision status --machines \(machine)'"
-            default: "could not make the change"
-            }
-        return "the rollout halted: '\(machine)' \(what)".printable
-    }
-
-    private func progress(done: ArraySlice<String>, rest: ArraySlice<String>) -> String {
-        let list = done.joined(separator: ",")
-        let before =
-            done.isEmpty
-            ? ""
-            : ". Done before it: \(list) (undo with 'martlet provision rollback --machines \(list)')"
-        let after = rest.isEmpty ? "" : ". Not touched: \(rest.joined(separator: ","))"
-        return (before + after).printable
     }
 }

@@ -94,6 +94,7 @@ package struct TrialFlags: ParsableArguments {
             "With --machines, how long a changed machine waits to be confirmed through the cluster "
                 + "before it reverts. Default: 60s.", valueName: "duration"))
     package var revertAfter: DurationArgument?
+    @Flag(help: "With --machines, do not wait for the rollout to end.") package var noBlock = false
     package init() {}
 }
 

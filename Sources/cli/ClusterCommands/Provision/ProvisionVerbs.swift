@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import CloudConfig
 internal import ClusterModel
+package import ClusterQueries
 package import CommandBase
 internal import DataSources
 internal import Join
@@ -24,6 +25,8 @@ package struct ProvisionNoun: ParsableCommand {
             subcommands: [
                 ProvisionValidateVerb.self, ProvisionPlanVerb.self, ProvisionApplyVerb.self,
                 ProvisionStatusVerb.self, ProvisionHistoryVerb.self, ProvisionRollbackVerb.self,
+                ProvisionRolloutVerb.self, ProvisionPauseVerb.self, ProvisionResumeVerb.self,
+                ProvisionAbortVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions
@@ -75,19 +78,21 @@ package struct ProvisionPlanVerb: Verb {
             "plan", "Show what 'apply' would change, with a diff of each file.",
             more:
                 "Nothing is written. The content of a file that not all users may read is not shown. "
-                + "Exit codes are those of 'apply'.")
+                + "With --machines it also shows the waves, and what would block them. Exit codes are those of 'apply'."
+        )
     }
 
     @OptionGroup package var source: ProvisionSourceFlags
     @OptionGroup package var target: ProvisionTargetFlags
+    @OptionGroup package var waves: WaveFlags
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let data = try source.read(target, session)
-        if let rollout = try ChangeRollout(target, nil, session) {
+        if var rollout = try ChangeRollout(target, waves, nil, session) {
             try session.refuseIfInvalid(data)
-            return try rollout.run(.plan, data)
+            return try rollout.preview(data)
         }
         let preview = try target.checkingProvisioner(session).preview(data)
         try ProvisionOutput(session).finish(
@@ -99,7 +104,7 @@ package struct ProvisionApplyVerb: Verb {
     package static let examples = [
         Example("Configure this machine, as root", "martlet provision apply member.yaml"),
         Example(
-            "Change the workers, one at a time",
+            "Change the workers, in waves",
             "martlet provision apply worker.yaml --machines 'w*'"),
         Example("Write into a directory tree", "martlet provision apply member.yaml --root /mnt"),
     ]
@@ -111,8 +116,9 @@ package struct ProvisionApplyVerb: Verb {
                 Later boots use this cloud-config until their own source changes. Unit jobs are awaited \
                 for --timeout, by default \(Provisioner::Limits.jobs.nanoseconds / 1_000_000_000)s.
 
-                With --machines, one machine changes at a time. A machine reverts by itself if the change \
-                fails or if it loses the cluster, and the rollout then halts.
+                With --machines it starts a rollout, which goes on if this command ends. A machine reverts \
+                by itself if the change fails or cuts it off. Then, or if an application fails on a changed \
+                machine, all are rolled back.
 
                 Exits with 0, with \(ProvisionOutput.invalidConfig) if the cloud-config has an error, and \
                 with 1 on any other failure.
@@ -121,15 +127,16 @@ package struct ProvisionApplyVerb: Verb {
 
     @OptionGroup package var source: ProvisionSourceFlags
     @OptionGroup package var target: ProvisionTargetFlags
+    @OptionGroup package var waves: WaveFlags
     @OptionGroup package var trial: TrialFlags
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let data = try source.read(target, session)
-        if let rollout = try ChangeRollout(target, trial, session) {
+        if var rollout = try ChangeRollout(target, waves, trial, session) {
             try session.refuseIfInvalid(data)
-            return try rollout.run(.apply, data)
+            return try rollout.run(data, waits: !trial.noBlock)
         }
         let outcome = try target.checkingProvisioner(session).apply(
             data, timeout: session.jobTimeout)
@@ -146,21 +153,24 @@ package struct ProvisionRollbackVerb: Verb {
         entry(
             "rollback", "Apply an earlier cloud-config again.",
             more:
-                "Files and units return to that generation. Users, and what commands and scripts have "
-                + "done, stay. Exit codes are those of 'apply'.")
+                "Files, units, groups, passwords and store options return to that generation. Accounts, and what "
+                + "commands and scripts have done, stay. Exit codes are those of 'apply'.")
     }
 
     @Argument(
-        help: "A number from 'martlet provision history'. Default: the one before the current.")
+        help:
+            "A number from 'martlet provision history'. Default: the last one that was in force and worked."
+    )
     package var generation: Int?
     @OptionGroup package var target: ProvisionTargetFlags
+    @OptionGroup package var waves: WaveFlags
     @OptionGroup package var trial: TrialFlags
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        if let rollout = try ChangeRollout(target, trial, session) {
-            return try rollout.run(.rollback, nil, generation: generation)
+        if var rollout = try ChangeRollout(target, waves, trial, session) {
+            return try rollout.run(nil, generation: generation, waits: !trial.noBlock)
         }
         let outcome = try target.provisioner(session).rollback(
             to: generation, timeout: session.jobTimeout)

@@ -7,7 +7,7 @@ internal import UpdateOperations
 
 package struct UpdatePauseVerb: Verb {
     package static let examples = [
-        Example("Stop after the machine that is rebooting", "martlet update pause")
+        Example("Stop after the machines that are rebooting", "martlet update pause")
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -21,7 +21,7 @@ package struct UpdatePauseVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try RolloutControl.pause.perform(session)
+        try RolloutControl.pause.perform(on: .release, session)
     }
 }
 
@@ -44,7 +44,7 @@ package struct UpdateResumeVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try RolloutControl.resume(skipping: skip).perform(session)
+        try RolloutControl.resume(skipping: skip).perform(on: .release, session)
     }
 }
 
@@ -63,18 +63,11 @@ package struct UpdateAbortVerb: Verb {
         )
     }
 
-    @Flag(help: "Roll the updated machines back, one at a time.") package var rollBack = false
+    @Flag(help: "Roll the updated machines back.") package var rollBack = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try (rollBack ? RolloutControl.rollBack : .abort).perform(session)
-    }
-}
-
-extension RolloutControl {
-    fileprivate func perform(_ session: CommandContext) throws(CommandError) {
-        let changed = try OperationRunner(session).run { Rollouts($0).control(self, then: $1) }
-        session.print(changed.rolloutJSON, or: changed.rolloutLine!)
+        try (rollBack ? RolloutControl.rollBack : .abort).perform(on: .release, session)
     }
 }

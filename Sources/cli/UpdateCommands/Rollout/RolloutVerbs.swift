@@ -1,10 +1,11 @@
 package import ArgumentParser
 internal import Base
 internal import ClusterModel
-internal import ClusterQueries
+package import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import ReleaseBundle
+internal import RolloutEngine
 internal import UpdateOperations
 
 /// The flags that `plan` and `rollout` share.
@@ -19,6 +20,7 @@ package struct RolloutFlags: ParsableArguments {
             "Reboot a machine after draining it for this long, even if some units cannot move.",
             valueName: "time"))
     package var drainTimeout: DurationArgument?
+    @OptionGroup package var waves: WaveFlags
 
     package init() {}
 
@@ -38,12 +40,14 @@ package struct RolloutFlags: ParsableArguments {
         _ session: CommandContext
     ) throws(CommandError) -> RolloutPlan {
         let release = bundle.map(RolloutPlan.Release.init) ?? RolloutPlan.Release(version: word)
-        var options = RolloutPlan.Options(allowsDowngrade: allowDowngrade, ignoresWindows: now)
-        options.skipped = skip
+        var options = try waves.options()
+        (options.allowsDowngrade, options.ignoresWindows, options.skipped) = (
+            allowDowngrade, now, skip
+        )
         (options.drainTimeout, options.rebootTimeout) = (drainTimeout?.span, rebootTimeout)
         return try OperationRunner(session).run {
             Rollouts($0, timeout: session.globalOptions.timeout?.span).plan(
-                release, options, then: $1)
+                .release(release), options, then: $1)
         }
     }
 }
@@ -55,7 +59,8 @@ package struct UpdatePlanVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "plan", "Show the order of a rollout's reboots, and what would block it.",
+            "plan",
+            "Show the waves of a rollout, its outages and its time, and what would block it.",
             more:
                 "It changes nothing. The exit code is 1 if there is a blocker, such as a pinned unit, no spare capacity or a member that is down."
         )
@@ -84,11 +89,11 @@ package struct UpdateRolloutVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "rollout", "Update every machine, one at a time.",
+            "rollout", "Update every machine, in waves.",
             more: """
-                The files go to one machine, and the others fetch them from each other. Each machine is \
-                drained, rebooted and verified before the next. If the release fails on one, all \
-                are rolled back. The machines carry on if this command ends; the exit code is 0 only \
+                The files go to one machine, and the others fetch them from each other. One worker and one \
+                follower go first. Each wave is drained, rebooted and judged by the applications before \
+                the next. If the release fails on one machine, all are rolled back. The machines carry on if this command ends; the exit code is 0 only \
                 if it has seen the rollout complete.
                 """)
     }
@@ -108,7 +113,7 @@ package struct UpdateRolloutVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard let word = release.first else {
-            return try RolloutFollower(session).run(waits: !noBlock)
+            return try follow(session)
         }
         if ["pause", "resume", "abort"].contains(word) {
             throw .usage("did you mean 'martlet update \(word)'?")
@@ -122,9 +127,14 @@ package struct UpdateRolloutVerb: Verb {
         guard try CommandError.mapping(plan.rollout(at: Loop.wallClock)) != nil else { return }
         try session.confirm(
             yes,
-            "reboot \(counted(plan.steps.count, "machine")) into version \(plan.release.version)")
+            "reboot \(counted(plan.steps.count, "machine")) into \(plan.draft.subject)")
         try start(plan, files, session)
-        try RolloutFollower(session).run(waits: !noBlock)
+        try follow(session)
+    }
+
+    private func follow(_ session: CommandContext) throws(CommandError) {
+        try RolloutFollower(.release, session).run(
+            waits: !noBlock, timeout: globalOptions.timeout?.span)
     }
 
     private func start(_ plan: RolloutPlan, _ files: [BundleFile], _ session: CommandContext)

@@ -138,7 +138,7 @@ final class MachineServer {
             connection.fail(number, .machineReach, WireError(code: .overloaded, message: why))
             return
         }
-        prober.probe(request.machine, at: address) { isReached in
+        prober.probe(request, at: address) { isReached in
             connection.send(.response, stream: number, method: .machineReach) {
                 MachineReachResponse(reached: isReached).encode(into: &$0)
             }

@@ -17,6 +17,7 @@ final class DispatcherShell {
     private let timeline: TimelineWriter
     private let notifier: ProblemNotifier
     private let bans: BanPublisher
+    private let rollouts: RolloutDriver
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -33,6 +34,10 @@ final class DispatcherShell {
             runner.core.leadership
         }
         bans = BanPublisher(client) { [runner] in runner.core.bans }
+        rollouts = RolloutDriver(
+            client, mirror, machine: options.machine, log,
+            leadership: { [runner] in runner.core.leadership },
+            onHints: { [runner] in runner.send(.rollouts($0)) })
         self.log = log
         runner.perform = { [weak self] in self?.perform($0) }
         runner.send(.start)
@@ -67,6 +72,7 @@ final class DispatcherShell {
         timeline.close()
         notifier.close()
         bans.close()
+        rollouts.close()
         onStopped = then
         runner.send(.stop)
     }

@@ -7,8 +7,10 @@ internal import Wire
 /// It reads the records of proto/update.proto. A member whose machine has none, as on Debian or in a
 /// new cluster, holds nothing.
 struct VersionHold {
+    private typealias Machine = (name: String, record: UpdateRecord)
+
     private var rollout: ReleaseRollout?
-    private var machines: [(name: String, record: UpdateRecord)] = []
+    private var machines: [Machine] = []
 
     init(_ state: borrowing MVCC, members: [Member]) {
         rollout = Self.read(SystemKeys.releaseRollout, in: state)
@@ -45,7 +47,7 @@ struct VersionHold {
 
     /// A member belongs to the machine of its name, or else to the one that has its address.
     private static func machine(of member: Member, in state: borrowing MVCC)
-        -> (name: String, record: UpdateRecord)?
+        -> Machine?
     {
         let prefix = SystemKeys.updateRecords
         precondition(prefix.first == SystemKeys.first, "update records are system keys")
@@ -55,7 +57,7 @@ struct VersionHold {
         guard let colon = member.peerAddress.lastIndex(of: ":") else { return nil }
         let host = member.peerAddress[...colon]
         precondition(host.last == ":", "the colon keeps 10.0.0.1 from matching 10.0.0.11")
-        var found: (name: String, record: UpdateRecord)?
+        var found: Machine?
         _ = try? state.range(RangeQuery(.prefix(prefix), counted: false)) { key, value, _ in
             precondition(key.count >= prefix.count, "a key begins with its range's prefix")
             guard let record = try? UpdateRecord(decoding: value), record.address.hasPrefix(host)

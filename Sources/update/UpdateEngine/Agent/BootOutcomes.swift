@@ -14,6 +14,7 @@ extension UpdateAgent {
         if table.state(of: table.passive) == .bad, let entry = table.entry(of: table.passive) {
             journal.reject(entry.release)
         }
+        restoreFloor(view)
         journal.floor = floor(view)
         if let cluster = view.cluster, cluster.rebootLocks[view.name] == nil {
             journal.baseline = []
@@ -41,6 +42,7 @@ extension UpdateAgent {
         {
             fail(pending.version, failure.reason, attempt: pending.attempt, booted: true, view)
             report(.fellBack, for: pending.origin)
+            beginDiagnosis(view)
         }
     }
 
@@ -68,12 +70,14 @@ extension UpdateAgent {
 
     /// For the store, without the address and the keys.
     package func record(_ view: MachineView) -> UpdateRecord {
-        UpdateRecord(
+        var record = UpdateRecord(
             version: view.table.runningRelease, confirmed: !view.table.isTrialBoot,
             staged: view.staged ?? "", floor: floor(view), bundles: view.bundles,
             progress: progress,
-            hold: journal.hold, failure: journal.failure, alarms: alarms(view),
-            windows: policy.windows.map(\.text), releases: journal.releases)
+            hold: journal.hold, failure: diagnosisEnd == nil ? journal.failure : nil,
+            alarms: alarms(view), windows: policy.windows.map(\.text), releases: journal.releases)
+        describeRollout(in: &record, view)
+        return record
     }
 
     /// Time only raises alarms. If it could block updates, a wrong clock would block them for good.

@@ -34,6 +34,9 @@ package struct MachineView: Sendable {
         table.next == table.passive ? table.entry(of: table.passive)?.release : nil
     }
 
+    /// The next boot is of a release that this machine has not confirmed.
+    package var startsTrial: Bool { staged != nil && !table.hasFallback }
+
     /// No other machine could take this one's units.
     var isAlone: Bool {
         guard let cluster, !isWorker else { return false }

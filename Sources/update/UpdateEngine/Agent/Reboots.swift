@@ -7,7 +7,8 @@ internal import Wire
 extension UpdateAgent {
     enum RebootOrder {
         case now
-        case withLock(drainSeconds: UInt32)
+        /// `wave` is as in `RebootRecord`.
+        case withLock(drainSeconds: UInt32, wave: UInt64 = 0)
     }
 
     /// Nil if the machine should not reboot now. If one is pending, `progress` then says why.
@@ -16,12 +17,10 @@ extension UpdateAgent {
             return .withLock(drainSeconds: policy.drainSeconds)
         }
         guard let staged = view.staged else { return nil }
-        if let rollout = runningRollout(view), isStaged(for: rollout, view) {
-            guard rollout.ignoreWindows || rollout.rollingBack || isInWindow(view) else {
-                return nil
-            }
-            return .withLock(
-                drainSeconds: rollout.drainSeconds > 0 ? rollout.drainSeconds : policy.drainSeconds)
+        if let rollout = runningRollout(view),
+            isStaged(for: rollout, view) || isInstalled(for: rollout, view)
+        {
+            return rebootOrder(in: rollout, view)
         }
         guard journal.pending?.origin == .source, policy.strategy != .off, journal.hold.isEmpty,
             view.cluster?.activeRollout == nil, failedPeer(staged, view) == nil
@@ -29,46 +28,60 @@ extension UpdateAgent {
             progress = "waiting for a reboot into version \(staged)"
             return nil
         }
-        guard isInWindow(view) else { return nil }
+        guard awaitWindow(view) else { return nil }
         return policy.strategy == .reboot ? .now : .withLock(drainSeconds: policy.drainSeconds)
     }
 
-    private mutating func isInWindow(_ view: MachineView) -> Bool {
-        let time = Int(view.time) + view.utcOffset
-        if policy.windows.isEmpty
-            || policy.windows.contains(where: { $0.contains(localTime: time) })
-        {
-            return true
+    private mutating func rebootOrder(in rollout: ReleaseRollout, _ view: MachineView) -> RebootOrder? {
+        guard rollout.ignoreWindows || rollout.rollingBack || awaitWindow(view) else { return nil }
+        guard isStaged(for: rollout, view) else {
+            progress = "waiting for its turn to reboot into version \(rollout.version)"
+            return nil
         }
+        return .withLock(
+            drainSeconds: rollout.drainSeconds > 0 ? rollout.drainSeconds : policy.drainSeconds,
+            wave: rollout.waveID)
+    }
+
+    func isInWindow(_ view: MachineView) -> Bool {
+        let time = Int(view.time) + view.utcOffset
+        return policy.windows.isEmpty || policy.windows.contains { $0.contains(localTime: time) }
+    }
+
+    private mutating func awaitWindow(_ view: MachineView) -> Bool {
+        guard !isInWindow(view) else { return true }
         progress =
             "waiting for a maintenance window (\(policy.windows.map(\.text).joined(separator: "; ")))"
         return false
     }
 
     mutating func pursue(_ order: RebootOrder, _ view: MachineView) -> Action? {
-        guard case .withLock(let drainSeconds) = order else {
+        guard case .withLock(let drainSeconds, let wave) = order else {
             return reboot(movesLeader: false, view)
         }
         guard let cluster = view.cluster else {
             progress = "waiting for the store, to take the reboot lock"
             return nil
         }
-        if let lock = cluster.rebootLocks[view.name], lock.granted == 0 {
+        if let lock = cluster.rebootLocks[view.name], lock.granted == 0 || lock.keepsUnits {
             progress =
                 lock.reason.isEmpty ? "waiting for the reboot lock" : "draining: \(lock.reason)"
             return nil
         }
         progress = retryReason(view) ?? "preparing to reboot"
-        guard let survey else { return .survey }
-        if let obstacle = survey.obstacle(for: view.name) {
+        guard var survey else { return .survey }
+        survey.goingDown = cluster.activeRollout?.machines(before: view.name) ?? []
+        // A reboot into a good slot may be the very repair that an unhealthy machine needs.
+        let fault = view.startsTrial ? survey.trialObstacle(for: view.name) : nil
+        if let obstacle = survey.obstacle(for: view.name) ?? fault {
             wait("waiting to reboot: \(obstacle)", view)
             return nil
         }
-        guard let lock = survey.lock, lock.granted != 0 else {
+        guard let lock = survey.lock, lock.granted != 0, !lock.keepsUnits else {
             let seconds = view.isAlone ? 1 : drainSeconds
             return .requestLock(
                 RebootRecord(
-                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds))
+                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds, wave: wave))
         }
         journal.baseline = survey.baseline
         let isLeader = survey.voters.contains { $0.machine == view.name && $0.isLeader }

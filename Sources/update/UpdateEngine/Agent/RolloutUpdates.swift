@@ -16,39 +16,63 @@ extension UpdateAgent {
 
     /// Whether only a reboot is missing for this machine's turn.
     func isStaged(for rollout: ReleaseRollout, _ view: MachineView) -> Bool {
-        guard rollout.current == view.name else { return false }
-        guard rollout.rollingBack else {
-            return view.staged == rollout.version && journal.pending?.content == rollout.content
-        }
+        guard rollout.stage(of: view.name) == .changing else { return false }
+        guard rollout.rollingBack else { return isInstalled(for: rollout, view) }
         return view.table.runningRelease == rollout.version && view.staged != nil
             && view.table.hasFallback
+    }
+
+    /// Whether the rollout's release boots next, and should, because the machine's turn is near.
+    func isInstalled(for rollout: ReleaseRollout, _ view: MachineView) -> Bool {
+        !rollout.rollingBack && [.preparing, .changing].contains(rollout.stage(of: view.name))
+            && view.staged == rollout.version && journal.pending?.content == rollout.content
     }
 
     mutating func rolloutAction(_ view: MachineView) -> Action? {
         if isAbandoned(view) { return .rollBack }
         guard let rollout = runningRollout(view) else { return nil }
         let hasVersion = view.table.runningRelease == rollout.version
-        if isStaged(for: rollout, view) {
+        if isInstalled(for: rollout, view) {
             journal.pending?.origin = .rollout
             journal.pending?.attempt = rollout.attempt
             return nil
         }
+        let turn = rollout.stage(of: view.name)
         if rollout.rollingBack {
-            return hasVersion && rollout.current == view.name ? rollBack(rollout, view) : nil
+            return hasVersion && turn == .changing && !isStaged(for: rollout, view)
+                ? rollBack(rollout, view) : nil
         }
         guard !hasVersion else { return nil }
         let candidates = [view.table.runningRelease, ""].map {
             Candidate(version: rollout.version, baseVersion: $0, content: rollout.content)
         }
-        return stage(candidates, for: rollout, installs: rollout.current == view.name, view)
+        return stage(candidates, for: rollout, installs: [.preparing, .changing].contains(turn), view)
     }
 
     /// A release that was installed for a rollout must not start by accident once that has turned away.
     private func isAbandoned(_ view: MachineView) -> Bool {
         guard let cluster = view.cluster, view.staged != nil, journal.pending?.origin == .rollout
         else { return false }
-        guard let rollout = cluster.activeRollout else { return true }
-        return rollout.rollingBack || !isStaged(for: rollout, view)
+        return cluster.activeRollout.map { !isInstalled(for: $0, view) } ?? true
+    }
+
+    /// What the rollout's controller needs to know besides the slots.
+    func describeRollout(in record: inout UpdateRecord, _ view: MachineView) {
+        record.followsStages = true
+        guard let rollout = view.cluster?.releaseRollout else { return }
+        record.outsideWindow = !rollout.hasEnded && !rollout.ignoreWindows && !isInWindow(view)
+        if rollout.rollingBack, journal.pending?.origin != .rollout {
+            record.withdrawn = rollout.attempt
+        }
+    }
+
+    /// A version that a rollout has taken back no longer makes lower ones downgrades.
+    mutating func restoreFloor(_ view: MachineView) {
+        guard let rollout = view.cluster?.releaseRollout, rollout.rollingBack,
+            journal.floor == rollout.version, view.table.runningRelease != rollout.version,
+            let machine = rollout.machines.first(where: { $0.name == view.name })
+        else { return }
+        journal.floor = machine.floor
     }
 
     private mutating func rollBack(_ rollout: ReleaseRollout, _ view: MachineView) -> Action? {
@@ -60,5 +84,19 @@ extension UpdateAgent {
             return nil
         }
         return .rollBack
+    }
+}
+
+extension ReleaseRollout {
+    /// A controller of an earlier release names only the current machine.
+    func stage(of machine: String) -> RolloutStage {
+        current == machine ? .changing : machines.first { $0.name == machine }?.stage ?? .pending
+    }
+
+    /// The machines of the wave that come before this one, and may be down. Each machine counts
+    /// those, so that the last one to go has counted them all.
+    func machines(before machine: String) -> Set<String> {
+        guard stage(of: machine) == .changing else { return [] }
+        return Set(machines.prefix { $0.name != machine }.filter { $0.stage == .changing }.map(\.name))
     }
 }

@@ -39,8 +39,9 @@ extension UpdateAgent {
 
     /// So that a bad release stops at the first machine even if the source never hears of it.
     func failedPeer(_ version: String, _ view: MachineView) -> String? {
-        view.cluster?.machines { $0.failure?.booted == true && $0.failure?.version == version }
-            .first
+        view.cluster?.machines { record in
+            record.failure.map { $0.booted && !$0.machineFault && $0.version == version } == true
+        }.first
     }
 
     mutating func finishCheck(_ outcome: Outcome, _ view: MachineView) {

@@ -59,6 +59,8 @@ package struct UpdateAgent: Sendable {
     /// Why the last attempt at something failed, and when to try again.
     var delay: (reason: String, until: Instant) = ("", .zero)
     var isRebooting = false
+    /// After a fallback: until when the previous version may take to become healthy.
+    var diagnosisEnd: Instant?
 
     /// With `isInterrupted`, the first check is at once, so that an update resumes after a crash.
     package init(
@@ -83,6 +85,7 @@ package struct UpdateAgent: Sendable {
         settle(view)
         progress = view.table.isTrialBoot ? "verifying its boot" : ""
         guard !view.table.isTrialBoot else { return nil }
+        guard diagnosisEnd == nil else { return diagnose(view) }
         guard view.now >= delay.until else {
             progress = delay.reason
             return dueCheck(view)
@@ -118,6 +121,7 @@ package struct UpdateAgent: Sendable {
         case (.check, _): finishCheck(outcome, view)
         case (.download(let candidate, _), _): finishDownload(candidate, outcome, view)
         case (.install(let bundle, _), _): finishInstall(bundle, outcome, view)
+        case (.checkHealth, _) where diagnosisEnd != nil: finishDiagnosis(outcome, view)
         case (.checkHealth, .failed(let reason)): wait("not healthy yet: \(reason)", view)
         case (_, .failed(let reason)), (_, .unavailable(let reason)):
             if case .reboot = action { journal.rebootedFrom = "" }

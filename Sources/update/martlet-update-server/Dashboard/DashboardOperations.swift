@@ -6,6 +6,7 @@ import Dashboard
 import EventLoop
 import OmahaServer
 import Records
+import RolloutEngine
 import UnitFiles
 import UpdateOperations
 import UserOperations
@@ -158,11 +159,13 @@ final class DashboardOperations {
             case .start(let request):
                 plan(request, as: caller, else: then) { plan, files in
                     Rollouts(caller).start(plan, files: files) {
-                        then($0.map { $0?.rolloutJSON ?? plan.json })
+                        then($0.map { $0?.rolloutJSON(.release) ?? plan.json })
                     }
                 }
             case .control(let control):
-                Rollouts(caller).control(control) { then($0.map(\.rolloutJSON)) }
+                Rollouts(caller).control(control, of: .release) {
+                    then($0.map { $0.rolloutJSON(.release) })
+                }
             case .addRelease(let path, let version, let application):
                 addRelease(path, version, to: application, as: caller, then: then)
             case .edit(let edit, let application):
@@ -182,7 +185,7 @@ final class DashboardOperations {
             { () throws(RequestError) in try BundleFile.release(request.paths) },
             then: onSuccess(else: then) { files in
                 Rollouts(caller).plan(
-                    RolloutPlan.Release(files[0]), options,
+                    .release(RolloutPlan.Release(files[0])), options,
                     then: onSuccess(else: then) { next($0, files) })
             })
     }

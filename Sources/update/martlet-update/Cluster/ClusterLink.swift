@@ -6,8 +6,7 @@ import EventLoop
 import UpdateEngine
 import Wire
 
-/// This machine's side of the store: follows the update records, writes its own and its reboot record,
-/// and, on a member, runs `RolloutController`.
+/// This machine's side of the store: follows the update records, and writes its own and its reboot record.
 final class ClusterLink {
     typealias Completion = TransferThread.Completion
 
@@ -74,22 +73,11 @@ final class ClusterLink {
         write(put.key, TxnRequest(success: [Operation(operation: .put(put))]))
     }
 
-    func advanceRollout(at time: UInt64) {
-        guard workerName == nil, let cluster,
-            let next = RolloutController.advance(cluster, at: time)
-        else { return }
-        write(SystemKeys.releaseRollout, cluster.replacingRollout(with: next)) { [log] in
-            log.notice("rollout of version \(next.version): \(next.summary(in: cluster))")
-        }
-    }
-
     /// A write that fails or is left out here is made after the next `onChange`.
-    private func write(_ key: [UInt8], _ request: TxnRequest, onSuccess: @escaping () -> Void = {})
-    {
+    private func write(_ key: [UInt8], _ request: TxnRequest) {
         guard busyKeys.insert(key).inserted else { return }
         client.transact(request, CallPolicy(mayRepeat: true)) { [self] result in
             let answer = try? result.get()
-            if answer?.succeeded == true { onSuccess() }
             client.loop.after(answer == nil ? Limits.healthInterval : Limits.writeInterval) {
                 [self] in
                 busyKeys.remove(key)

@@ -1,6 +1,7 @@
 import Base
 import Client
 import ClusterModel
+import ClusterOperations
 import EventLoop
 import UnitFiles
 import UpdateEngine
@@ -42,10 +43,10 @@ extension ClusterLink {
         }
         if forReboot, workerName == nil {
             open += 1
-            client.voters { [self] result in
-                survey.voters = RebootSurvey.voters(
-                    (try? result.get()) ?? [], machines: cluster?.machines ?? [:])
-                finish(result.outcome("list the store's members"))
+            StoreSurvey.run(with: client) { [self] findings in
+                let voters = findings.report.voters(on: cluster?.machines ?? [:])
+                survey.voters = voters ?? []
+                finish(voters == nil ? .unavailable("cannot list the store's members") : .done)
             }
         }
         let peers = (cluster?.updateRecords ?? [:]).filter { $0.key != machine }.compactMap {

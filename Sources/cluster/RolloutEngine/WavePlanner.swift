@@ -1,0 +1,138 @@
+internal import Base
+internal import ClusterModel
+internal import Placement
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// Chooses the machines of waves, within the quorum, service minimums, spare capacity and zones.
+struct WavePlanner {
+    /// One machine of a wave, and what its drain does.
+    struct Entry {
+        var machine: String
+        var moves: [Placement.Move] = []
+        /// The units that run nowhere else while it reboots.
+        var outages: [String] = []
+        /// Why it must not go down.
+        var obstacle: String?
+    }
+
+    /// What the machines that were chosen so far take away.
+    private struct State {
+        /// Nil for a cloud-config, which drains nothing.
+        var drains: Rehearsal?
+        var survey = RebootSurvey()
+        var moving: Set<String> = []
+        /// By template, the instances that are down.
+        var down: [String: Int] = [:]
+    }
+
+    private let view: ClusterView
+    private let forcesDrains: Bool
+    private var specs: SpecCache
+    private var state = State()
+
+    init(_ view: ClusterView, _ rollout: ReleaseRollout, voters: [RebootSurvey.Voter]) {
+        (self.view, specs) = (view, SpecCache(view))
+        forcesDrains = rollout.drainSeconds > 0
+        state.drains = rollout.kind == .release ? Rehearsal(view.placement()) : nil
+        state.survey.voters = voters
+        state.survey.instances = view.instances.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    /// Up to `size` of the candidates. If none of them may go down, it is the first, with its obstacle.
+    /// A further call plans the wave after this one.
+    mutating func wave(from candidates: [String], size: Int) -> [Entry] {
+        var hints = RolloutHints()
+        for name in candidates { hints.machines[name] = .drainedLater }
+        for name in candidates.prefix(size) { hints.machines[name] = .avoided }
+        state.drains?.set(hints)
+        var (entries, tried) = ([Entry](), 0)
+        for name in candidates
+        where entries.count < size && tried < 2 * size + RolloutLimits.spareCandidates {
+            guard entries.first.map({ mayShare(name, with: $0.machine) }) ?? true else { continue }
+            tried += 1
+            let before = state
+            let entry = add(name, isFirst: entries.isEmpty)
+            if entry.obstacle == nil { entries.append(entry) } else { state = before }
+        }
+        if entries.isEmpty, let first = candidates.first { entries = [add(first, isFirst: true)] }
+        end(entries)
+        return entries
+    }
+
+    /// A wave stays in one zone. A daemon of an earlier release knows only turns of its own.
+    private func mayShare(_ name: String, with other: String) -> Bool {
+        view.zone(of: name) == view.zone(of: other)
+            && (state.drains == nil
+                || [name, other].allSatisfy { view.updateRecords[$0]?.followsStages == true })
+    }
+
+    private mutating func add(_ name: String, isFirst: Bool) -> Entry {
+        var entry = Entry(machine: name)
+        if let machine = machine(name) { entry.moves = state.drains?.empty(machine) ?? [] }
+        let sharing = account(for: &entry)
+        // A cloud-config takes no unit down unless it is faulty, so one machine may always try it.
+        let service =
+            state.drains == nil && isFirst
+            ? nil : state.survey.serviceObstacle(for: name, moving: state.moving)
+        entry.obstacle =
+            state.survey.quorumObstacle(for: name) ?? service ?? (isFirst ? nil : sharing)
+        state.survey.goingDown.insert(name)
+        return entry
+    }
+
+    /// Returns why the machine must not join others in a wave.
+    private mutating func account(for entry: inout Entry) -> String? {
+        var obstacle: String?
+        for move in entry.moves {
+            switch move {
+            case .moves(let unit, _):
+                state.moving.insert(unit)
+                if specs[unit]?.spec.isExclusive == true { entry.outages.append(unit) }
+            case .staysWithData(let unit, _):
+                state.survey.unitsWithData.insert(unit)
+                entry.outages.append(unit)
+                obstacle = takeDown(unit) ?? obstacle
+            case .stays(let unit, _) where specs[unit]?.spec.isJob == true: break
+            case .stays(let unit, let reason):
+                entry.outages.append(unit)
+                let isAccepted = forcesDrains && specs[unit]?.spec.machine != nil
+                obstacle = (isAccepted ? takeDown(unit) : reason) ?? obstacle
+            }
+        }
+        return obstacle
+    }
+
+    /// `Drain=` limits the instances of a template that are down at once.
+    private mutating func takeDown(_ unit: String) -> String? {
+        guard let template = unit.templateName else { return nil }
+        state.down[template, default: 0] += 1
+        return state.down[template, default: 0] > specs[unit]?.spec.drain ?? 1
+            ? "too many instances of '\(template)' would be down" : nil
+    }
+
+    private mutating func end(_ wave: [Entry]) {
+        (state.survey.goingDown, state.moving, state.down) = ([], [], [:])
+        for machine in wave.compactMap({ machine($0.machine) }) {
+            state.drains?.reopen(machine)
+        }
+        var targets: [String: String] = [:]
+        for case .moves(let unit, let target) in wave.flatMap(\.moves) { targets[unit] = target }
+        for index in state.survey.instances.indices where !targets.isEmpty {
+            if let target = targets[state.survey.instances[index].unit] {
+                state.survey.instances[index].machine = target
+            }
+        }
+    }
+
+    private func machine(_ name: String) -> Machine? {
+        view.machines[name].map { Machine($0, view.marks[name], name: name) }
+    }
+}
+
+extension ClusterView {
+    func zone(of machine: String) -> String {
+        machines[machine]?.labels(marked: marks[machine]).first { $0.name == "zone" }?.value ?? ""
+    }
+}

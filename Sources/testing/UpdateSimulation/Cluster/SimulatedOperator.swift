@@ -1,0 +1,62 @@
+internal import Base
+internal import ClusterModel
+internal import RolloutEngine
+internal import Wire
+
+/// Starts rollouts by their plans, and pauses, resumes and restores them.
+extension World {
+    /// The rollouts begin when the applications run.
+    func beginRollouts() {
+        var options = RolloutPlan.Options()
+        options.soak = .seconds(40)
+        options.rebootTimeout = .seconds(120)
+        if names.count < World.largeCluster { options.parallel = 1 + Int(generator.below(4)) }
+        var release = RolloutPlan.Release(version: "2")
+        release.content = "2"
+        machines[machines.count - 1].bundles = [CachedBundle(version: "2", content: "2")]
+        let config = ConfigChange(jobSeconds: 5, confirmationSeconds: 30, selector: "all")
+        for kind in kinds {
+            let change: RolloutPlan.Change =
+                kind == .release
+                ? .release(release) : .config(config, machines: cluster.machines.keys.sorted())
+            let plan = RolloutPlan(change, options, cluster, at: now)
+            guard let rollout = try? plan.rollout(at: now) else {
+                return fail("the plan is blocked: \(plan.blockers)")
+            }
+            report.plannedWaves = max(report.plannedWaves, plan.waves)
+            write(rollout.writes)
+        }
+    }
+
+    func operateRollouts() {
+        guard hasStore else { return }
+        for kind in RolloutKind.allCases {
+            guard let rollout = cluster.active(kind) else { continue }
+            if rollout.phase == .running {
+                guard isMeddled, happens(perMillion: 5_000) else { continue }
+                control(generator.below(8) == 0 ? .rollBack : .pause, kind)
+                hasInterference = true
+            } else if generator.below(10) == 0 {
+                isRestored =
+                    isRestored && cluster.active(kind.other)?.phase == .paused && kind == .config
+                report.halts += rollout.phase == .halted ? 1 : 0
+                // An operator who sees the same halt again and again gives up.
+                control(
+                    rollout.phase == .halted && report.halts > 20
+                        ? .rollBack : .resume(skipping: []), kind)
+            }
+        }
+        guard isMeddled else { return }
+        if lastBackup == nil, happens(perMillion: 10_000) { lastBackup = backup }
+        if let lastBackup, report.restores == 0, happens(perMillion: 5_000) {
+            restore(lastBackup)
+            (isRestored, hasInterference, lastFault) = (cluster.activeRollout != nil, true, time)
+        }
+    }
+
+    private func control(_ control: RolloutControl, _ kind: RolloutKind) {
+        if let rollout = try? control.apply(to: kind, in: cluster, at: now) {
+            write(rollout.writes)
+        }
+    }
+}

@@ -1,0 +1,34 @@
+internal import Base
+internal import BootSlots
+internal import Wire
+
+/// After a fallback: whether the previous version fails the same check. The failure is reported only
+/// when that is known, because it decides between a rollback of all machines and a halt.
+extension UpdateAgent {
+    mutating func beginDiagnosis(_ view: MachineView) {
+        let share = Instant.Span(nanoseconds: policy.bootDeadline.nanoseconds / 5)
+        diagnosisEnd = view.now + min(max(share, Limits.diagnosis.shortest), Limits.diagnosis.longest)
+    }
+
+    mutating func diagnose(_ view: MachineView) -> Action? {
+        progress = "checking version \(view.table.runningRelease) after a fallback"
+        return view.now >= delay.until ? .checkHealth : nil
+    }
+
+    mutating func finishDiagnosis(_ outcome: Outcome, _ view: MachineView) {
+        guard case .failed(let failures) = outcome, let end = diagnosisEnd else {
+            return diagnosisEnd = nil
+        }
+        guard view.now >= end else { return wait(progress, view) }
+        diagnosisEnd = nil
+        // A failure begins with the daemon or unit that was checked, or with "its peers".
+        let checks = failures.split(separator: "; ").map { $0.prefix { $0 != " " } + " " }
+        let reason = journal.failure?.reason ?? ""
+        guard checks.contains(where: { reason.contains(": " + $0) || reason.contains("; " + $0) })
+        else { return }
+        journal.failure?.machineFault = true
+        journal.note(
+            "version \(view.table.runningRelease) is unhealthy too: \(failures.prefix(Limits.reason))",
+            at: view.time)
+    }
+}

@@ -1,0 +1,153 @@
+import Base
+import ClusterModel
+import Placement
+import RolloutEngine
+import Testing
+import Wire
+
+/// The canary 'w' has just come back with version 2, and 'web@' runs on two members.
+@Suite struct VerificationTests {
+    private var cluster = Cluster()
+    private let trial = RolloutTrial(unit: "web@1.service", machine: "w")
+
+    private mutating func rebootCanary() throws {
+        cluster.run("web@.service", on: ["m1", "m2"])
+        try cluster.start()
+        _ = cluster.beginWave()
+        cluster.reboot()
+    }
+
+    private mutating func failTrial() throws {
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w", crashes: true)
+        #expect(
+            cluster.advance().contains(
+                "waiting for this to end: unit 'web@1.service' is in a crash loop on 'w'"))
+        cluster.advance(30)
+    }
+
+    @Test mutating func anApplicationMustStayHealthyOnTheCanary() throws {
+        try rebootCanary()
+        #expect(
+            cluster.rollout.trials == [trial]
+                && cluster.view.rolloutHints.trials == [trial.unit: "w"])
+        #expect(cluster.advance().hasSuffix("waiting for 'web@1.service' to be healthy on 'w'"))
+        cluster.set(trial.unit, on: "w")
+        cluster.advance()
+        #expect(
+            cluster.advance(59).hasSuffix(
+                "waiting for the applications on 'w' to stay healthy for 60 s"))
+        #expect(cluster.advance(1).hasSuffix("waiting for 'm2' to install version 2"))
+        #expect(cluster.rollout.trials == [] && cluster.view.rolloutHints.machines["w"] == nil)
+    }
+
+    @Test(arguments: ["Exclusive=yes", "MachineID=m1", "Global=yes"])
+    mutating func aUnitThatMustNotRunThereGetsNoTrial(option: String) throws {
+        cluster.options.drainTimeout = .seconds(1)
+        cluster.run("other.service", option, on: ["m1"])
+        try rebootCanary()
+        #expect(cluster.rollout.trials == [trial])
+    }
+
+    @Test mutating func aFailedTrialRollsTheCanaryBack() throws {
+        try failTrial()
+        #expect(
+            cluster.rollout.cause.hasPrefix(
+                "version 2 failed on 'w': unit 'web@1.service' is in a crash loop"))
+        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "w", unit: trial.unit))
+        #expect(cluster.view.rolloutHints.machines == ["w": .avoided])
+        cluster.remove(trial.unit, from: "w")
+        cluster.advance()
+        cluster.reboot(into: "1")
+        #expect(cluster.rollout.trials == [trial], "the old version is tried too")
+        cluster.set(trial.unit, on: "w")
+        cluster.withdraw()
+        cluster.advance()
+        #expect(cluster.advance(60) == "rolled back")
+    }
+
+    @Test mutating func aFaultThatTheOldVersionShowsTooIsTheMachines() throws {
+        try failTrial()
+        cluster.remove(trial.unit, from: "w")
+        cluster.advance()
+        cluster.reboot(into: "1")
+        cluster.set(trial.unit, on: "w", crashes: true)
+        cluster.advance()
+        #expect(cluster.advance(30).hasPrefix("halted: 'w' has the same fault without version 2"))
+        #expect(!cluster.rollout.rollingBack)
+    }
+
+    @Test mutating func aFaultOnUnchangedMachinesTooHaltsIt() throws {
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w", crashes: true)
+        cluster.set("web@2.service", on: "m2", crashes: true)
+        cluster.advance()
+        #expect(cluster.advance(659).contains("waiting for this to end"))
+        #expect(cluster.advance(1).hasPrefix("halted: timed out") && !cluster.rollout.rollingBack)
+    }
+
+    @Test mutating func aRollingUpdateOfTheApplicationIsWaitedFor() throws {
+        try rebootCanary()
+        let hash = try #require(cluster.view.desiredStates["web@.service"]).hash
+        cluster.view.rollingUpdates["web@.service"] = RolloutRecord(hash: hash, phase: .spreading)
+        cluster.set(trial.unit, on: "w", crashes: true)
+        cluster.advance()
+        #expect(cluster.advance(660).hasPrefix("halted: timed out") && !cluster.rollout.rollingBack)
+    }
+
+    @Test mutating func aRouteToAChangedMachineThatFailsRollsItBack() throws {
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w")
+        let instance = Instance(service: "web", machine: "w", condition: .healthy)
+        cluster.view.apply(
+            SystemKeys.services + Array("web/w/web@1.service/80".utf8), instance.encoded)
+        cluster.view.nodes["m1"] = NodeRecord(unreachable: ["web"])
+        cluster.view.problemRecords["route/web"] = ProblemRecord(kind: "service-unreachable")
+        cluster.advance()
+        cluster.advance(30)
+        #expect(
+            cluster.rollout.cause.hasPrefix(
+                "version 2 failed on 'w': service 'web' passes its checks, but"))
+    }
+
+    @Test mutating func whatWasBrokenBeforeCountsForNothing() throws {
+        cluster.run("old.service", on: ["m3"])
+        cluster.set("old.service", on: "m3", crashes: true)
+        try rebootCanary()
+        cluster.remove("old.service", from: "m3")
+        cluster.set("old.service", on: "w", crashes: true)
+        cluster.set(trial.unit, on: "w")
+        cluster.advance()
+        #expect(cluster.advance(60).hasSuffix("waiting for 'm2' to install version 2"))
+    }
+
+    @Test(arguments: [("", false), ("Exclusive=yes", true)])
+    mutating func aUnitThatHasFledAChangedMachineIsTriedAgainOrFailsIt(option: String, fails: Bool)
+        throws
+    {
+        cluster.run("other.service", option, on: ["m3"])
+        try rebootCanary()
+        cluster.view.releaseRollout?.trials = []
+        cluster.view.bans["other.service"] = BanRecord(machines: ["w"])
+        cluster.advance()
+        #expect(cluster.rollout.rollingBack == fails)
+        #expect(cluster.rollout.trials.map(\.unit) == (fails ? [] : ["other.service"]))
+    }
+
+    @Test mutating func aSoakThatNobodyWatchedDoesNotEndAtOnce() throws {
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w")
+        cluster.advance()
+        #expect(cluster.advance(100).hasSuffix("to stay healthy for 60 s"))
+        #expect(cluster.advance(5).hasSuffix("waiting for 'm2' to install version 2"))
+    }
+
+    @Test mutating func aCanaryThatIsOfflineProvesNothingEitherWay() throws {
+        try rebootCanary()
+        cluster.view.machines["w"] = nil
+        cluster.advance()
+        #expect(
+            cluster.advance(660)
+                == "halted: timed out waiting for this to end: machine 'w' is offline")
+    }
+}
