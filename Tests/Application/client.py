@@ -34,14 +34,15 @@ def connect(addresses):
 
 
 def add_row(addresses):
-    row = uuid.uuid4().hex
+    row, address = uuid.uuid4().hex, None
     try:
         with contextlib.closing(connect(addresses)) as connection:
+            address = connection.host
             connection.request("POST", f"/rows/{row}")
             answer = connection.getresponse()
             body = answer.read()
     except (OSError, http.client.HTTPException) as error:
-        return Entry(time.monotonic(), row, error=repr(error))
+        return Entry(time.monotonic(), row, address, error=repr(error))
     if answer.status != 201:
         return Entry(time.monotonic(), row, connection.host, error=f"status {answer.status}")
     return Entry(time.monotonic(), row, connection.host, used_cache=json.loads(body)["visits"] is not None)

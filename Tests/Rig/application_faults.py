@@ -105,7 +105,7 @@ def roll_out(names):
     arguments = [bundle("2"), *(f"--skip={name}" for name in machines() if name not in names)]
     with surviving(f"OS rollout to {', '.join(names)}"):
         plan = martlet("update", "plan", *arguments)
-        martlet("update", "rollout", *arguments, "--yes", "--timeout", "10m")
+        martlet("update", "rollout", *arguments, "--soak", "10s", "--yes", "--timeout", "10m")
     assert_names_the_volume(plan)
     assert {row["machine"] for row in query("machine", "list") if row["version"] == "2"} == set(names)
     assert_data_is_only_on(home)

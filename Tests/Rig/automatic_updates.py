@@ -192,6 +192,8 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
     until("it waits", lambda: "maintenance window" in status()["detail"])
     assert "downloaded the delta to version 2" in history("n1") and slots()[1] == ("2", "trial")
     until("the server knows", lambda: server_states() == [("n1", "1", "installed")])
+    # An unhealthy machine would not reboot. The transient unit is gone after the next boot.
+    sh("n1", "systemd-run --unit=absent.service sleep infinity")
     configure("n1", "server = http://127.0.0.1:2388/v1/update\nhealth-unit = absent.service\nboot-deadline = 1s\n")
     until("it has fallen back", lambda: slots() == [("1", "good"), ("2", "bad")])
     why = query("update", "why", *N1)

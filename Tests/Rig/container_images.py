@@ -58,7 +58,7 @@ def start(count):
     serve_registry()
     for tag in ("1", "latest"):
         push(f"cases/probe:{tag}")
-    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all")
+    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all", "--soak", "1s")
 
 
 def save(name, text):

@@ -15,7 +15,7 @@ import subprocess
 from browser import Browser, curl
 from image_nodes import main, node, rig, slow, until, write
 from nodes import RIG
-from releases import FOLDER, MARTLET, bundle, cluster, command, configure, delta, martlet, query
+from releases import FOLDER, MARTLET, bundle, cluster, command, configure, delta, fail_trial_boots, martlet, query
 
 URL = "http://127.0.0.1:2389/"
 SECURE_URL = "https://10.99.0.1:2389/"
@@ -200,7 +200,7 @@ def upload():
 def roll_out():
     page = browser()
     page.click("Plan rollout")
-    page.sees("Reboot order", "dialog")
+    page.sees("1 (canary)", "dialog")
     picture("plan")
     page.click("Update 4 machines", "dialog")
 
@@ -208,7 +208,7 @@ def roll_out():
 @slow
 def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
     page = browser()
-    configure("n4", "health-unit = absent.service\nboot-deadline = 1s\n")
+    fail_trial_boots("n4")
     node("n1", "systemctl", "start", "martlet-update-server")
     assert f"dashboard on {SECURE_URL}" in node("n1", "systemctl", "status", "martlet-update-server").stdout
     page.open(f"{SECURE_URL}#/releases")
@@ -238,7 +238,7 @@ def test_a_rollout_is_followed_to_its_end():
     page.click("Resume", "section:first-child")
     page.sees("updated", ".badge", patience=120)
     picture("rollout")
-    page.sees("complete", ".badge", patience=180)
+    page.sees("complete", ".badge", patience=400)
     assert query("status")["versions"] == {"2": 4}
     assert "MiB" in page.text(".tiles")
     assert "(dashboard) asked to start the rollout" in martlet("events", "-n", "1000").stdout

@@ -6,8 +6,11 @@ import subprocess
 from image_nodes import add, boot_id, main, node, rig, slow, until, write
 from nodes import rig_folder
 from releases import FOLDER, cluster, command, martlet, query, sh
+from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
+# The rules of an input chain that ends by dropping all from the network.
+SSH_ONLY = "ct state established,related accept; tcp dport 22 accept;"
 
 
 def config(text, name="site.yaml"):
@@ -17,6 +20,26 @@ def config(text, name="site.yaml"):
 
 def site(content, more=""):
     return config(f"write_files: [{{path: /etc/site, content: {content}}}]\n{more}")
+
+
+def firewall(rules, is_removable=True):
+    chain = f"type filter hook input priority 0; {rules} iifname eth0 drop;"
+    stop = "\nExecStop=nft delete table inet wall" if is_removable else ""
+    unit = f"[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=nft 'table inet wall {{ chain i {{ {chain} }}; }}'"
+    content = json.dumps(unit + stop)
+    return site("wall", f"coreos: {{units: [{{name: wall.service, command: start, content: {content}}}]}}")
+
+
+def apply(file, machines, *options, code=0):
+    return martlet("provision", "apply", file, "--machines", machines, "--soak", "1s", *options, code=code)
+
+
+def rollout():
+    return query("provision", "rollout", "--no-block") or {}
+
+
+def await_healthy():
+    until("the cluster is healthy", lambda: martlet("health", code=None).returncode == 0 and len(online()) == 4)
 
 
 def sites():
@@ -47,10 +70,11 @@ def join_state(name):
 
 def test_a_change_goes_to_one_machine_at_a_time():
     planned = martlet("provision", "plan", site("one"), "--machines", "n4").stdout
-    assert "+one" in planned and "n4: write /etc/site" in planned
-    lines = martlet("provision", "apply", site("one"), "--machines", "all", "--json").stdout.splitlines()
+    assert "+one" in planned and "n4: write /etc/site" in planned and "1 wave, about" in planned
+    leader = query("status")["leader_name"]
+    lines = apply(site("one"), "all", "--json").stdout.splitlines()
     assert [(row["machine"], row["state"]) for row in map(json.loads, lines)] == [
-        (name, "done") for name in ("n4", "n1", "n2", "n3")
+        (name, "done") for name in ("n4", *sorted({"n1", "n2", "n3"} - {leader}), leader)
     ]
     assert sites() == ["one"] * 4 and query("secret", "list") == []
     assert martlet("provision", "apply", site("one"), "--machines", "n*,!n2").stdout.count("nothing to change") == 3
@@ -72,12 +96,73 @@ def test_mistakes_are_refused_before_any_machine_changes():
     assert "permission" in forged.stderr, forged
 
 
-def test_a_failed_unit_is_reverted_and_halts_the_rollout():
+def test_a_failed_unit_is_reverted_and_ends_the_rollout():
     failing = (
         'coreos: {units: [{name: bad.service, command: start, content: "[Service]\\nType=oneshot\\nExecStart=false"}]}'
     )
     done = martlet("provision", "apply", site("two", failing), "--machines", "all", code=1)
-    assert "'n4' has reverted the change. Not touched: n1,n2,n3" in done.stderr and sites() == ["one"] * 4
+    assert "rolled back: 'n4' has reverted the change: start bad.service" in done.stderr, done.stderr
+    assert sites() == ["one"] * 4 and [len(generations(name)) for name in ("n1", "n2", "n3")] == [2] * 3
+
+
+@slow
+def test_a_firewall_that_keeps_peers_out_touches_no_member():
+    done = apply(firewall(SSH_ONLY), "all", "--revert-after", "10s", code=1)
+    assert "'n4' has reverted the change: its peers cannot connect to 10.99.0.4:2385" in done.stderr, done.stderr
+    assert sites() == ["one"] * 4 and [len(generations(name)) for name in ("n1", "n2", "n3")] == [2] * 3
+
+
+@slow
+def test_a_firewall_that_closes_a_service_is_reverted():
+    service = "[Service]\nExecStart=systemd-socket-activate --accept --listen 8100 true\n"
+    (FOLDER / "shop.service").write_text(service + "[X-Service]\nPort=8100\nCheck=tcp\n[X-Martlet]\nGlobal=yes\n")
+    martlet("unit", "start", FOLDER / "shop.service")
+    until("it is healthy", lambda: conditions("shop") == ["well"] * 4)
+    done = apply(firewall("tcp dport 8100 drop; accept;"), "all", "--revert-after", "10s", code=1)
+    assert "'n4' has reverted the change: its peers cannot connect to the service 'shop'" in done.stderr, done.stderr
+    martlet("unit", "destroy", "--yes", "shop.service")
+
+
+@slow
+def test_a_machine_that_its_revert_does_not_bring_back_reboots_once():
+    for rules in ("", SSH_ONLY):
+        boots = boot_id("n4")
+        done = apply(firewall(rules, is_removable=False), "n4", "--revert-after", "5s", code=1)
+        assert "rolled back" in done.stderr and "waiting for 'n4'" in done.stdout, done
+        await_healthy()
+        assert boot_id("n4") != boots and "wall" not in sh("n4", "nft list tables")
+
+
+@slow
+def test_a_failure_on_a_member_undoes_the_change_on_the_worker():
+    content = "[Service]\\nType=oneshot\\nExecStart=test -e /etc/martlet/worker"
+    picky = f'coreos: {{units: [{{name: picky.service, command: start, content: "{content}"}}]}}'
+    rows = list(map(json.loads, apply(site("two", picky), "all", "--json", code=1).stdout.splitlines()))
+    assert [row["state"] for row in rows] == ["done", "reverted", "reverted"] and rows[2]["machine"] == "n4", rows
+    assert sites() == ["one"] * 4
+
+
+@slow
+def test_a_member_does_not_change_while_another_is_down():
+    sh("n3", "systemctl stop martlet-store.socket martlet-store@n3")
+    assert "'n2' cannot change: the store would lose its quorum" in apply(site("two"), "n2", code=1).stdout
+    sh("n3", "systemctl start martlet-store.socket martlet-store@n3")
+    await_healthy()
+
+
+@slow
+def test_a_rollout_can_be_paused_and_survives_the_leading_scheduler():
+    apply(site("two"), "all", "--no-block")
+    until("the worker has changed", lambda: sh("n4", "cat /etc/site") == "two")
+    martlet("provision", "pause")
+    until("its wave has ended", lambda: not any(row["in_wave"] for row in rollout()["machines"]))
+    assert "paused" in martlet("provision", "rollout", code=1).stderr and "one" in sites()
+    martlet("provision", "resume")
+    for name in ("n1", "n2", "n3"):
+        sh(name, "systemctl restart martlet-scheduler")
+    assert "complete" in martlet("provision", "rollout", "--timeout", "5m").stdout and sites() == ["two"] * 4
+    martlet("provision", "rollback", "--machines", "all", "--soak", "1s")
+    assert sites() == ["one"] * 4
 
 
 @slow
@@ -85,8 +170,8 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     write("n2", "/etc/systemd/network/50-rig.network", NETWORK % "10.99.0.2")
     sh("n2", "rm /run/systemd/system/systemd-networkd.s*; systemctl daemon-reload; systemctl start systemd-networkd")
     wrong = f"coreos: {{units: [{{name: 10-wrong.network, content: {json.dumps(NETWORK % '10.98.0.2')}}}]}}"
-    done = martlet("provision", "apply", site("three", wrong), "--machines", "n2,n3", "--revert-after", "3s", code=1)
-    assert "'n2' has reverted the change. Not touched: n3" in done.stderr, done.stderr
+    done = martlet("provision", "apply", site("three", wrong), "--machines", "n2", "--revert-after", "3s", code=1)
+    assert "rolled back: 'n2' has reverted the change" in done.stderr, done.stderr
     assert sites() == ["one"] * 4 and "10.99.0.2/24" in sh("n2", "ip -brief address show eth0")
     reason = until("the history says why", lambda: generations("n2")[-1]["reverted"])
     assert "no confirmation" in reason, reason
@@ -97,16 +182,17 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
 def test_a_power_cut_during_a_trial_reverts():
     content = "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"
     endless = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
-    with subprocess.Popen(command("provision", "apply", site("four", endless), "--machines", "n4")) as rollout:
+    with subprocess.Popen(command("provision", "apply", site("four", endless), "--machines", "n4")) as cli:
         until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
-        assert "another command" in martlet("provision", "rollback", "--machines", "n1", code=1).stderr
+        assert "has not ended" in martlet("provision", "rollback", "--machines", "n1", code=1).stdout
         subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet --config [^ ]* provision apply {FOLDER}"], check=True)
-        assert rollout.wait() == 1
+        assert cli.wait() != 0
     rig("crash", "n4")
     rig("start", "n4")
     until("it is registered", lambda: is_registered("n4"))
     until("it is back at the first text", lambda: sites()[3] == "one" and "n4" in online())
     assert node("n4", "systemctl", "cat", "slow.service", check=False).returncode == 1
+    assert "rolled back" in martlet("provision", "rollout", "--timeout", "2m", code=1).stderr
 
 
 @slow

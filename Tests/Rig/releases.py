@@ -73,6 +73,14 @@ def configure(name, text):
     node(name, "systemctl", "restart", "martlet-update")
 
 
+def fail_trial_boots(name):
+    """The machine is healthy on version 1 alone, until it is configured again."""
+    unit = "[Unit]\nConditionOSRelease=VERSION_ID=1\n[Service]\nExecStart=sleep infinity\n"
+    write(name, "/etc/systemd/system/gate.service", unit + "[Install]\nWantedBy=multi-user.target\n")
+    node(name, "systemctl", "enable", "--now", "gate.service")
+    configure(name, "health-unit = gate.service\nboot-deadline = 1s\n")
+
+
 def history(name):
     """Waits for an answer, so that a failed command is not taken for an empty history."""
     answer = until(f"{name} tells its history", lambda: query("update", "history", "--machine", name))
@@ -83,15 +91,17 @@ def await_event(name, text):
     return until(f"{name}'s history has '{text}'", lambda: next((line for line in history(name) if text in line), None))
 
 
-def cluster(members, workers=0, settings=(), cli=MARTLET):
+def cluster(members, workers=0, settings=(), cli=MARTLET, more=""):
     """Boots n1, n2, …, and waits until all have reported their version.
 
-    `settings` are further lines for the key `martlet` of their cloud-configs. `cli` runs `cluster init`.
+    `settings` are further lines for the key `martlet` of their cloud-configs, and `more` has further keys.
+    `cli` runs `cluster init`.
     """
 
     def config(role):
         added = "".join(f"  {line}\n" for line in settings)
-        return (FOLDER / "cluster" / f"{role}.yaml").read_text().replace("\nmartlet:\n", f"\nmartlet:\n{added}")
+        text = (FOLDER / "cluster" / f"{role}.yaml").read_text()
+        return text.replace("\nmartlet:\n", f"\nmartlet:\n{added}") + more
 
     listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
     init = [cli, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]

@@ -6,7 +6,20 @@ The tests run in order.
 import subprocess
 
 from image_nodes import main, rig, slow, until, write
-from releases import FOLDER, await_event, bundle, cluster, command, configure, delta, history, martlet, query, sh
+from releases import (
+    FOLDER,
+    await_event,
+    bundle,
+    cluster,
+    command,
+    configure,
+    delta,
+    fail_trial_boots,
+    history,
+    martlet,
+    query,
+    sh,
+)
 from web_traffic import conditions, requests_from, start_service
 
 NODES = ["n1", "n2", "n3", "n4"]
@@ -32,6 +45,21 @@ Port=9000
 Check=tcp
 [X-Martlet]
 Global=yes
+"""
+
+# It runs on version 1 of the image. On any other version it exits at once.
+APP = """\
+[Service]
+ExecStart=/bin/sh -c '. /usr/lib/os-release; [ $$VERSION_ID = 1 ] && exec /opt/busybox httpd -f -p 8090; echo no libapp'
+Restart=always
+RestartSec=2
+[X-Service]
+Name=app
+Port=8090
+Check=tcp
+[X-Martlet]
+Count=2
+Ports=8090
 """
 
 
@@ -60,7 +88,7 @@ def order():
 
 
 def rollout(*options, code=0):
-    return martlet("update", "rollout", *options, *SKIP, "--yes", "--timeout", "5m", code=code)
+    return martlet("update", "rollout", *options, *SKIP, "--soak", "2s", "--yes", "--timeout", "5m", code=code)
 
 
 def versions():
@@ -77,7 +105,7 @@ def reboots(name):
 
 def test_the_plan_names_each_blocker():
     assert order()[0] == "n4" and order()[-1] == query("status")["leader_name"]
-    assert "web@" in plan(code=0)
+    assert "web@" in plan(code=0) and plan(code=0).count("(canary)") == 2 and "4 waves, about" in plan(code=0)
     start("pinned.service", "[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineID=n2\n")
     martlet("machine", "label", "n3", "disk=ssd")
     start("fast.service", "[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineMetadata=disk=ssd\n")
@@ -128,12 +156,38 @@ def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
 @slow
 def test_a_later_failure_rolls_the_canary_back():
     second = order()[1]
-    configure(second, "health-unit = absent.service\nboot-deadline = 1s\n")
+    fail_trial_boots(second)
     rollout("2", "--no-block")
     until("it has failed", lambda: state().get("rolling_back"), patience=180)
     configure(second, "")
     assert f"version 2 failed on '{second}'" in martlet("update", "rollout", "--timeout", "5m", code=1).stderr
     assert set(versions().values()) == {"1"} and "rolled back from version 2" in history("n4")
+    until("the floor is restored", lambda: "downgrade" not in martlet("update", "plan", "1.5", code=None).stdout)
+
+
+@slow
+def test_a_check_that_the_old_version_fails_too_blames_the_machine():
+    configure("n4", "health-unit = once.service\nboot-deadline = 1s\n")
+    rollout("2", "--no-block")
+    until("it does not reboot", lambda: "unhealthy already" in martlet("update", "why", "--machine", "n4").stdout)
+    # The transient unit is gone after the next boot, of either version.
+    sh("n4", "systemd-run --unit=once.service sleep infinity")
+    error = martlet("update", "rollout", "--timeout", "5m", code=1).stderr
+    assert "halted: 'n4' fails the same check on its previous version" in error and not state()["rolling_back"], error
+    martlet("update", "abort")
+    configure("n4", "")
+    until("nothing blocks it", is_unblocked)
+
+
+@slow
+def test_an_application_that_fails_on_the_canary_rolls_it_back():
+    start("app@.service", APP)
+    before = [reboots(name) for name in NODES[:3]]
+    error = rollout("2", code=1).stderr
+    assert "rolled back: version 2 failed on 'n4': unit 'app@" in error and "no libapp" in error, error
+    assert [reboots(name) for name in NODES[:3]] == before and set(versions().values()) == {"1"}
+    until("app is healthy", lambda: conditions("app") == ["well"] * 2)
+    martlet("unit", "destroy", "--yes", "app@.service")
 
 
 @slow

@@ -1,6 +1,7 @@
 """A release on which only the sample application's web tier fails is rolled back from its first canary.
 
-The client runs on the bridge, and tries the next machine when one refuses a connection, so every request counts.
+The client sends its requests to the proxy on each machine. Those to the canary's own proxy do not count: that global
+unit is down while its machine reboots, on any release, and podman accepts connections before a container runs.
 The tests run in order.
 """
 
@@ -62,7 +63,8 @@ def test_a_release_that_breaks_the_web_tier_touches_one_worker_and_fails_no_requ
     assert MESSAGE in done.stdout + done.stderr
     assert [name for name, boot in boot_ids().items() if boot != before[name]] == [WORKER]
     assert {row["version"] for row in query("machine", "list")} == {"1"}
-    failed = [entry for entry in application.LEDGER.entries(began) if entry.error]
+    canary = application.machines()[WORKER]
+    failed = [entry for entry in application.LEDGER.entries(began) if entry.error and entry.address != canary]
     assert not failed, f"{len(failed)} requests failed, first {failed[:5]}"
 
 

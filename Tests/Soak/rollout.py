@@ -26,7 +26,7 @@ def test_a_rollout_drops_no_request_and_keeps_the_quorum():
     reader = threading.Thread(target=read, daemon=True)
     with requests_from("n6", rate=1000) as traffic:
         reader.start()
-        print(martlet("update", "rollout", *files, "--skip", "n6", "--yes", "--timeout", "15m").stdout)
+        print(martlet("update", "rollout", *files, "--skip", "n6", "--soak", "10s", "--yes", "--timeout", "15m").stdout)
         ended.set()
         reader.join()
     failed_reads = sum(code != 0 for code, _ in reads)
