@@ -96,7 +96,8 @@ package struct ClusterView: Equatable, Sendable {
         case .nodes: nodes = [:]
         case .provisioning: provisioning = [:]
         case .reboots: rebootLocks = [:]
-        case .updates: (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
+        case .updates:
+            (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
         case .health: (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
         }
     }

@@ -17,7 +17,8 @@ package enum RolloutControl: Equatable, Sendable {
     }
 
     /// Returns the changed rollout. `time` counts from 1970.
-    package func apply(to kind: RolloutKind, in cluster: ClusterView, at time: Instant) throws(RequestError)
+    package func apply(to kind: RolloutKind, in cluster: ClusterView, at time: Instant)
+        throws(RequestError)
         -> ReleaseRollout
     {
         guard var rollout = cluster.active(kind) else {

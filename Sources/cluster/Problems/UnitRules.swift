@@ -100,7 +100,8 @@ struct UnitRules {
         ) -> Finding {
             let cause = "\(state) on '\(location.machine)'" + (detail.isEmpty ? "" : ": \(detail)")
             return Finding(
-                problem(unit, id: id, kind, severity, cause, verb: "status").on(location.machine), since: since,
+                problem(unit, id: id, kind, severity, cause, verb: "status").on(location.machine),
+                since: since,
                 after: delay
             )
             .excused(if: kind != .crashLoop && reboots.machines.contains(location.machine))

@@ -26,7 +26,8 @@ extension ClusterView {
         let isHalted = rollout.phase == .halted
         return Finding(
             Problem(
-                kind == .release ? "rollout" : "rollout/config", isHalted ? .rolloutHalted : .rolloutRollingBack,
+                kind == .release ? "rollout" : "rollout/config",
+                isHalted ? .rolloutHalted : .rolloutRollingBack,
                 isHalted ? .error : .warning,
                 .init(.rollout, kind == .release ? rollout.version : "cloud-config"),
                 isHalted

@@ -97,7 +97,8 @@ extension RebootRecord {
     package init(_ note: RebootLocks.Request) {
         self.init(
             asked: note.asked, granted: note.granted, reason: note.reason,
-            exclusive: note.isExclusive, drainSeconds: note.drainSeconds, wave: note.wave, keepsUnits: note.keepsUnits)
+            exclusive: note.isExclusive, drainSeconds: note.drainSeconds, wave: note.wave,
+            keepsUnits: note.keepsUnits)
     }
 }
 

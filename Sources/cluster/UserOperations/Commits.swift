@@ -70,7 +70,8 @@ extension Caller {
                 then: onSuccess(of: what, else: planned) { _ throws(RequestError) in
                     let (pair, value) = try decide(pairs)
                     let write = GuardedWrite(
-                        key: pair.key, revision: pair.modRevision, operation: .put(pair.key, pair.value))
+                        key: pair.key, revision: pair.modRevision,
+                        operation: .put(pair.key, pair.value))
                     planned(.success(([write], value)))
                 })
         }

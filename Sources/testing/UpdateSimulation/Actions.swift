@@ -31,7 +31,9 @@ extension SimulatedMachine {
             if before.cluster != nil {
                 var record = agent!.record(before)
                 record.address = "\(name):2387"
-                if record != world.cluster.updateRecords[name] { world.cluster.updateRecords[name] = record }
+                if record != world.cluster.updateRecords[name] {
+                    world.cluster.updateRecords[name] = record
+                }
             }
             guard let action else { return }
             let outcome = try perform(action)

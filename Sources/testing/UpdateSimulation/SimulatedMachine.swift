@@ -102,7 +102,8 @@ final class SimulatedMachine {
         ]
         record.runsRollouts = true
         world.cluster.machines[name] = isOnline ? record : nil
-        world.cluster.apply(SystemKeys.provisioning + Array(name.utf8), Array(#"{"generation":1}"#.utf8))
+        world.cluster.apply(
+            SystemKeys.provisioning + Array(name.utf8), Array(#"{"generation":1}"#.utf8))
         if !isOnline { units.expire(assigned, on: self) }
     }
 

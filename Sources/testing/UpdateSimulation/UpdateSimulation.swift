@@ -54,14 +54,20 @@ package enum UpdateSimulation {
         /// A good release is rolled out without any fault.
         package var isCalm: Bool
 
-        package init(bug: PlantedBug? = nil, rolloutBug: RolloutBug? = nil, machines: Int? = nil, isCalm: Bool = false) {
-            (self.bug, self.rolloutBug, self.machines, self.isCalm) = (bug, rolloutBug, machines, isCalm)
+        package init(
+            bug: PlantedBug? = nil, rolloutBug: RolloutBug? = nil, machines: Int? = nil,
+            isCalm: Bool = false
+        ) {
+            (self.bug, self.rolloutBug, self.machines, self.isCalm) = (
+                bug, rolloutBug, machines, isCalm
+            )
         }
     }
 
     /// `trace` gets a line whenever a rollout or a machine does something else.
     package static func run(
-        _ scenario: Scenario, seed: UInt64, _ options: Options = Options(), trace: ((String) -> Void)? = nil
+        _ scenario: Scenario, seed: UInt64, _ options: Options = Options(),
+        trace: ((String) -> Void)? = nil
     ) -> Report {
         let world = World(scenario, seed: seed, options)
         world.run(trace: trace)

@@ -6,7 +6,8 @@ internal import Wire
 extension DashboardView {
     func state(of name: String) -> String {
         let isUpdating =
-            cluster.activeRollout?.phase == .running && cluster.activeRollout?.isChanging(name) == true
+            cluster.activeRollout?.phase == .running
+            && cluster.activeRollout?.isChanging(name) == true
         guard cluster.machines[name] != nil else { return isUpdating ? "rebooting" : "offline" }
         return isUpdating
             ? "updating"

@@ -59,7 +59,8 @@ struct MartletUpdate: DaemonCommand {
                 config.policy, disk,
                 TransferThread(boot, source, rate: config.downloadRate, on: loop), health, on: loop,
                 context.log)
-            server.updater = Updater(disk, runner, health, deadline: config.policy.bootDeadline, context)
+            server.updater = Updater(
+                disk, runner, health, deadline: config.policy.bootDeadline, context)
         }
         server.listenWithTLS(on: config.listen, flags.store, context)
         context.log.info(server.summary)

@@ -23,7 +23,8 @@ final class ReachabilityProber {
 
     var hasCapacity: Bool { connections.count + connecting < ReachabilityProber.maximumProbes }
 
-    func probe(_ request: MachineReachRequest, at address: Address, then: @escaping (Bool) -> Void) {
+    func probe(_ request: MachineReachRequest, at address: Address, then: @escaping (Bool) -> Void)
+    {
         guard !request.connectOnly else { return connect(to: address, then: then) }
         let line = client.machine(at: address)
         connections.append(line)
@@ -36,7 +37,8 @@ final class ReachabilityProber {
 
     private func connect(to address: Address, then: @escaping (Bool) -> Void) {
         connecting += 1
-        Connect.start(on: client.loop, to: address, limit: ReachabilityProber.connectTimeout) { [weak self] result in
+        Connect.start(on: client.loop, to: address, limit: ReachabilityProber.connectTimeout) {
+            [weak self] result in
             self?.connecting -= 1
             let stream = try? result.get()
             stream?.close()

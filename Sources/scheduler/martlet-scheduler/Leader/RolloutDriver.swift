@@ -77,8 +77,11 @@ final class RolloutDriver {
             tasks = decide(cluster, leading)
         }
         let isActive = RolloutKind.allCases.contains { cluster.active($0) != nil }
-        let rest = Instant.Span(nanoseconds: Loop.clock.since(started).nanoseconds * RolloutDriver.idleFactor)
-        perform(tasks[...], thenWait: max(rest, isActive ? RolloutDriver.interval : RolloutDriver.idleInterval))
+        let rest = Instant.Span(
+            nanoseconds: Loop.clock.since(started).nanoseconds * RolloutDriver.idleFactor)
+        perform(
+            tasks[...],
+            thenWait: max(rest, isActive ? RolloutDriver.interval : RolloutDriver.idleInterval))
     }
 
     private func perform(_ tasks: ArraySlice<Task>, thenWait pause: Instant.Span) {
@@ -98,7 +101,9 @@ final class RolloutDriver {
         }
         var cluster = cluster
         for kind in RolloutKind.allCases {
-            guard let next = RolloutController.advance(kind, in: cluster, inputs, at: time) else { continue }
+            guard let next = RolloutController.advance(kind, in: cluster, inputs, at: time) else {
+                continue
+            }
             tasks.append { [self, cluster] in store(next, after: cluster, leading, then: $0) }
             cluster[kind] = next
         }
@@ -109,7 +114,8 @@ final class RolloutDriver {
         _ conditions: [Compare], _ operations: [Operation], then: @escaping (Bool) -> Void
     ) {
         let request = TxnRequest(compare: conditions, success: operations)
-        client.transact(request, CallPolicy(timeout: RolloutDriver.callTimeout, mayRepeat: true)) { [log] result in
+        client.transact(request, CallPolicy(timeout: RolloutDriver.callTimeout, mayRepeat: true)) {
+            [log] result in
             if case .failure(let failure) = result {
                 log.warning("cannot write for a rollout: \(failure.message); retrying")
             }
@@ -124,12 +130,15 @@ final class RolloutDriver {
         then: @escaping () -> Void
     ) {
         let old = cluster[next.kind]
-        readLog(of: next.suspect == old?.suspect ? nil : next.suspect, in: cluster) { [self] lines in
+        readLog(of: next.suspect == old?.suspect ? nil : next.suspect, in: cluster) {
+            [self] lines in
             let record = lines.map { RolloutLog(id: next.id, lines: $0) }
             let writes = next.writes + (record.map { [.put(next.kind.logKey, $0.encoded)] } ?? [])
             transact([leading, cluster.isUnchanged(next.kind)], writes) { [log] isStored in
                 if isStored, next.summary(in: cluster) != old?.summary(in: cluster) {
-                    log.notice(TerminalText.escape("rollout of \(next.subject): \(next.summary(in: cluster))"))
+                    log.notice(
+                        TerminalText.escape(
+                            "rollout of \(next.subject): \(next.summary(in: cluster))"))
                 }
                 then()
             }
@@ -144,7 +153,8 @@ final class RolloutDriver {
         guard let unit = UnitName(exactly: suspect.unit) else { return then([]) }
         var text: [UInt8] = []
         let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
-        let reader = JournalReader(caller, unit, CallTicket(lines: UInt32(RolloutDriver.logLines))) { text += $0 }
+        let reader = JournalReader(caller, unit, CallTicket(lines: UInt32(RolloutDriver.logLines)))
+        { text += $0 }
         reader.connect(at: cluster, on: suspect.machine)
         let deadline = client.loop.now + RolloutDriver.logTimeout
         let poll = Timer(on: client.loop) { [loop = client.loop] timer in
@@ -169,7 +179,10 @@ final class RolloutDriver {
             transact(conditions + request.compare, request.success) { _ in then() }
         }
         guard case .request(_, _, sendsText: true) = write else { return commit(nil) }
-        client.range(RangeRequest(key: SystemKeys.rolloutText), CallPolicy(timeout: RolloutDriver.callTimeout)) { result in
+        client.range(
+            RangeRequest(key: SystemKeys.rolloutText),
+            CallPolicy(timeout: RolloutDriver.callTimeout)
+        ) { result in
             // Without the text, the machine reports that it cannot read it, and the rollout halts.
             guard let answer = try? result.get() else { return then() }
             commit(answer.kvs.first?.value)

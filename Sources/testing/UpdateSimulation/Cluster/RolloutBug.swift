@@ -29,7 +29,8 @@ package enum RolloutBug: String, CaseIterable, Sendable {
             }
             view.bans = [:]
             view.instances = cluster.instances.mapValues {
-                Instance(service: $0.service, machine: $0.machine, unit: $0.unit, condition: .healthy)
+                Instance(
+                    service: $0.service, machine: $0.machine, unit: $0.unit, condition: .healthy)
             }
         case .restoreUnnoticed: for kind in RolloutKind.allCases { view[kind]?.clusterID = 0 }
         case .trialsNotStarted, .successorNotChecked, .stalledMemberCounts: break

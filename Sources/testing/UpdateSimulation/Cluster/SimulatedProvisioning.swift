@@ -36,11 +36,14 @@ struct SimulatedProvisioning {
         if let trial { follow(trial, hasStore: hasStore, on: machine) }
         guard hasStore else { return }
         if let report = unsent.take() { world.inputs.reports[machine.name] = report }
-        guard trial == nil, let request = world.inputs.requests[machine.name], request.id != lastRequest else { return }
+        guard trial == nil, let request = world.inputs.requests[machine.name],
+            request.id != lastRequest
+        else { return }
         lastRequest = request.id
         guard request.action != .reboot else {
             world.inputs.reports[machine.name] = ChangeReport(id: request.id, state: .done)
-            return machine.needsReboot = true
+            machine.needsReboot = true
+            return
         }
         world.checkChange(of: machine)
         world.inputs.reports[machine.name] = ChangeReport(id: request.id, state: .accepted)
@@ -51,7 +54,9 @@ struct SimulatedProvisioning {
     private mutating func follow(_ trial: Trial, hasStore: Bool, on machine: SimulatedMachine) {
         let (world, age) = (machine.world, machine.world.time - trial.since)
         let request = hasStore ? world.inputs.requests[machine.name] : trial.request
-        if trial.previous == generation || request?.id == trial.request.id && request?.isConfirmed == true {
+        if trial.previous == generation
+            || request?.id == trial.request.id && request?.isConfirmed == true
+        {
             report(.done, trial)
             self.trial = nil
         } else if request?.id != trial.request.id || age > 3 + trial.request.confirmationSeconds {
@@ -63,7 +68,8 @@ struct SimulatedProvisioning {
 
     private mutating func report(_ state: ChangeReport.State, _ trial: Trial) {
         let result = trial.previous == generation ? "unchanged" : "changed"
-        unsent = ChangeReport(id: trial.request.id, state: state, outcome: JSON(["result": .string(result)]))
+        unsent = ChangeReport(
+            id: trial.request.id, state: state, outcome: JSON(["result": .string(result)]))
         unsent?.previousGeneration = Int64(trial.previous)
     }
 
@@ -76,7 +82,8 @@ struct SimulatedProvisioning {
     private mutating func set(_ new: Int, on machine: SimulatedMachine) {
         guard new != exchange(&generation, with: new) else { return }
         let effect = new == 2 ? machine.world.configEffect(on: machine.name) : .nothing
-        let staysWalled = isWalled && machine.world.configEffect(on: machine.name) == .closesPortsUntilReboot
+        let staysWalled =
+            isWalled && machine.world.configEffect(on: machine.name) == .closesPortsUntilReboot
         isWalled = staysWalled || [.closesPorts, .closesPortsUntilReboot].contains(effect)
         isCutOff = effect == .cutsOff
         if new == 2 { machine.world.touched(.config, machine.name) }

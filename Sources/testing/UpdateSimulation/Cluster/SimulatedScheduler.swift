@@ -29,7 +29,9 @@ struct SimulatedScheduler {
     private func advanceRollouts(in world: World) {
         world.cluster.store = world.storeReport
         let effects = RolloutEffects(world.cluster, world.inputs, at: world.time)
-        for write in effects.writes { world.write(write.transaction(text: nil, at: world.now).success) }
+        for write in effects.writes {
+            world.write(write.transaction(text: nil, at: world.now).success)
+        }
         world.inputs.probes = Dictionary(
             uniqueKeysWithValues: effects.probes.map {
                 ($0, world.machine($0.machine).config.isWalled ? $0.addresses : [])
@@ -48,7 +50,8 @@ struct SimulatedScheduler {
         let (new, now) = (world.cluster, world.now)
         for name in world.names {
             if new.machines[name] != seen.machines[name] {
-                controller.set(machine: name, new.machines[name].map { Machine($0, nil, name: name) }, at: now)
+                controller.set(
+                    machine: name, new.machines[name].map { Machine($0, nil, name: name) }, at: now)
             }
             if new.rebootLocks[name] != seen.rebootLocks[name] {
                 controller.set(reboot: new.rebootLocks[name]?.note, of: name, at: now)
@@ -59,7 +62,8 @@ struct SimulatedScheduler {
                 controller.set(binding, isStored: true)
             }
         }
-        for unit in world.units where new.locations[unit.description] != seen.locations[unit.description] {
+        for unit in world.units
+        where new.locations[unit.description] != seen.locations[unit.description] {
             feed(unit, world)
         }
         for application in world.applications where seen.desiredStates.isEmpty {
@@ -70,16 +74,22 @@ struct SimulatedScheduler {
     }
 
     private mutating func feed(_ unit: UnitName, _ world: World) {
-        let (old, new) = (seen.locations[unit.description] ?? [], world.cluster.locations[unit.description] ?? [])
+        let (old, new) = (
+            seen.locations[unit.description] ?? [], world.cluster.locations[unit.description] ?? []
+        )
         let (before, after) = (
             Dictionary(uniqueKeysWithValues: old.map { ($0.machine, $0) }),
             Dictionary(uniqueKeysWithValues: new.map { ($0.machine, $0) })
         )
         for name in Set(before.keys).union(after.keys).sorted() where before[name] != after[name] {
             let (assignment, report) = (after[name]?.assignment, after[name]?.report)
-            controller.set(unit, on: name, assignment?.edition, assignment.flatMap { Placement.Target($0.target) })
-            let isBelieved = world.rolloutBug == .successorNotChecked && report?.condition == .unwell
-            controller.heard(unit, on: name, isBelieved ? .up : report?.condition, version: report?.version ?? 0)
+            controller.set(
+                unit, on: name, assignment?.edition,
+                assignment.flatMap { Placement.Target($0.target) })
+            let isBelieved =
+                world.rolloutBug == .successorNotChecked && report?.condition == .unwell
+            controller.heard(
+                unit, on: name, isBelieved ? .up : report?.condition, version: report?.version ?? 0)
         }
     }
 }

@@ -14,7 +14,8 @@ extension World {
                 continue
             }
             let name = operation.key.dropFirst(SystemKeys.changeRequests.count)
-            inputs.requests[String(decoding: name, as: UTF8.self)] = value.flatMap(ChangeRequest.init)
+            inputs.requests[String(decoding: name, as: UTF8.self)] = value.flatMap(
+                ChangeRequest.init)
         }
     }
 
@@ -23,7 +24,8 @@ extension World {
         let leader = UInt64((members.firstIndex { machine($0).votes } ?? -1) + 1)
         return StoreReport(
             members.enumerated().map { index, name in
-                var status = StatusResponse(header: ResponseHeader(clusterID: clusterID), name: name)
+                var status = StatusResponse(
+                    header: ResponseHeader(clusterID: clusterID), name: name)
                 let id = UInt64(index + 1)
                 (status.role, status.leaderID) = (id == leader ? .leader : .follower, leader)
                 let machine = machine(name)

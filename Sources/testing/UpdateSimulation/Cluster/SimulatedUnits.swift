@@ -29,7 +29,10 @@ struct SimulatedUnits {
     }
 
     /// `share` passes the state on before a unit stops, for the checks.
-    mutating func tick(on machine: SimulatedMachine, _ assignments: [(unit: String, Assignment)], share: (SimulatedUnits) -> Void) {
+    mutating func tick(
+        on machine: SimulatedMachine, _ assignments: [(unit: String, Assignment)],
+        share: (SimulatedUnits) -> Void
+    ) {
         let world = machine.world
         for (unit, assignment) in assignments {
             let application = world.application(of: unit)
@@ -40,8 +43,12 @@ struct SimulatedUnits {
             }
             var run =
                 runs[unit]
-                ?? Run(since: world.time, startup: 1 + world.generator.below(application.service == "web" ? 12 : 3))
-            if runs[unit] == nil, world.hasBegun, application.service == "web" { world.report.unitStarts += 1 }
+                ?? Run(
+                    since: world.time,
+                    startup: 1 + world.generator.below(application.service == "web" ? 12 : 3))
+            if runs[unit] == nil, world.hasBegun, application.service == "web" {
+                world.report.unitStarts += 1
+            }
             var report = state(of: run, application, on: machine)
             report.hash = assignment.edition.hash
             report.since = run.report?.since ?? 0
@@ -55,7 +62,9 @@ struct SimulatedUnits {
         }
     }
 
-    private func state(of run: Run, _ application: SimulatedApplication, on machine: SimulatedMachine) -> UnitReport {
+    private func state(
+        of run: Run, _ application: SimulatedApplication, on machine: SimulatedMachine
+    ) -> UnitReport {
         let (world, age) = (machine.world, machine.world.time - run.since)
         var report = UnitReport(active: "active", sub: "running", health: .unproven)
         let lacksDependency = application.needs.map { !world.hasHealthyInstance(of: $0) } ?? false
@@ -69,7 +78,9 @@ struct SimulatedUnits {
             report.automaticRestarts = UInt32((age + 1) / SimulatedUnits.lifetime)
             let phase = age % SimulatedUnits.lifetime
             if phase >= run.startup { report.health = .well }
-            if phase == SimulatedUnits.lifetime - 1 { (report.active, report.sub) = ("activating", "auto-restart") }
+            if phase == SimulatedUnits.lifetime - 1 {
+                (report.active, report.sub) = ("activating", "auto-restart")
+            }
         }
         if report.automaticRestarts >= 3 {
             (report.crashLoopSince, report.hopeless) = (run.since * 1_000_000_000, true)
@@ -77,7 +88,10 @@ struct SimulatedUnits {
         return report
     }
 
-    private func publish(_ report: UnitReport?, of unit: String, _ application: SimulatedApplication, on machine: SimulatedMachine) {
+    private func publish(
+        _ report: UnitReport?, of unit: String, _ application: SimulatedApplication,
+        on machine: SimulatedMachine
+    ) {
         let world = machine.world
         world.cluster.apply(.report(of: unit, on: machine.name, report))
         var instance = Instance(service: application.service, machine: machine.name, unit: unit)
@@ -87,11 +101,14 @@ struct SimulatedUnits {
         if report?.passesChecks == false, runs[unit]?.report?.passesChecks == true {
             (instance.condition, instance.since) = (.failing, world.now.nanoseconds)
         }
-        let key = SystemKeys.services + Array("\(application.service)/\(machine.name)/\(unit)/80".utf8)
+        let key =
+            SystemKeys.services + Array("\(application.service)/\(machine.name)/\(unit)/80".utf8)
         world.cluster.apply(key, report?.active == "active" ? instance.encoded : nil)
     }
 
-    private mutating func stop(_ unit: String, _ application: SimulatedApplication, on machine: SimulatedMachine) {
+    private mutating func stop(
+        _ unit: String, _ application: SimulatedApplication, on machine: SimulatedMachine
+    ) {
         if healthy.contains(unit) { machine.world.checkStop(of: unit, on: machine) }
         (runs[unit], _) = (nil, healthy.remove(unit))
         publish(nil, of: unit, application, on: machine)
@@ -100,6 +117,8 @@ struct SimulatedUnits {
 
     /// Deletes what was on the lease of a machine that is offline.
     func expire(_ units: [String], on machine: SimulatedMachine) {
-        for unit in units { publish(nil, of: unit, machine.world.application(of: unit), on: machine) }
+        for unit in units {
+            publish(nil, of: unit, machine.world.application(of: unit), on: machine)
+        }
     }
 }

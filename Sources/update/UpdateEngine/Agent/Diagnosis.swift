@@ -7,7 +7,8 @@ internal import Wire
 extension UpdateAgent {
     mutating func beginDiagnosis(_ view: MachineView) {
         let share = Instant.Span(nanoseconds: policy.bootDeadline.nanoseconds / 5)
-        diagnosisEnd = view.now + min(max(share, Limits.diagnosis.shortest), Limits.diagnosis.longest)
+        diagnosisEnd =
+            view.now + min(max(share, Limits.diagnosis.shortest), Limits.diagnosis.longest)
     }
 
     mutating func diagnose(_ view: MachineView) -> Action? {
@@ -17,7 +18,8 @@ extension UpdateAgent {
 
     mutating func finishDiagnosis(_ outcome: Outcome, _ view: MachineView) {
         guard case .failed(let failures) = outcome, let end = diagnosisEnd else {
-            return diagnosisEnd = nil
+            diagnosisEnd = nil
+            return
         }
         guard view.now >= end else { return wait(progress, view) }
         diagnosisEnd = nil

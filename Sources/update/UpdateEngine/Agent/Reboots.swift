@@ -32,7 +32,9 @@ extension UpdateAgent {
         return policy.strategy == .reboot ? .now : .withLock(drainSeconds: policy.drainSeconds)
     }
 
-    private mutating func rebootOrder(in rollout: ReleaseRollout, _ view: MachineView) -> RebootOrder? {
+    private mutating func rebootOrder(in rollout: ReleaseRollout, _ view: MachineView)
+        -> RebootOrder?
+    {
         guard rollout.ignoreWindows || rollout.rollingBack || awaitWindow(view) else { return nil }
         guard isStaged(for: rollout, view) else {
             progress = "waiting for its turn to reboot into version \(rollout.version)"
@@ -81,7 +83,8 @@ extension UpdateAgent {
             let seconds = view.isAlone ? 1 : drainSeconds
             return .requestLock(
                 RebootRecord(
-                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds, wave: wave))
+                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds,
+                    wave: wave))
         }
         journal.baseline = survey.baseline
         let isLeader = survey.voters.contains { $0.machine == view.name && $0.isLeader }

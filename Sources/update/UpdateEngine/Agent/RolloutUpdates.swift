@@ -46,7 +46,8 @@ extension UpdateAgent {
         let candidates = [view.table.runningRelease, ""].map {
             Candidate(version: rollout.version, baseVersion: $0, content: rollout.content)
         }
-        return stage(candidates, for: rollout, installs: [.preparing, .changing].contains(turn), view)
+        return stage(
+            candidates, for: rollout, installs: [.preparing, .changing].contains(turn), view)
     }
 
     /// A release that was installed for a rollout must not start by accident once that has turned away.
@@ -97,6 +98,7 @@ extension ReleaseRollout {
     /// those, so that the last one to go has counted them all.
     func machines(before machine: String) -> Set<String> {
         guard stage(of: machine) == .changing else { return [] }
-        return Set(machines.prefix { $0.name != machine }.filter { $0.stage == .changing }.map(\.name))
+        return Set(
+            machines.prefix { $0.name != machine }.filter { $0.stage == .changing }.map(\.name))
     }
 }
