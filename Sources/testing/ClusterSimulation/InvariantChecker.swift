@@ -105,9 +105,10 @@ struct InvariantChecker {
         guard view.pendingReason(name.description) != nil, let machine = view.machine(place) else {
             return false
         }
-        return view.shortage(name, unitSpec, on: machine, world) != nil
-            && world.nodes.allSatisfy {
-                view.obstacle(name, unitSpec, on: $0.name, world) != nil
+        let views = [view, view.withGlobalUnitsUpdated(world)]
+        return views.contains { $0.shortage(name, unitSpec, on: machine, world) != nil }
+            && world.nodes.allSatisfy { node in
+                views.contains { $0.obstacle(name, unitSpec, on: node.name, world) != nil }
             }
     }
 

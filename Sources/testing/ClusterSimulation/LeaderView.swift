@@ -205,6 +205,18 @@ struct LeaderView {
         return shortage(unit, unitSpec, on: machine, world)
     }
 
+    /// The view once every global unit has its desired unit file. The scheduler keeps the room for
+    /// that file on each machine, so that a stopped rolling update can continue.
+    func withGlobalUnitsUpdated(_ world: World) -> LeaderView {
+        var view = self
+        for (name, wish) in wanted where world.unitSpec(wish.text, of: name)?.isGlobal == true {
+            for machine in places(name.description) {
+                view.assignments[name.description]?[machine]?.text = wish.text
+            }
+        }
+        return view
+    }
+
     /// A conflict over ports, names or capacity, regardless of cordons and labels.
     func shortage(
         _ unit: UnitName, _ unitSpec: UnitSpec, on machine: Machine, _ world: World
