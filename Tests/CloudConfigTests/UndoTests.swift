@@ -9,7 +9,7 @@ import Testing
         return history
     }
 
-    /// The generations that one rollback after another reaches, with the file read anew each time.
+    /// The generations that one rollback after another reaches, with the file reloaded each time.
     private func rollbacks(_ start: History) throws -> [Int] {
         var (history, reached) = (start, [Int]())
         while true {

@@ -11,7 +11,7 @@ package struct RolloutProbe: Hashable, Sendable {
     var moment: String
 }
 
-/// What the stored rollout of a cloud-config needs done. It is derived anew each time, so a lost
+/// What the stored rollout of a cloud-config needs done. It is derived again each time, so a lost
 /// write is repeated, and a write is valid only while the record is unchanged.
 package struct RolloutEffects: Equatable, Sendable {
     package enum Write: Equatable, Sendable {
