@@ -187,6 +187,231 @@ void   martlet__join__join_response__free_unpacked
   assert(message->base.descriptor == &martlet__join__join_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__join__recovery_record__init
+                     (Martlet__Join__RecoveryRecord         *message)
+{
+  static const Martlet__Join__RecoveryRecord init_value = MARTLET__JOIN__RECOVERY_RECORD__INIT;
+  *message = init_value;
+}
+size_t martlet__join__recovery_record__get_packed_size
+                     (const Martlet__Join__RecoveryRecord *message)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__recovery_record__pack
+                     (const Martlet__Join__RecoveryRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__recovery_record__pack_to_buffer
+                     (const Martlet__Join__RecoveryRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__RecoveryRecord *
+       martlet__join__recovery_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__RecoveryRecord *)
+     protobuf_c_message_unpack (&martlet__join__recovery_record__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__recovery_record__free_unpacked
+                     (Martlet__Join__RecoveryRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__recovery_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__join__recovery_status_request__init
+                     (Martlet__Join__RecoveryStatusRequest         *message)
+{
+  static const Martlet__Join__RecoveryStatusRequest init_value = MARTLET__JOIN__RECOVERY_STATUS_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__join__recovery_status_request__get_packed_size
+                     (const Martlet__Join__RecoveryStatusRequest *message)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__recovery_status_request__pack
+                     (const Martlet__Join__RecoveryStatusRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__recovery_status_request__pack_to_buffer
+                     (const Martlet__Join__RecoveryStatusRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__RecoveryStatusRequest *
+       martlet__join__recovery_status_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__RecoveryStatusRequest *)
+     protobuf_c_message_unpack (&martlet__join__recovery_status_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__recovery_status_request__free_unpacked
+                     (Martlet__Join__RecoveryStatusRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__recovery_status_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__join__recovery_status_response__init
+                     (Martlet__Join__RecoveryStatusResponse         *message)
+{
+  static const Martlet__Join__RecoveryStatusResponse init_value = MARTLET__JOIN__RECOVERY_STATUS_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__join__recovery_status_response__get_packed_size
+                     (const Martlet__Join__RecoveryStatusResponse *message)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__recovery_status_response__pack
+                     (const Martlet__Join__RecoveryStatusResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__recovery_status_response__pack_to_buffer
+                     (const Martlet__Join__RecoveryStatusResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__recovery_status_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__RecoveryStatusResponse *
+       martlet__join__recovery_status_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__RecoveryStatusResponse *)
+     protobuf_c_message_unpack (&martlet__join__recovery_status_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__recovery_status_response__free_unpacked
+                     (Martlet__Join__RecoveryStatusResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__recovery_status_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__join__recover_request__init
+                     (Martlet__Join__RecoverRequest         *message)
+{
+  static const Martlet__Join__RecoverRequest init_value = MARTLET__JOIN__RECOVER_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__join__recover_request__get_packed_size
+                     (const Martlet__Join__RecoverRequest *message)
+{
+  assert(message->base.descriptor == &martlet__join__recover_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__recover_request__pack
+                     (const Martlet__Join__RecoverRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__recover_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__recover_request__pack_to_buffer
+                     (const Martlet__Join__RecoverRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__recover_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__RecoverRequest *
+       martlet__join__recover_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__RecoverRequest *)
+     protobuf_c_message_unpack (&martlet__join__recover_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__recover_request__free_unpacked
+                     (Martlet__Join__RecoverRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__recover_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__join__recover_response__init
+                     (Martlet__Join__RecoverResponse         *message)
+{
+  static const Martlet__Join__RecoverResponse init_value = MARTLET__JOIN__RECOVER_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__join__recover_response__get_packed_size
+                     (const Martlet__Join__RecoverResponse *message)
+{
+  assert(message->base.descriptor == &martlet__join__recover_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__recover_response__pack
+                     (const Martlet__Join__RecoverResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__recover_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__recover_response__pack_to_buffer
+                     (const Martlet__Join__RecoverResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__recover_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__RecoverResponse *
+       martlet__join__recover_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__RecoverResponse *)
+     protobuf_c_message_unpack (&martlet__join__recover_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__recover_response__free_unpacked
+                     (Martlet__Join__RecoverResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__recover_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 #define martlet__join__join_status_request__field_descriptors NULL
 #define martlet__join__join_status_request__field_indices_by_name NULL
 #define martlet__join__join_status_request__number_ranges NULL
@@ -205,7 +430,7 @@ const ProtobufCMessageDescriptor martlet__join__join_status_request__descriptor 
   (ProtobufCMessageInit) martlet__join__join_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[6] =
 {
   {
     "machine",
@@ -243,16 +468,55 @@ static const ProtobufCFieldDescriptor martlet__join__join_status_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "knows_cluster",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, knows_cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replaced_clusters",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_FIXED64,
+    offsetof(Martlet__Join__JoinStatusResponse, n_replaced_clusters),
+    offsetof(Martlet__Join__JoinStatusResponse, replaced_clusters),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recovered_at",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, recovered_at),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_status_response__field_indices_by_name[] = {
   2,   /* field[2] = ca */
   1,   /* field[1] = joined */
+  3,   /* field[3] = knows_cluster */
   0,   /* field[0] = machine */
+  5,   /* field[5] = recovered_at */
+  4,   /* field[4] = replaced_clusters */
 };
 static const ProtobufCIntRange martlet__join__join_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor =
 {
@@ -262,7 +526,7 @@ const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor
   "Martlet__Join__JoinStatusResponse",
   "martlet.join",
   sizeof(Martlet__Join__JoinStatusResponse),
-  3,
+  6,
   martlet__join__join_status_response__field_descriptors,
   martlet__join__join_status_response__field_indices_by_name,
   1,  martlet__join__join_status_response__number_ranges,
@@ -423,6 +687,416 @@ const ProtobufCMessageDescriptor martlet__join__join_response__descriptor =
   (ProtobufCMessageInit) martlet__join__join_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
+static const ProtobufCFieldDescriptor martlet__join__recovery_record__field_descriptors[6] =
+{
+  {
+    "id",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryRecord, id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryRecord, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replaced_clusters",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_FIXED64,
+    offsetof(Martlet__Join__RecoveryRecord, n_replaced_clusters),
+    offsetof(Martlet__Join__RecoveryRecord, replaced_clusters),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "backup",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryRecord, backup),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "time",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryRecord, time),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "finished",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryRecord, finished),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__join__recovery_record__field_indices_by_name[] = {
+  3,   /* field[3] = backup */
+  5,   /* field[5] = finished */
+  0,   /* field[0] = id */
+  1,   /* field[1] = machine */
+  2,   /* field[2] = replaced_clusters */
+  4,   /* field[4] = time */
+};
+static const ProtobufCIntRange martlet__join__recovery_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__join__recovery_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoveryRecord",
+  "RecoveryRecord",
+  "Martlet__Join__RecoveryRecord",
+  "martlet.join",
+  sizeof(Martlet__Join__RecoveryRecord),
+  6,
+  martlet__join__recovery_record__field_descriptors,
+  martlet__join__recovery_record__field_indices_by_name,
+  1,  martlet__join__recovery_record__number_ranges,
+  (ProtobufCMessageInit) martlet__join__recovery_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+#define martlet__join__recovery_status_request__field_descriptors NULL
+#define martlet__join__recovery_status_request__field_indices_by_name NULL
+#define martlet__join__recovery_status_request__number_ranges NULL
+const ProtobufCMessageDescriptor martlet__join__recovery_status_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoveryStatusRequest",
+  "RecoveryStatusRequest",
+  "Martlet__Join__RecoveryStatusRequest",
+  "martlet.join",
+  sizeof(Martlet__Join__RecoveryStatusRequest),
+  0,
+  martlet__join__recovery_status_request__field_descriptors,
+  martlet__join__recovery_status_request__field_indices_by_name,
+  0,  martlet__join__recovery_status_request__number_ranges,
+  (ProtobufCMessageInit) martlet__join__recovery_status_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__join__recovery_status_response__field_descriptors[10] =
+{
+  {
+    "machine",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "store",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, store),
+    &martlet__store__status_response__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "members",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Join__RecoveryStatusResponse, n_members),
+    offsetof(Martlet__Join__RecoveryStatusResponse, members),
+    &martlet__store__member_info__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_data",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, has_data),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_empty",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, is_empty),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recovery",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, recovery),
+    &martlet__join__recovery_record__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_recovering",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, is_recovering),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "activity",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, activity),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failed_id",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, failed_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoveryStatusResponse, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__join__recovery_status_response__field_indices_by_name[] = {
+  7,   /* field[7] = activity */
+  8,   /* field[8] = failed_id */
+  9,   /* field[9] = failure */
+  3,   /* field[3] = has_data */
+  4,   /* field[4] = is_empty */
+  6,   /* field[6] = is_recovering */
+  0,   /* field[0] = machine */
+  2,   /* field[2] = members */
+  5,   /* field[5] = recovery */
+  1,   /* field[1] = store */
+};
+static const ProtobufCIntRange martlet__join__recovery_status_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 10 }
+};
+const ProtobufCMessageDescriptor martlet__join__recovery_status_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoveryStatusResponse",
+  "RecoveryStatusResponse",
+  "Martlet__Join__RecoveryStatusResponse",
+  "martlet.join",
+  sizeof(Martlet__Join__RecoveryStatusResponse),
+  10,
+  martlet__join__recovery_status_response__field_descriptors,
+  martlet__join__recovery_status_response__field_indices_by_name,
+  1,  martlet__join__recovery_status_response__number_ranges,
+  (ProtobufCMessageInit) martlet__join__recovery_status_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__join__recover_request__field_descriptors[7] =
+{
+  {
+    "action",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, action),
+    &martlet__join__recover_action__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recovery",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, recovery),
+    &martlet__join__recovery_record__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "offset",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "data",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, data),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "decrypt_key",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, decrypt_key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "secrets_key",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, secrets_key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replaces_running",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__RecoverRequest, replaces_running),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__join__recover_request__field_indices_by_name[] = {
+  0,   /* field[0] = action */
+  3,   /* field[3] = data */
+  4,   /* field[4] = decrypt_key */
+  2,   /* field[2] = offset */
+  1,   /* field[1] = recovery */
+  6,   /* field[6] = replaces_running */
+  5,   /* field[5] = secrets_key */
+};
+static const ProtobufCIntRange martlet__join__recover_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 7 }
+};
+const ProtobufCMessageDescriptor martlet__join__recover_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoverRequest",
+  "RecoverRequest",
+  "Martlet__Join__RecoverRequest",
+  "martlet.join",
+  sizeof(Martlet__Join__RecoverRequest),
+  7,
+  martlet__join__recover_request__field_descriptors,
+  martlet__join__recover_request__field_indices_by_name,
+  1,  martlet__join__recover_request__number_ranges,
+  (ProtobufCMessageInit) martlet__join__recover_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+#define martlet__join__recover_response__field_descriptors NULL
+#define martlet__join__recover_response__field_indices_by_name NULL
+#define martlet__join__recover_response__number_ranges NULL
+const ProtobufCMessageDescriptor martlet__join__recover_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoverResponse",
+  "RecoverResponse",
+  "Martlet__Join__RecoverResponse",
+  "martlet.join",
+  sizeof(Martlet__Join__RecoverResponse),
+  0,
+  martlet__join__recover_response__field_descriptors,
+  martlet__join__recover_response__field_indices_by_name,
+  0,  martlet__join__recover_response__number_ranges,
+  (ProtobufCMessageInit) martlet__join__recover_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
 static const ProtobufCEnumValue martlet__join__join_role__enum_values_by_number[2] =
 {
   { "ROLE_WORKER", "MARTLET__JOIN__JOIN_ROLE__ROLE_WORKER", 0 },
@@ -449,5 +1123,37 @@ const ProtobufCEnumDescriptor martlet__join__join_role__descriptor =
   martlet__join__join_role__enum_values_by_name,
   1,
   martlet__join__join_role__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__join__recover_action__enum_values_by_number[4] =
+{
+  { "RECOVER_NONE", "MARTLET__JOIN__RECOVER_ACTION__RECOVER_NONE", 0 },
+  { "RECOVER_UPLOAD", "MARTLET__JOIN__RECOVER_ACTION__RECOVER_UPLOAD", 1 },
+  { "RECOVER_START", "MARTLET__JOIN__RECOVER_ACTION__RECOVER_START", 2 },
+  { "RECOVER_FINISH", "MARTLET__JOIN__RECOVER_ACTION__RECOVER_FINISH", 3 },
+};
+static const ProtobufCIntRange martlet__join__recover_action__value_ranges[] = {
+{0, 0},{0, 4}
+};
+static const ProtobufCEnumValueIndex martlet__join__recover_action__enum_values_by_name[4] =
+{
+  { "RECOVER_FINISH", 3 },
+  { "RECOVER_NONE", 0 },
+  { "RECOVER_START", 2 },
+  { "RECOVER_UPLOAD", 1 },
+};
+const ProtobufCEnumDescriptor martlet__join__recover_action__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.join.RecoverAction",
+  "RecoverAction",
+  "Martlet__Join__RecoverAction",
+  "martlet.join",
+  4,
+  martlet__join__recover_action__enum_values_by_number,
+  4,
+  martlet__join__recover_action__enum_values_by_name,
+  1,
+  martlet__join__recover_action__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

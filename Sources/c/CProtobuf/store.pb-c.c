@@ -4351,7 +4351,7 @@ const ProtobufCMessageDescriptor martlet__store__status_request__descriptor =
   (ProtobufCMessageInit) martlet__store__status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[26] =
+static const ProtobufCFieldDescriptor martlet__store__status_response__field_descriptors[28] =
 {
   {
     "header",
@@ -4665,6 +4665,30 @@ static const ProtobufCFieldDescriptor martlet__store__status_response__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "last_index",
+    50,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Store__StatusResponse, last_index),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_term",
+    51,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Store__StatusResponse, last_term),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__store__status_response__field_indices_by_name[] = {
   20,   /* field[20] = alarms */
@@ -4678,6 +4702,8 @@ static const unsigned martlet__store__status_response__field_indices_by_name[] =
   19,   /* field[19] = free_bytes */
   0,   /* field[0] = header */
   9,   /* field[9] = keys */
+  26,   /* field[26] = last_index */
+  27,   /* field[27] = last_term */
   4,   /* field[4] = leader_id */
   10,   /* field[10] = leases */
   2,   /* field[2] = name */
@@ -4699,7 +4725,7 @@ static const ProtobufCIntRange martlet__store__status_response__number_ranges[3 
   { 1, 0 },
   { 32, 17 },
   { 48, 24 },
-  { 0, 26 }
+  { 0, 28 }
 };
 const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
 {
@@ -4709,7 +4735,7 @@ const ProtobufCMessageDescriptor martlet__store__status_response__descriptor =
   "Martlet__Store__StatusResponse",
   "martlet.store",
   sizeof(Martlet__Store__StatusResponse),
-  26,
+  28,
   martlet__store__status_response__field_descriptors,
   martlet__store__status_response__field_indices_by_name,
   3,  martlet__store__status_response__number_ranges,

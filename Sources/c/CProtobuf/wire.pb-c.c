@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[84] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -705,11 +705,13 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82]
   { "UPDATE_PROBE", "MARTLET__WIRE__METHOD__UPDATE_PROBE", 168 },
   { "JOIN_STATUS", "MARTLET__WIRE__METHOD__JOIN_STATUS", 176 },
   { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
+  { "RECOVERY_STATUS", "MARTLET__WIRE__METHOD__RECOVERY_STATUS", 178 },
+  { "RECOVER", "MARTLET__WIRE__METHOD__RECOVER", 179 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{0, 82}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{0, 84}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[82] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[84] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -756,6 +758,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "QUOTA_SET", 55 },
   { "RANGE", 2 },
   { "RECORDING", 61 },
+  { "RECOVER", 83 },
+  { "RECOVERY_STATUS", 82 },
   { "RESIGN", 21 },
   { "ROLE_ADD", 49 },
   { "ROLE_DELETE", 52 },
@@ -801,9 +805,9 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  82,
+  84,
   martlet__wire__method__enum_values_by_number,
-  82,
+  84,
   martlet__wire__method__enum_values_by_name,
   10,
   martlet__wire__method__value_ranges,

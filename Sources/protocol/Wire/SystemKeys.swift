@@ -35,6 +35,7 @@ package enum SystemKeys {
     package static let rolloutLogs = key("health/rollout-logs/")
     /// Of martlet-provision; see proto/join.proto.
     package static let joinTokens = key("tokens/")
+    package static let recovery = key("recovery")
     package static let provisioning = key("provision/machines/")
     package static let changeRequests = key("provision/requests/")
     package static let changeReports = key("provision/reports/")

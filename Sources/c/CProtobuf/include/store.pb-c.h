@@ -853,10 +853,15 @@ struct  Martlet__Store__StatusResponse
    * The member's wall clock, in nanoseconds since 1970; 0 from older members.
    */
   uint64_t wall_time;
+  /*
+   * The last entry of the member's log, committed or not; 0 from older members.
+   */
+  uint64_t last_index;
+  uint64_t last_term;
 };
 #define MARTLET__STORE__STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__store__status_response__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, 0 }
+    , NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__STORE__ROLE__FOLLOWER, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, 0, 0, 0 }
 
 
 /*

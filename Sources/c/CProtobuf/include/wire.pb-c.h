@@ -437,7 +437,15 @@ typedef enum _Martlet__Wire__Method {
   /*
    * JoinRequest → JoinResponse
    */
-  MARTLET__WIRE__METHOD__JOIN = 177
+  MARTLET__WIRE__METHOD__JOIN = 177,
+  /*
+   * RecoveryStatusRequest → RecoveryStatusResponse
+   */
+  MARTLET__WIRE__METHOD__RECOVERY_STATUS = 178,
+  /*
+   * RecoverRequest → RecoverResponse
+   */
+  MARTLET__WIRE__METHOD__RECOVER = 179
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*

@@ -26,6 +26,38 @@ public enum JoinRole: RawRepresentable, Hashable, Sendable {
     }
 }
 
+public enum RecoverAction: RawRepresentable, Hashable, Sendable {
+    case recoverNone
+    /// append `data` to the backup at `offset`; 0 begins a new one
+    case recoverUpload
+    /// with `recovery.backup` from the uploaded backup, else from the member's data
+    case recoverStart
+    /// set `finished` in the store's record
+    case recoverFinish
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .recoverNone
+        case 1: self = .recoverUpload
+        case 2: self = .recoverStart
+        case 3: self = .recoverFinish
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .recoverNone: 0
+        case .recoverUpload: 1
+        case .recoverStart: 2
+        case .recoverFinish: 3
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 /// Needs no client certificate or token.
 package struct JoinStatusRequest: WireMessage {
 
@@ -62,13 +94,31 @@ package struct JoinStatusResponse: WireMessage {
     package var joined: Bool
     /// The CA certificate, in PEM. The caller checks it against the hash in its token.
     package var ca: [UInt8]
+    /// It has not joined, but has seen a member that has. No cluster is bootstrapped beside that
+    /// one.
+    package var knowsCluster: Bool
+    /// Of its cluster's RecoveryRecord. A member of one of these clusters moves its data aside and
+    /// joins again; a worker that the store does not know, and whose certificate is older, joins
+    /// again.
+    package var replacedClusters: [UInt64]
+    package var recoveredAt: UInt64
 
     package init() { self.init(machine: "") }
 
-    package init(machine: String = "", joined: Bool = false, ca: [UInt8] = []) {
+    package init(
+        machine: String = "",
+        joined: Bool = false,
+        ca: [UInt8] = [],
+        knowsCluster: Bool = false,
+        replacedClusters: [UInt64] = [],
+        recoveredAt: UInt64 = 0
+    ) {
         self.machine = machine
         self.joined = joined
         self.ca = ca
+        self.knowsCluster = knowsCluster
+        self.replacedClusters = replacedClusters
+        self.recoveredAt = recoveredAt
     }
 }
 
@@ -93,12 +143,19 @@ extension JoinStatusResponse: @unsafe Packed {
         machine = unsafe String(unpacking: raw.machine)
         joined = unsafe raw.joined != 0
         ca = unsafe [UInt8](unpacking: raw.ca)
+        knowsCluster = unsafe raw.knows_cluster != 0
+        replacedClusters = unsafe Array(unpacking: raw.replaced_clusters, raw.n_replaced_clusters)
+        recoveredAt = unsafe raw.recovered_at
     }
 
     func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: Arena) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.joined = joined ? 1 : 0
         unsafe raw.ca = arena.copy(ca)
+        unsafe raw.knows_cluster = knowsCluster ? 1 : 0
+        unsafe raw.n_replaced_clusters = replacedClusters.count
+        unsafe raw.replaced_clusters = arena.copy(replacedClusters)
+        unsafe raw.recovered_at = recoveredAt
     }
 }
 
@@ -211,5 +268,304 @@ extension JoinResponse: @unsafe Packed {
         unsafe raw.certificate = arena.copy(certificate)
         unsafe raw.n_endpoints = endpoints.count
         unsafe raw.endpoints = arena.copy(endpoints)
+    }
+}
+
+/// A recovery makes one member the first of a new cluster, from its own data or from a backup.
+package struct RecoveryRecord: WireMessage {
+    /// Random.
+    package var id: UInt64
+    /// The member that it began on.
+    package var machine: String
+    /// The IDs of the clusters that the new one replaces, also through earlier recoveries.
+    package var replacedClusters: [UInt64]
+    /// Identifies the backup; empty if the member's own data was used.
+    package var backup: String
+    /// When it was ordered, in seconds since 1970 on that member's clock.
+    package var time: UInt64
+    /// An operator has seen its end.
+    package var finished: Bool
+
+    package init() { self.init(id: 0) }
+
+    package init(
+        id: UInt64 = 0,
+        machine: String = "",
+        replacedClusters: [UInt64] = [],
+        backup: String = "",
+        time: UInt64 = 0,
+        finished: Bool = false
+    ) {
+        self.id = id
+        self.machine = machine
+        self.replacedClusters = replacedClusters
+        self.backup = backup
+        self.time = time
+        self.finished = finished
+    }
+}
+
+extension RecoveryRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RecoveryRecord: @unsafe Packed {
+    static var name: StaticString { "RecoveryRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryRecord>) {
+        unsafe martlet__join__recovery_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__RecoveryRecord) {
+        self.init()
+        id = unsafe raw.id
+        machine = unsafe String(unpacking: raw.machine)
+        replacedClusters = unsafe Array(unpacking: raw.replaced_clusters, raw.n_replaced_clusters)
+        backup = unsafe String(unpacking: raw.backup)
+        time = unsafe raw.time
+        finished = unsafe raw.finished != 0
+    }
+
+    func pack(into raw: inout Martlet__Join__RecoveryRecord, _ arena: Arena) {
+        unsafe raw.id = id
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.n_replaced_clusters = replacedClusters.count
+        unsafe raw.replaced_clusters = arena.copy(replacedClusters)
+        unsafe raw.backup = arena.copy(backup)
+        unsafe raw.time = time
+        unsafe raw.finished = finished ? 1 : 0
+    }
+}
+
+/// Needs the certificate of `root`, and no quorum.
+package struct RecoveryStatusRequest: WireMessage {
+
+    package init() {}
+}
+
+extension RecoveryStatusRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RecoveryStatusRequest: @unsafe Packed {
+    static var name: StaticString { "RecoveryStatusRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusRequest>) {
+        unsafe martlet__join__recovery_status_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__RecoveryStatusRequest) {
+        self.init()
+    }
+
+    func pack(into raw: inout Martlet__Join__RecoveryStatusRequest, _ arena: Arena) {
+    }
+}
+
+package struct RecoveryStatusResponse: WireMessage {
+    package var machine: String
+    /// Absent if the machine's store does not respond.
+    package var store: StatusResponse?
+    /// As its store knows them.
+    package var members: [MemberInfo]
+    /// It has a data directory, whether its store responds or not.
+    package var hasData: Bool
+    /// Its store has applied all of its log, and has no unit and no key of a user.
+    package var isEmpty: Bool
+    /// The recovery that is under way here, or else the one in its store.
+    package var recovery: RecoveryRecord?
+    /// It is building the new cluster, or leaving a replaced one.
+    package var isRecovering: Bool
+    /// Human-readable: what the machine does or waits for.
+    package var activity: String
+    /// The last recovery that failed on this machine, and why. It changed nothing.
+    package var failedID: UInt64
+    package var failure: String
+
+    package init() { self.init(machine: "") }
+
+    package init(
+        machine: String = "",
+        store: StatusResponse? = nil,
+        members: [MemberInfo] = [],
+        hasData: Bool = false,
+        isEmpty: Bool = false,
+        recovery: RecoveryRecord? = nil,
+        isRecovering: Bool = false,
+        activity: String = "",
+        failedID: UInt64 = 0,
+        failure: String = ""
+    ) {
+        self.machine = machine
+        self.store = store
+        self.members = members
+        self.hasData = hasData
+        self.isEmpty = isEmpty
+        self.recovery = recovery
+        self.isRecovering = isRecovering
+        self.activity = activity
+        self.failedID = failedID
+        self.failure = failure
+    }
+}
+
+extension RecoveryStatusResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RecoveryStatusResponse: @unsafe Packed {
+    static var name: StaticString { "RecoveryStatusResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusResponse>) {
+        unsafe martlet__join__recovery_status_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__RecoveryStatusResponse) {
+        self.init()
+        machine = unsafe String(unpacking: raw.machine)
+        store = unsafe StatusResponse?(unpacking: raw.store)
+        members = unsafe Array(unpacking: raw.members, raw.n_members)
+        hasData = unsafe raw.has_data != 0
+        isEmpty = unsafe raw.is_empty != 0
+        recovery = unsafe RecoveryRecord?(unpacking: raw.recovery)
+        isRecovering = unsafe raw.is_recovering != 0
+        activity = unsafe String(unpacking: raw.activity)
+        failedID = unsafe raw.failed_id
+        failure = unsafe String(unpacking: raw.failure)
+    }
+
+    func pack(into raw: inout Martlet__Join__RecoveryStatusResponse, _ arena: Arena) {
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.store = arena.copy(store)
+        unsafe raw.n_members = members.count
+        unsafe raw.members = arena.copy(members)
+        unsafe raw.has_data = hasData ? 1 : 0
+        unsafe raw.is_empty = isEmpty ? 1 : 0
+        unsafe raw.recovery = arena.copy(recovery)
+        unsafe raw.is_recovering = isRecovering ? 1 : 0
+        unsafe raw.activity = arena.copy(activity)
+        unsafe raw.failed_id = failedID
+        unsafe raw.failure = arena.copy(failure)
+    }
+}
+
+/// Needs the certificate of `root`. The member carries out RECOVER_START by itself, also after a
+/// reboot. OVERLOADED while another recovery is under way there.
+package struct RecoverRequest: WireMessage {
+    package var action: RecoverAction
+    /// Every action needs its `id`.
+    package var recovery: RecoveryRecord?
+    package var offset: UInt64
+    package var data: [UInt8]
+    /// With RECOVER_START: the contents of the files that `martlet store restore` takes as
+    /// --decrypt
+    /// and --secrets-key.
+    package var decryptKey: [UInt8]
+    package var secretsKey: [UInt8]
+    /// With RECOVER_START: a replaced cluster still runs units, so the new one starts only when
+    /// that
+    /// one has stopped and its locks have expired.
+    package var replacesRunning: Bool
+
+    package init() { self.init(action: RecoverAction(rawValue: 0)) }
+
+    package init(
+        action: RecoverAction = RecoverAction(rawValue: 0),
+        recovery: RecoveryRecord? = nil,
+        offset: UInt64 = 0,
+        data: [UInt8] = [],
+        decryptKey: [UInt8] = [],
+        secretsKey: [UInt8] = [],
+        replacesRunning: Bool = false
+    ) {
+        self.action = action
+        self.recovery = recovery
+        self.offset = offset
+        self.data = data
+        self.decryptKey = decryptKey
+        self.secretsKey = secretsKey
+        self.replacesRunning = replacesRunning
+    }
+}
+
+extension RecoverRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RecoverRequest: @unsafe Packed {
+    static var name: StaticString { "RecoverRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverRequest>) {
+        unsafe martlet__join__recover_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__RecoverRequest) {
+        self.init()
+        action = unsafe RecoverAction(rawValue: Int32(bitPattern: raw.action.rawValue))
+        recovery = unsafe RecoveryRecord?(unpacking: raw.recovery)
+        offset = unsafe raw.offset
+        data = unsafe [UInt8](unpacking: raw.data)
+        decryptKey = unsafe [UInt8](unpacking: raw.decrypt_key)
+        secretsKey = unsafe [UInt8](unpacking: raw.secrets_key)
+        replacesRunning = unsafe raw.replaces_running != 0
+    }
+
+    func pack(into raw: inout Martlet__Join__RecoverRequest, _ arena: Arena) {
+        unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
+        unsafe raw.recovery = arena.copy(recovery)
+        unsafe raw.offset = offset
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.decrypt_key = arena.copy(decryptKey)
+        unsafe raw.secrets_key = arena.copy(secretsKey)
+        unsafe raw.replaces_running = replacesRunning ? 1 : 0
+    }
+}
+
+package struct RecoverResponse: WireMessage {
+
+    package init() {}
+}
+
+extension RecoverResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RecoverResponse: @unsafe Packed {
+    static var name: StaticString { "RecoverResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverResponse>) {
+        unsafe martlet__join__recover_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__RecoverResponse) {
+        self.init()
+    }
+
+    func pack(into raw: inout Martlet__Join__RecoverResponse, _ arena: Arena) {
     }
 }

@@ -1934,6 +1934,9 @@ package struct StatusResponse: WireMessage {
     package var unencrypted: [String]
     /// The member's wall clock, in nanoseconds since 1970; 0 from older members.
     package var wallTime: UInt64
+    /// The last entry of the member's log, committed or not; 0 from older members.
+    package var lastIndex: UInt64
+    package var lastTerm: UInt64
 
     package init() { self.init(header: nil) }
 
@@ -1963,7 +1966,9 @@ package struct StatusResponse: WireMessage {
         supportedVersion: UInt32 = 0,
         withoutRoom: [String] = [],
         unencrypted: [String] = [],
-        wallTime: UInt64 = 0
+        wallTime: UInt64 = 0,
+        lastIndex: UInt64 = 0,
+        lastTerm: UInt64 = 0
     ) {
         self.header = header
         self.version = version
@@ -1991,6 +1996,8 @@ package struct StatusResponse: WireMessage {
         self.withoutRoom = withoutRoom
         self.unencrypted = unencrypted
         self.wallTime = wallTime
+        self.lastIndex = lastIndex
+        self.lastTerm = lastTerm
     }
 }
 
@@ -2038,6 +2045,8 @@ extension StatusResponse: @unsafe Packed {
         withoutRoom = unsafe Array(unpacking: raw.without_room, raw.n_without_room)
         unencrypted = unsafe Array(unpacking: raw.unencrypted, raw.n_unencrypted)
         wallTime = unsafe raw.wall_time
+        lastIndex = unsafe raw.last_index
+        lastTerm = unsafe raw.last_term
     }
 
     func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: Arena) {
@@ -2069,6 +2078,8 @@ extension StatusResponse: @unsafe Packed {
         unsafe raw.n_unencrypted = unencrypted.count
         unsafe raw.unencrypted = arena.copy(unencrypted)
         unsafe raw.wall_time = wallTime
+        unsafe raw.last_index = lastIndex
+        unsafe raw.last_term = lastTerm
     }
 }
 

@@ -201,6 +201,10 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case joinStatus
     /// JoinRequest → JoinResponse
     case join
+    /// RecoveryStatusRequest → RecoveryStatusResponse
+    case recoveryStatus
+    /// RecoverRequest → RecoverResponse
+    case recover
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
@@ -288,6 +292,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 168: self = .updateProbe
         case 176: self = .joinStatus
         case 177: self = .join
+        case 178: self = .recoveryStatus
+        case 179: self = .recover
         default: self = .unrecognized(rawValue)
         }
     }
@@ -376,6 +382,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .updateProbe: 168
         case .joinStatus: 176
         case .join: 177
+        case .recoveryStatus: 178
+        case .recover: 179
         case .unrecognized(let number): number
         }
     }

@@ -96,7 +96,8 @@ enum Audit {
             .machineCall,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
-            .joinStatus, .join, .none, .peer, .peerSecretsKeys, .unrecognized:
+            .joinStatus, .join, .recoveryStatus, .recover, .none, .peer, .peerSecretsKeys,
+            .unrecognized:
             .looking
         }
     }

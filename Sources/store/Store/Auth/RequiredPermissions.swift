@@ -78,7 +78,7 @@ enum RequiredPermissions {
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
-            .peerSecretsKeys, .unrecognized:
+            .recoveryStatus, .recover, .peerSecretsKeys, .unrecognized:
             throw .unknownMethod(method)
         }
     }

@@ -49,7 +49,8 @@ extension Store {
                 alarms: UInt32(alarms.count), clusterVersion: versions.cluster.rawValue,
                 supportedVersion: settings.supportedVersion.rawValue,
                 withoutRoom: transfers.withoutRoom(at: now).map(plainName),
-                wallTime: process.wallClock
+                wallTime: process.wallClock, lastIndex: raft.lastIndex.rawValue,
+                lastTerm: raft.lastTerm.rawValue
             ))
     }
 }
