@@ -1,15 +1,18 @@
+package import Base
+
 /// How machines bootstrap and join a cluster: the decisions of martlet-provision's daemon.
 ///
 /// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
+/// - `RecoveryJob` orders what a member does with its store's data in a recovery.
 /// - `EtcdBootstrap` decides the same as `Joiner` for a cluster that etcd's settings describe.
 /// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the
 ///   formats.
 ///
 /// Invariants:
 /// - Only the first listed member bootstraps, and only if a majority of the list responds and none
-///   has joined.
+///   has joined or has ever seen a member that has.
 /// - In a cluster with a CA, the store has no client port before access control is on.
 /// - Every attempt starts from the files on disk, and every step can be repeated.
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.
@@ -22,6 +25,8 @@ package enum Join {
     package static let port: UInt16 = 2386
     package static let defaultCertificateLifetime = Limits.certificateLifetime
     package static let clockSkew = Limits.clockSkew
+    package static let recoveryCheck = Limits.recoveryCheck
+    package static let calmRecoveryCheck = Limits.calmRecoveryCheck
     /// The store user of the operator, and the role that permits everything.
     package static let root = "root"
 

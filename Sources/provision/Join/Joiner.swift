@@ -12,9 +12,11 @@ package struct Joiner: Equatable, Sendable {
         /// Sends JOIN to a member. A worker saves the CA and the certificate that it gets.
         case requestAdmission(member: String, addresses: [String], withToken: Bool)
         case markWorker
+        /// Saves `MachineState.knownMember`.
+        case remember(member: String)
         case writeStoreConfig(StoreConfig)
         case restartStore
-        /// Creates the first users, and turns access control on.
+        /// Creates the first users, turns access control on, and ends a recovery with its record.
         case enableAccessControl
         case writeClusterConfig
         case startDaemons
@@ -23,6 +25,8 @@ package struct Joiner: Equatable, Sendable {
     /// A member's answer to JOIN_STATUS.
     package enum Probe: Equatable, Sendable {
         case joined, notJoined
+        /// It has not joined, but has seen a member that has.
+        case knowsCluster
         /// Its CA is not the one in the token.
         case otherCluster
         case unreachable(String)
@@ -61,6 +65,9 @@ package struct Joiner: Equatable, Sendable {
     private var lastAsked: String?
     /// The address that a worker last got a certificate for. A member may have left it out.
     private var certifiedAddress: String?
+    /// Since when a majority of the listed members has been ready to bootstrap.
+    private var majoritySince: Int64?
+    private var wasRefused = false
 
     package init(_ settings: JoinSettings) { self.settings = settings }
 
@@ -85,6 +92,9 @@ package struct Joiner: Equatable, Sendable {
     // MARK: The start of an attempt
 
     private mutating func begin() -> [Effect] {
+        if let job = machine.recovery, job.isRunning {
+            return stop(JoinStatus(.joining, job.activity), for: Limits.longestRetry)
+        }
         if let conflict { return stop(JoinStatus(.refused, conflict), for: Limits.slowRetry) }
         guard address != nil || machine.cluster != nil else {
             return fail(.transient("waiting for a network address"))
@@ -97,6 +107,7 @@ package struct Joiner: Equatable, Sendable {
             guard signing.isEmpty else { return run(signing + afterRenewal) }
             return run([], thenProbes: settings.role == .worker && needsCertificate)
         }
+        guard machine.recovery?.phase != .ready else { return run(signing + founding) }
         switch machine.store?.stage {
         case .bootstrap, .founder: return run(signing + founding)
         case .joiner, nil: return run(signing, thenProbes: true)
@@ -113,7 +124,8 @@ package struct Joiner: Equatable, Sendable {
                 + "'\(machine.name)'. If the host name has changed, restore it; otherwise remove "
                 + "that file, or the cluster section of the cloud-config"
         }
-        guard machine.cluster != nil || machine.store != nil else {
+        guard machine.cluster != nil || machine.store != nil || machine.recovery?.phase == .ready
+        else {
             guard machine.hasStoreData else { return nil }
             return "this machine has the store data of another cluster. Save it, and run "
                 + "'martlet machine reset'"
@@ -128,9 +140,11 @@ package struct Joiner: Equatable, Sendable {
     }
 
     /// A member keeps the address that its store was configured with.
-    private var address: String? {
+    package var address: String? {
         guard settings.role == .member else { return machine.addresses.first }
-        return machine.store?.address
+        return machine.store?.address ?? machine.recovery.flatMap {
+            $0.phase == .ready ? $0.address : nil
+        }
             ?? settings.members.map(\.address).first(where: machine.addresses.contains)
             ?? machine.addresses.first
     }
@@ -145,8 +159,14 @@ package struct Joiner: Equatable, Sendable {
     /// A daemon that has started without a valid certificate does not load the new one.
     private var afterRenewal: [Step] { hasValidCertificate ? [] : [.startDaemons] }
 
+    /// The store may have been recovered from before this worker joined.
+    private var mayBeForgotten: Bool {
+        machine.certificate.map { $0.issued < machine.recoveredAt } ?? false
+    }
+
     private var needsCertificate: Bool {
         guard let certificate = machine.certificate, !certificate.isDue(at: machine.now),
+            !mayBeForgotten,
             certificate.commonName == settings.role.user(machine.name)
         else { return true }
         return certificateAddresses.contains {
@@ -158,7 +178,8 @@ package struct Joiner: Equatable, Sendable {
     // MARK: Founding or joining
 
     private var targets: [String] {
-        (settings.members.map(\.address) + (machine.cluster ?? [])).withoutRepeats
+        let known = (machine.cluster ?? []) + [machine.knownMember].compactMap { $0 }
+        return (settings.members.map(\.address) + known).withoutRepeats
             .filter { !machine.addresses.contains($0) && Join.unicastAddress($0) != nil }
     }
 
@@ -181,13 +202,28 @@ package struct Joiner: Equatable, Sendable {
         }
         if let member {
             lastAsked = member
-            return announce("joining through \(member)") + run(joining(member))
+            let isNews = settings.role == .member && machine.knownMember == nil
+            let memory: [Step] = isNews ? [.remember(member: member)] : []
+            return announce("joining through \(member)") + run(memory + joining(member))
         }
         let unjoined = targets.count { answers[$0] == .notJoined }
-        guard isFounder, 2 * (unjoined + 1) > settings.members.count else {
+        guard isFounder, !knowsCluster(answers), 2 * (unjoined + 1) > settings.members.count else {
+            majoritySince = nil
+            return fail(obstacle(answers))
+        }
+        // A member that does not respond may have a cluster's data. Its workers need time to say so.
+        let since = min(majoritySince ?? machine.now, machine.now)
+        majoritySince = since
+        guard unjoined == targets.count || machine.now >= since + Limits.foundingGrace else {
             return fail(obstacle(answers))
         }
         return announce("bootstrapping the cluster") + run(founding)
+    }
+
+    /// Whether a cluster exists although no member of it has responded.
+    private func knowsCluster(_ answers: [String: Probe]) -> Bool {
+        machine.knownMember != nil || targets.contains { answers[$0] == .knowsCluster }
+            || machine.hasSeenWorker && targets.contains { answers[$0] != .notJoined }
     }
 
     private var isFounder: Bool {
@@ -207,13 +243,18 @@ package struct Joiner: Equatable, Sendable {
             switch answers[target] {
             case .unreachable(let why): why
             case .otherCluster: "\(target) belongs to another cluster"
-            case .notJoined, .joined, nil: "\(target) has not joined yet"
+            case .notJoined, .knowsCluster, .joined, nil: "\(target) has not joined yet"
             }
         }
         let goal =
-            isFounder
-            ? "a majority of the listed members, to bootstrap the cluster"
-            : "a member that has joined"
+            if machine.cluster == nil, settings.role == .member, knowsCluster(answers) {
+                "a member of the existing cluster, or for 'martlet cluster recover'"
+            } else if isFounder {
+                (majoritySince == nil ? "a majority of the" : "the other")
+                    + " listed members, to bootstrap the cluster"
+            } else {
+                "a member that has joined"
+            }
         return .transient("waiting for \(goal): \(details.joined(separator: "; "))")
     }
 
@@ -230,7 +271,7 @@ package struct Joiner: Equatable, Sendable {
         let isRenewal = machine.cluster != nil
         let admission = Step.requestAdmission(
             member: member, addresses: certificateAddresses,
-            withToken: !isRenewal || !hasValidCertificate)
+            withToken: !isRenewal || !hasValidCertificate || mayBeForgotten && wasRefused)
         if isRenewal { return [admission, .writeClusterConfig] + afterRenewal }
         guard settings.role == .member, let address else {
             return [admission, .markWorker, .writeClusterConfig, .startDaemons]
@@ -251,7 +292,7 @@ package struct Joiner: Equatable, Sendable {
         }
         if thenProbes { return probe() }
         delay = Limits.firstRetry
-        lastAsked = nil
+        (lastAsked, wasRefused) = (nil, false)
         let status = JoinStatus(.joined, "joined as \(settings.role) '\(machine.name)'")
         return stop(status, for: Limits.renewalCheck)
     }
@@ -261,10 +302,11 @@ package struct Joiner: Equatable, Sendable {
     }
 
     private mutating func fail(_ failure: JoinFailure) -> [Effect] {
+        if case .refused = failure { wasRefused.toggle() }
         let pause = delay
         delay = min(Instant.Span(nanoseconds: 2 * delay.nanoseconds), Limits.longestRetry)
         if machine.cluster != nil, machine.hasStartedDaemons {
-            let isUrgent = machine.certificate?.isValid(at: machine.now) != true
+            let isUrgent = !hasValidCertificate || mayBeForgotten
             return stop(
                 JoinStatus(.joined, "cannot renew the certificate: \(failure)"),
                 for: isUrgent ? pause : Limits.slowRetry)

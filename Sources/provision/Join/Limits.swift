@@ -23,6 +23,14 @@ package enum Limits {
     /// Between checks of the certificate and the machine's address.
     package static let renewalCheck = Instant.Span.seconds(5)
 
+    /// Seconds for which the first member waits for the last ones, before it bootstraps without them.
+    package static let foundingGrace: Int64 = 12
+    /// Between a machine's checks for a recovery, and between those of a member that has a leader.
+    package static let recoveryCheck = Instant.Span.seconds(5)
+    package static let calmRecoveryCheck = Instant.Span.seconds(15)
+    /// For the members of a running cluster to notice a recovery, and for `Exclusive=` units to stop.
+    package static let replacement = Instant.Span.seconds(40)
+
     /// Permissions of one worker: the store's limit for a role. Further requests are not granted.
     package static let permissions = 4_096
     /// Bytes of a key that a worker asks for.

@@ -18,6 +18,13 @@ package struct MachineState: Equatable, Sendable {
     package var cluster: [String]?
     /// The other daemons were started after the join.
     package var hasStartedDaemons = false
+    /// A member that had joined when this machine had not. It proves that there is a cluster.
+    package var knownMember: String?
+    /// A worker that has a certificate has asked for the cluster, which proves that there was one.
+    package var hasSeenWorker = false
+    package var recovery: RecoveryJob?
+    /// When a recovery replaced the store that this worker cannot use; 0 if none did.
+    package var recoveredAt: Int64 = 0
 
     package init(name: String, addresses: [String], now: Int64) {
         self.name = name
@@ -38,12 +45,13 @@ package struct CertificateState: Equatable, Sendable {
         self.validity = validity
     }
 
+    var issued: Int64 { validity.from + Limits.clockSkew }
+
     package func isValid(at now: Int64) -> Bool { validity.from <= now && now < validity.to }
 
     /// Half of its lifetime is over, or it is from a time when the clock was ahead.
     package func isDue(at now: Int64) -> Bool {
-        let issued = validity.from + Limits.clockSkew
-        return !isValid(at: now) || now >= issued + (validity.to - issued) / 2
+        !isValid(at: now) || now >= issued + (validity.to - issued) / 2
     }
 }
 

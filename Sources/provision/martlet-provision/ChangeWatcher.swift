@@ -78,6 +78,8 @@ final class ChangeWatcher: Service {
     ) -> Replica {
         client.replica(key, to: []) { [weak self] notice in
             guard let self else { return }
+            let isStale = if case .stale = notice { true } else { false }
+            (membership as? JoinService)?.recovery.isStoreStale = isStale
             notice.replay(reset: { use(self, nil) }, apply: { use(self, $1) })
             startIfRequested()
         }

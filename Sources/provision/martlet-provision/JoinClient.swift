@@ -42,9 +42,21 @@ final class JoinClient {
     ) {
         status(of: member, tls) { outcome in
             switch outcome {
-            case .success(let status): done(status.joined ? .joined : .notJoined)
+            case .success(let status):
+                done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
             case .failure(let failure): done(.unreachable(failure.description))
             }
+        }
+    }
+
+    /// Asks with this machine's certificate.
+    func status(
+        of member: String, then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
+    ) {
+        do throws(JoinFailure) {
+            status(of: member, try MachineFiles.context(), then: done)
+        } catch {
+            done(.failure(error))
         }
     }
 

@@ -13,15 +13,20 @@ final class JoinServer {
     var registrar: Registrar?
     private(set) var admitted = 0
     private(set) var refused = 0
+    private(set) var hasSeenWorker = false
     private let server: Server
+    private let recovery: RecoveryCalls
     private let keyring: Keyring
     private let token: JoinToken
     private let context: DaemonContext
     private var pending = 0
     private var logInterval = (start: Instant.zero, count: 0)
 
-    init(_ context: DaemonContext, _ settings: JoinSettings, _ keyring: Keyring) throws(JoinFailure)
-    {
+    init(
+        _ context: DaemonContext, _ settings: JoinSettings, _ keyring: Keyring,
+        _ recovery: RecoveryCalls
+    ) throws(JoinFailure) {
+        self.recovery = recovery
         self.context = context
         self.keyring = keyring
         token = settings.token
@@ -53,10 +58,9 @@ final class JoinServer {
     private func receive(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
         switch header.method {
         case .joinStatus:
-            let status = JoinStatusResponse(
-                machine: ThisMachine.name, joined: registrar != nil,
-                ca: keyring.context.authorities[0].pem)
+            if connection.certificate?.workerName != nil { hasSeenWorker = true }
             answer(connection, header, status)
+        case .recoveryStatus, .recover: recover(connection, header, body)
         case .join:
             guard let request = try? JoinRequest(decoding: body) else {
                 return fail(connection, header, .badMessage, "the request is malformed")
@@ -65,6 +69,36 @@ final class JoinServer {
                 self?.finish(request, connection, header, $0)
             }
         default: fail(connection, header, .unknownMethod, "this is the join port, not the store")
+        }
+    }
+
+    private var status: JoinStatusResponse {
+        let job = try? RecoveryFiles.load()
+        let record = recovery.announcement
+        return JoinStatusResponse(
+            machine: ThisMachine.name, joined: registrar != nil && job?.isRunning != true,
+            ca: keyring.context.authorities[0].pem,
+            knowsCluster: MachineFiles.knowsCluster || (job?.phase ?? .failed) != .failed,
+            replacedClusters: record?.replacedClusters ?? [], recoveredAt: record?.time ?? 0)
+    }
+
+    private func recover(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
+        guard connection.certificate?.commonName == Join.root else {
+            return fail(
+                connection, header, .notPermitted, "a recovery needs the certificate of 'root'")
+        }
+        guard header.method == .recover else {
+            return recovery.status { [weak self] in self?.answer(connection, header, $0) }
+        }
+        guard let request = try? RecoverRequest(decoding: body) else {
+            return fail(connection, header, .badMessage, "the request is malformed")
+        }
+        recovery.perform(request) { [weak self] failure in
+            switch failure {
+            case nil: self?.answer(connection, header, RecoverResponse())
+            case .refused(let why): self?.fail(connection, header, .notPermitted, why)
+            case .transient(let why): self?.fail(connection, header, .overloaded, why)
+            }
         }
     }
 

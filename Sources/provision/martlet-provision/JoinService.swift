@@ -10,6 +10,7 @@ import Wire
 
 /// Performs the effects of a `Joiner`, and runs a member's join port.
 final class JoinService: Service {
+    let recovery: RecoveryWatch
     private let context: DaemonContext
     private let settings: JoinSettings
     private let certificateLifetime: Int64
@@ -37,6 +38,7 @@ final class JoinService: Service {
         self.certificateLifetime = certificateLifetime
         self.reporter = reporter
         members = JoinClient(context, settings)
+        recovery = RecoveryWatch(context, settings, members)
         joiner = Joiner(settings)
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
         observe()
@@ -68,6 +70,7 @@ final class JoinService: Service {
     func stop(then done: @escaping () -> Void) {
         timer?.close()
         timer = nil
+        recovery.close()
         server?.close()
         done()
     }
@@ -77,6 +80,8 @@ final class JoinService: Service {
     private func observe() {
         do throws(JoinFailure) {
             machine = try MachineFiles.observe(token: settings.token)
+            machine?.hasSeenWorker = server?.hasSeenWorker ?? false
+            machine?.recoveredAt = recovery.recoveredAt
             try serve()
         } catch {
             reporter.report(JoinStatus(.joining, error.description))
@@ -108,6 +113,9 @@ final class JoinService: Service {
         do throws(JoinFailure) {
             if let failure { throw failure }
             machine = try MachineFiles.observe(token: settings.token)
+            guard machine?.recovery?.isRunning != true else {
+                throw .transient("a recovery has begun")
+            }
             try serve()
         } catch {
             return send(.failed(error))
@@ -121,7 +129,12 @@ final class JoinService: Service {
             machine.certificate?.commonName == settings.role.user(machine.name)
         else { return }
         if keyring == nil { keyring = Keyring(try MachineFiles.context()) }
-        if server == nil, let keyring { server = try JoinServer(context, settings, keyring) }
+        if server == nil, let keyring {
+            let calls = RecoveryCalls(context, recovery, reporter) { [weak self] in
+                self?.joiner.address
+            }
+            server = try JoinServer(context, settings, keyring, calls)
+        }
         guard let server, server.registrar == nil, let store = try MachineFiles.storeEndpoints()
         else { return }
         let client = context.connect(
@@ -145,6 +158,8 @@ final class JoinService: Service {
             complete(done) { () throws(JoinFailure) in
                 try MachineFiles.write([], to: MachineFiles.workerMarker)
             }
+        case .remember(let member):
+            complete(done) { () throws(JoinFailure) in try MachineFiles.remember(member: member) }
         case .writeStoreConfig(let config):
             complete(done) { () throws(JoinFailure) in try write(config) }
         case .restartStore:
@@ -203,9 +218,13 @@ final class JoinService: Service {
             role: .member, machineID: ThisMachine.id,
             publicKey: String(decoding: key.pem, as: UTF8.self), addresses: [address])
         let client = Client(
-            on: context.loop, [.unix("/run/martlet/store.sock")], software: context.software)
+            on: context.loop, [LocalStore.socket], software: context.software)
         let enable = StoreUsers(client: client).enableAccessControl(founder: name, identity)
-        enable { [loop = context.loop] failure in
+        let forget: Action = {
+            complete($0) { () throws(JoinFailure) in try RecoveryFiles.remove() }
+        }
+        let record = machine?.recovery?.announcement.map { [client.save($0), forget] } ?? []
+        inOrder([enable] + record) { [loop = context.loop] failure in
             loop.nextTurn { client.close() }
             done(failure)
         }

@@ -17,9 +17,11 @@ enum MachineFiles {
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     private static let storeConfigs = "/etc/martlet/store"
-    private static let storeData = "/var/lib/martlet/store"
+    private static let knownMember = "/var/lib/martlet/provision/known-member"
 
     static func storeConfig(of machine: String) -> String { "\(storeConfigs)/\(machine).conf" }
+
+    static func storeData(of machine: String) -> String { "/var/lib/martlet/store/\(machine)" }
 
     /// Seconds since 1970.
     static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
@@ -35,12 +37,19 @@ enum MachineFiles {
             $0.hasSuffix(".conf")
         }
         state.hasForeignStoreConfig = configs > (state.store == nil ? 0 : 1)
-        state.hasStoreData =
-            (try? SmallFile.names(in: "\(storeData)/\(state.name)"))?.isEmpty == false
+        state.hasStoreData = hasStoreData(of: state.name)
+        state.knownMember = try text(knownMember)
+        state.recovery = try RecoveryFiles.load()
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
         return state
     }
+
+    static func hasStoreData(of machine: String) -> Bool {
+        (try? SmallFile.names(in: storeData(of: machine)))?.isEmpty == false
+    }
+
+    static var knowsCluster: Bool { FileStamp(of: knownMember) != nil }
 
     /// Nil before the machine has joined.
     static func storeEndpoints() throws(JoinFailure) -> [Address]? {
@@ -134,6 +143,21 @@ enum MachineFiles {
             throw .transient("cannot write '\(path)': \(error)")
         }
         return true
+    }
+
+    /// Removes the file durably, if it exists.
+    static func remove(_ path: String) throws(JoinFailure) {
+        guard FileStamp(of: path) != nil else { return }
+        do {
+            try SmallFile.remove(path)
+            try FileDescriptor(opening: folder(of: path), O_RDONLY | O_DIRECTORY).sync()
+        } catch {
+            throw .transient("cannot remove '\(path)': \(error)")
+        }
+    }
+
+    static func remember(member address: String) throws(JoinFailure) {
+        try write(Array(address.utf8), to: knownMember)
     }
 
     static func writeClusterConfig(endpoints: [String], usesTLS: Bool = true) throws(JoinFailure) {

@@ -6,7 +6,8 @@ import Join
 import Roff
 
 /// martlet-provision: the daemon that joins this machine to its cluster and renews its certificate
-/// (`JoinService`). The subcommands `boot` and `change` apply cloud-configs.
+/// (`JoinService`). The subcommands `boot` and `change` apply cloud-configs, and `recover`
+/// changes a member's data in a recovery.
 @main
 struct MartletProvision: DaemonCommand {
     static let configuration = CommandConfiguration(
@@ -21,7 +22,8 @@ struct MartletProvision: DaemonCommand {
 
             Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.
             """,
-        version: DaemonMain.version, subcommands: [BootCommand.self, ChangeCommand.self])
+        version: DaemonMain.version,
+        subcommands: [BootCommand.self, ChangeCommand.self, RecoverCommand.self])
 
     @OptionGroup var daemon: DaemonFlags
 
