@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CALLS(X)                                                                                   \
     X(global_init) X(easy_init) X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)    \
@@ -166,9 +167,9 @@ void ccurl_session_method(CURL *easy, const char *method) {
     curl.easy_setopt(easy, CURLOPT_CUSTOMREQUEST, *method ? method : NULL);
 }
 
-CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
-                               size_t (*take)(char *, size_t, size_t, void *), void *context,
-                               long *status, void *error) {
+static CURLcode perform(CURL *easy, const char *url, const char *header,
+                        size_t (*take)(char *, size_t, size_t, void *), void *context, long *status,
+                        void *error) {
     struct curl_slist *headers = NULL;
     char *lines = strdup(header), *rest = lines;
     if (!lines) return CURLE_OUT_OF_MEMORY;
@@ -176,10 +177,6 @@ CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, co
         if (*line) headers = curl.slist_append(headers, line);
     free(lines);
     curl.easy_setopt(easy, CURLOPT_URL, url);
-    if (*body)
-        curl.easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);
-    else
-        curl.easy_setopt(easy, CURLOPT_HTTPGET, 1L);
     curl.easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
     curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, take);
     curl.easy_setopt(easy, CURLOPT_WRITEDATA, context);
@@ -190,4 +187,50 @@ CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, co
     curl.easy_setopt(easy, CURLOPT_HTTPHEADER, NULL);
     curl.slist_free_all(headers);
     return code;
+}
+
+CURLcode ccurl_session_perform(CURL *easy, const char *url, const char *body, const char *header,
+                               size_t (*take)(char *, size_t, size_t, void *), void *context,
+                               long *status, void *error) {
+    if (*body)
+        curl.easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body);
+    else
+        curl.easy_setopt(easy, CURLOPT_HTTPGET, 1L);
+    return perform(easy, url, header, take, context, status, error);
+}
+
+static size_t read_upload(char *bytes, size_t size, size_t count, void *file) {
+    ssize_t done = read((int)(long)file, bytes, size * count);
+    return done < 0 ? CURL_READFUNC_ABORT : (size_t)done;
+}
+
+// libcurl rewinds when it repeats a request on a new connection.
+static int seek_upload(void *file, curl_off_t offset, int origin) {
+    return lseek((int)(long)file, offset, origin) < 0 ? CURL_SEEKFUNC_FAIL : CURL_SEEKFUNC_OK;
+}
+
+CURLcode ccurl_session_upload(CURL *easy, const char *url, int file, long size, const char *header,
+                              size_t (*take)(char *, size_t, size_t, void *), void *context,
+                              long *status, void *error) {
+    curl.easy_setopt(easy, CURLOPT_UPLOAD, 1L);
+    curl.easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)size);
+    curl.easy_setopt(easy, CURLOPT_READFUNCTION, read_upload);
+    curl.easy_setopt(easy, CURLOPT_READDATA, (void *)(long)file);
+    curl.easy_setopt(easy, CURLOPT_SEEKFUNCTION, seek_upload);
+    curl.easy_setopt(easy, CURLOPT_SEEKDATA, (void *)(long)file);
+    CURLcode code = perform(easy, url, header, take, context, status, error);
+    curl.easy_setopt(easy, CURLOPT_UPLOAD, 0L);
+    return code;
+}
+
+bool ccurl_session_sign(CURL *easy, const char *scope, const char *key_id, const char *secret) {
+    return curl.easy_setopt(easy, CURLOPT_AWS_SIGV4, scope) == CURLE_OK &&
+           curl.easy_setopt(easy, CURLOPT_USERNAME, key_id) == CURLE_OK &&
+           curl.easy_setopt(easy, CURLOPT_PASSWORD, secret) == CURLE_OK;
+}
+
+long ccurl_session_status(CURL *easy) {
+    long status = 0;
+    curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+    return status;
 }

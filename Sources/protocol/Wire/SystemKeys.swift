@@ -26,6 +26,9 @@ package enum SystemKeys {
     package static let problems = key("health/problems/")
     package static let webhookStatus = key("health/webhook")
     package static let webhookURL = key("secrets/.webhook")
+    package static let backupStatuses = key("health/backups/")
+    package static let backupSeries = key("backups/series")
+    package static let backupTarget = key("secrets/.backup-target")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")
