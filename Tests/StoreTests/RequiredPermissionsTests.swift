@@ -44,6 +44,7 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
     private func isElsewhere(_ method: Wire::Method) -> Bool {
         switch method {
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
+            .machineDiagnostics,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .peerSecretsKeys:
@@ -344,7 +345,9 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
         #expect(states.allSatisfy { $0.appliedIndex == states[0].appliedIndex })
     }
 
-    @Test(arguments: [.secretsKeysGet, .secretsKeysAdd, .userList] as [Wire::Method])
+    @Test(
+        arguments: [.secretsKeysGet, .secretsKeysAdd, .secretsKeysStatus, .userList]
+            as [Wire::Method])
     func aLaggingMemberRefusesAnonymousCalls(method: Wire::Method) throws {
         let cluster = TestCluster(3)
         let leader = cluster.elect()

@@ -502,6 +502,141 @@ void   martlet__machine__machine_reach_response__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_reach_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__machine__machine_diagnostics_request__init
+                     (Martlet__Machine__MachineDiagnosticsRequest         *message)
+{
+  static const Martlet__Machine__MachineDiagnosticsRequest init_value = MARTLET__MACHINE__MACHINE_DIAGNOSTICS_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__machine_diagnostics_request__get_packed_size
+                     (const Martlet__Machine__MachineDiagnosticsRequest *message)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__machine_diagnostics_request__pack
+                     (const Martlet__Machine__MachineDiagnosticsRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__machine_diagnostics_request__pack_to_buffer
+                     (const Martlet__Machine__MachineDiagnosticsRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__MachineDiagnosticsRequest *
+       martlet__machine__machine_diagnostics_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__MachineDiagnosticsRequest *)
+     protobuf_c_message_unpack (&martlet__machine__machine_diagnostics_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__machine_diagnostics_request__free_unpacked
+                     (Martlet__Machine__MachineDiagnosticsRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__diagnostic_file__init
+                     (Martlet__Machine__DiagnosticFile         *message)
+{
+  static const Martlet__Machine__DiagnosticFile init_value = MARTLET__MACHINE__DIAGNOSTIC_FILE__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__diagnostic_file__get_packed_size
+                     (const Martlet__Machine__DiagnosticFile *message)
+{
+  assert(message->base.descriptor == &martlet__machine__diagnostic_file__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__diagnostic_file__pack
+                     (const Martlet__Machine__DiagnosticFile *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__diagnostic_file__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__diagnostic_file__pack_to_buffer
+                     (const Martlet__Machine__DiagnosticFile *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__diagnostic_file__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__DiagnosticFile *
+       martlet__machine__diagnostic_file__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__DiagnosticFile *)
+     protobuf_c_message_unpack (&martlet__machine__diagnostic_file__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__diagnostic_file__free_unpacked
+                     (Martlet__Machine__DiagnosticFile *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__diagnostic_file__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__machine_diagnostics_response__init
+                     (Martlet__Machine__MachineDiagnosticsResponse         *message)
+{
+  static const Martlet__Machine__MachineDiagnosticsResponse init_value = MARTLET__MACHINE__MACHINE_DIAGNOSTICS_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__machine_diagnostics_response__get_packed_size
+                     (const Martlet__Machine__MachineDiagnosticsResponse *message)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__machine_diagnostics_response__pack
+                     (const Martlet__Machine__MachineDiagnosticsResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__machine_diagnostics_response__pack_to_buffer
+                     (const Martlet__Machine__MachineDiagnosticsResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__MachineDiagnosticsResponse *
+       martlet__machine__machine_diagnostics_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__MachineDiagnosticsResponse *)
+     protobuf_c_message_unpack (&martlet__machine__machine_diagnostics_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__machine_diagnostics_response__free_unpacked
+                     (Martlet__Machine__MachineDiagnosticsResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__machine_diagnostics_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[7] =
 {
   {
@@ -1190,5 +1325,171 @@ const ProtobufCMessageDescriptor martlet__machine__machine_reach_response__descr
   martlet__machine__machine_reach_response__field_indices_by_name,
   1,  martlet__machine__machine_reach_response__number_ranges,
   (ProtobufCMessageInit) martlet__machine__machine_reach_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_diagnostics_request__field_descriptors[2] =
+{
+  {
+    "log_seconds",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineDiagnosticsRequest, log_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "timeout_seconds",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineDiagnosticsRequest, timeout_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_diagnostics_request__field_indices_by_name[] = {
+  0,   /* field[0] = log_seconds */
+  1,   /* field[1] = timeout_seconds */
+};
+static const ProtobufCIntRange martlet__machine__machine_diagnostics_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.MachineDiagnosticsRequest",
+  "MachineDiagnosticsRequest",
+  "Martlet__Machine__MachineDiagnosticsRequest",
+  "martlet.machine",
+  sizeof(Martlet__Machine__MachineDiagnosticsRequest),
+  2,
+  martlet__machine__machine_diagnostics_request__field_descriptors,
+  martlet__machine__machine_diagnostics_request__field_indices_by_name,
+  1,  martlet__machine__machine_diagnostics_request__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__machine_diagnostics_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__diagnostic_file__field_descriptors[3] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DiagnosticFile, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DiagnosticFile, content),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "omission",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DiagnosticFile, omission),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__diagnostic_file__field_indices_by_name[] = {
+  1,   /* field[1] = content */
+  0,   /* field[0] = name */
+  2,   /* field[2] = omission */
+};
+static const ProtobufCIntRange martlet__machine__diagnostic_file__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__machine__diagnostic_file__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.DiagnosticFile",
+  "DiagnosticFile",
+  "Martlet__Machine__DiagnosticFile",
+  "martlet.machine",
+  sizeof(Martlet__Machine__DiagnosticFile),
+  3,
+  martlet__machine__diagnostic_file__field_descriptors,
+  martlet__machine__diagnostic_file__field_indices_by_name,
+  1,  martlet__machine__diagnostic_file__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__diagnostic_file__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_diagnostics_response__field_descriptors[2] =
+{
+  {
+    "machine",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineDiagnosticsResponse, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "files",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Machine__MachineDiagnosticsResponse, n_files),
+    offsetof(Martlet__Machine__MachineDiagnosticsResponse, files),
+    &martlet__machine__diagnostic_file__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_diagnostics_response__field_indices_by_name[] = {
+  1,   /* field[1] = files */
+  0,   /* field[0] = machine */
+};
+static const ProtobufCIntRange martlet__machine__machine_diagnostics_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.MachineDiagnosticsResponse",
+  "MachineDiagnosticsResponse",
+  "Martlet__Machine__MachineDiagnosticsResponse",
+  "martlet.machine",
+  sizeof(Martlet__Machine__MachineDiagnosticsResponse),
+  2,
+  martlet__machine__machine_diagnostics_response__field_descriptors,
+  martlet__machine__machine_diagnostics_response__field_indices_by_name,
+  1,  martlet__machine__machine_diagnostics_response__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__machine_diagnostics_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -1362,7 +1362,7 @@ const ProtobufCMessageDescriptor martlet__raft__announcement__descriptor =
   (ProtobufCMessageInit) martlet__raft__announcement__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__raft__secrets_key_exchange__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__raft__secrets_key_exchange__field_descriptors[4] =
 {
   {
     "held",
@@ -1400,16 +1400,29 @@ static const ProtobufCFieldDescriptor martlet__raft__secrets_key_exchange__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "members",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Raft__SecretsKeyExchange, n_members),
+    offsetof(Martlet__Raft__SecretsKeyExchange, members),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__raft__secrets_key_exchange__field_indices_by_name[] = {
   0,   /* field[0] = held */
   1,   /* field[1] = keys */
+  3,   /* field[3] = members */
   2,   /* field[2] = reply */
 };
 static const ProtobufCIntRange martlet__raft__secrets_key_exchange__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__raft__secrets_key_exchange__descriptor =
 {
@@ -1419,7 +1432,7 @@ const ProtobufCMessageDescriptor martlet__raft__secrets_key_exchange__descriptor
   "Martlet__Raft__SecretsKeyExchange",
   "martlet.raft",
   sizeof(Martlet__Raft__SecretsKeyExchange),
-  3,
+  4,
   martlet__raft__secrets_key_exchange__field_descriptors,
   martlet__raft__secrets_key_exchange__field_indices_by_name,
   1,  martlet__raft__secrets_key_exchange__number_ranges,

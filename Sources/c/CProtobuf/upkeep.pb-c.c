@@ -997,6 +997,141 @@ void   martlet__upkeep__secrets_keys_response__free_unpacked
   assert(message->base.descriptor == &martlet__upkeep__secrets_keys_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__upkeep__secrets_keys_status_request__init
+                     (Martlet__Upkeep__SecretsKeysStatusRequest         *message)
+{
+  static const Martlet__Upkeep__SecretsKeysStatusRequest init_value = MARTLET__UPKEEP__SECRETS_KEYS_STATUS_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__upkeep__secrets_keys_status_request__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest *message)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__upkeep__secrets_keys_status_request__pack
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__upkeep__secrets_keys_status_request__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Upkeep__SecretsKeysStatusRequest *
+       martlet__upkeep__secrets_keys_status_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Upkeep__SecretsKeysStatusRequest *)
+     protobuf_c_message_unpack (&martlet__upkeep__secrets_keys_status_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__upkeep__secrets_keys_status_request__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysStatusRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__upkeep__member_secrets_keys__init
+                     (Martlet__Upkeep__MemberSecretsKeys         *message)
+{
+  static const Martlet__Upkeep__MemberSecretsKeys init_value = MARTLET__UPKEEP__MEMBER_SECRETS_KEYS__INIT;
+  *message = init_value;
+}
+size_t martlet__upkeep__member_secrets_keys__get_packed_size
+                     (const Martlet__Upkeep__MemberSecretsKeys *message)
+{
+  assert(message->base.descriptor == &martlet__upkeep__member_secrets_keys__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__upkeep__member_secrets_keys__pack
+                     (const Martlet__Upkeep__MemberSecretsKeys *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__upkeep__member_secrets_keys__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__upkeep__member_secrets_keys__pack_to_buffer
+                     (const Martlet__Upkeep__MemberSecretsKeys *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__upkeep__member_secrets_keys__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Upkeep__MemberSecretsKeys *
+       martlet__upkeep__member_secrets_keys__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Upkeep__MemberSecretsKeys *)
+     protobuf_c_message_unpack (&martlet__upkeep__member_secrets_keys__descriptor,
+                                allocator, len, data);
+}
+void   martlet__upkeep__member_secrets_keys__free_unpacked
+                     (Martlet__Upkeep__MemberSecretsKeys *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__upkeep__member_secrets_keys__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__upkeep__secrets_keys_status_response__init
+                     (Martlet__Upkeep__SecretsKeysStatusResponse         *message)
+{
+  static const Martlet__Upkeep__SecretsKeysStatusResponse init_value = MARTLET__UPKEEP__SECRETS_KEYS_STATUS_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__upkeep__secrets_keys_status_response__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse *message)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__upkeep__secrets_keys_status_response__pack
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__upkeep__secrets_keys_status_response__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Upkeep__SecretsKeysStatusResponse *
+       martlet__upkeep__secrets_keys_status_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Upkeep__SecretsKeysStatusResponse *)
+     protobuf_c_message_unpack (&martlet__upkeep__secrets_keys_status_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__upkeep__secrets_keys_status_response__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysStatusResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__upkeep__secrets_keys_status_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 #define martlet__upkeep__metrics_request__field_descriptors NULL
 #define martlet__upkeep__metrics_request__field_indices_by_name NULL
 #define martlet__upkeep__metrics_request__number_ranges NULL
@@ -2681,6 +2816,256 @@ const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_response__descrip
   martlet__upkeep__secrets_keys_response__field_indices_by_name,
   1,  martlet__upkeep__secrets_keys_response__number_ranges,
   (ProtobufCMessageInit) martlet__upkeep__secrets_keys_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+#define martlet__upkeep__secrets_keys_status_request__field_descriptors NULL
+#define martlet__upkeep__secrets_keys_status_request__field_indices_by_name NULL
+#define martlet__upkeep__secrets_keys_status_request__number_ranges NULL
+const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_status_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.upkeep.SecretsKeysStatusRequest",
+  "SecretsKeysStatusRequest",
+  "Martlet__Upkeep__SecretsKeysStatusRequest",
+  "martlet.upkeep",
+  sizeof(Martlet__Upkeep__SecretsKeysStatusRequest),
+  0,
+  martlet__upkeep__secrets_keys_status_request__field_descriptors,
+  martlet__upkeep__secrets_keys_status_request__field_indices_by_name,
+  0,  martlet__upkeep__secrets_keys_status_request__number_ranges,
+  (ProtobufCMessageInit) martlet__upkeep__secrets_keys_status_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__upkeep__member_secrets_keys__field_descriptors[6] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_voter",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, is_voter),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reachable",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, reachable),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reported",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, reported),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rotates",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, rotates),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "held",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, n_held),
+    offsetof(Martlet__Upkeep__MemberSecretsKeys, held),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__upkeep__member_secrets_keys__field_indices_by_name[] = {
+  5,   /* field[5] = held */
+  1,   /* field[1] = is_voter */
+  0,   /* field[0] = name */
+  2,   /* field[2] = reachable */
+  3,   /* field[3] = reported */
+  4,   /* field[4] = rotates */
+};
+static const ProtobufCIntRange martlet__upkeep__member_secrets_keys__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__upkeep__member_secrets_keys__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.upkeep.MemberSecretsKeys",
+  "MemberSecretsKeys",
+  "Martlet__Upkeep__MemberSecretsKeys",
+  "martlet.upkeep",
+  sizeof(Martlet__Upkeep__MemberSecretsKeys),
+  6,
+  martlet__upkeep__member_secrets_keys__field_descriptors,
+  martlet__upkeep__member_secrets_keys__field_indices_by_name,
+  1,  martlet__upkeep__member_secrets_keys__number_ranges,
+  (ProtobufCMessageInit) martlet__upkeep__member_secrets_keys__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__upkeep__secrets_keys_status_response__field_descriptors[8] =
+{
+  {
+    "members",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, n_members),
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, members),
+    &martlet__upkeep__member_secrets_keys__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rotation",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, rotation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rotation_revision",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, rotation_revision),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "secrets",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, secrets),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pending",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, pending),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pending_names",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_BYTES,
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, n_pending_names),
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, pending_names),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unreadable",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, unreadable),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "revision",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Upkeep__SecretsKeysStatusResponse, revision),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__upkeep__secrets_keys_status_response__field_indices_by_name[] = {
+  0,   /* field[0] = members */
+  4,   /* field[4] = pending */
+  5,   /* field[5] = pending_names */
+  7,   /* field[7] = revision */
+  1,   /* field[1] = rotation */
+  2,   /* field[2] = rotation_revision */
+  3,   /* field[3] = secrets */
+  6,   /* field[6] = unreadable */
+};
+static const ProtobufCIntRange martlet__upkeep__secrets_keys_status_response__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 8 }
+};
+const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_status_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.upkeep.SecretsKeysStatusResponse",
+  "SecretsKeysStatusResponse",
+  "Martlet__Upkeep__SecretsKeysStatusResponse",
+  "martlet.upkeep",
+  sizeof(Martlet__Upkeep__SecretsKeysStatusResponse),
+  8,
+  martlet__upkeep__secrets_keys_status_response__field_descriptors,
+  martlet__upkeep__secrets_keys_status_response__field_indices_by_name,
+  1,  martlet__upkeep__secrets_keys_status_response__number_ranges,
+  (ProtobufCMessageInit) martlet__upkeep__secrets_keys_status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCEnumValue martlet__upkeep__slow_cause__enum_values_by_number[7] =

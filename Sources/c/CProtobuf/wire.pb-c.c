@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[84] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -690,10 +690,12 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82]
   { "SCRUB", "MARTLET__WIRE__METHOD__SCRUB", 135 },
   { "SECRETS_KEYS_GET", "MARTLET__WIRE__METHOD__SECRETS_KEYS_GET", 136 },
   { "SECRETS_KEYS_ADD", "MARTLET__WIRE__METHOD__SECRETS_KEYS_ADD", 137 },
+  { "SECRETS_KEYS_STATUS", "MARTLET__WIRE__METHOD__SECRETS_KEYS_STATUS", 138 },
   { "MACHINE_STATUS", "MARTLET__WIRE__METHOD__MACHINE_STATUS", 144 },
   { "MACHINE_REACH", "MARTLET__WIRE__METHOD__MACHINE_REACH", 145 },
   { "MACHINE_CALL", "MARTLET__WIRE__METHOD__MACHINE_CALL", 146 },
   { "MACHINE_INPUT", "MARTLET__WIRE__METHOD__MACHINE_INPUT", 147 },
+  { "MACHINE_DIAGNOSTICS", "MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS", 148 },
   { "UPDATE_STATUS", "MARTLET__WIRE__METHOD__UPDATE_STATUS", 160 },
   { "UPDATE_INSTALL", "MARTLET__WIRE__METHOD__UPDATE_INSTALL", 161 },
   { "UPDATE_REBOOT", "MARTLET__WIRE__METHOD__UPDATE_REBOOT", 162 },
@@ -707,9 +709,9 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82]
   { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{0, 82}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 73},{176, 82},{0, 84}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[82] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[84] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -724,8 +726,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "DIGEST", 58 },
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
-  { "JOIN", 81 },
-  { "JOIN_STATUS", 80 },
+  { "JOIN", 83 },
+  { "JOIN_STATUS", 82 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
   { "LEASE_KEEP_ALIVE_MANY", 13 },
@@ -733,10 +735,11 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "LEASE_REVOKE", 9 },
   { "LEASE_TIME_TO_LIVE", 11 },
   { "LOCK", 17 },
-  { "MACHINE_CALL", 69 },
-  { "MACHINE_INPUT", 70 },
-  { "MACHINE_REACH", 68 },
-  { "MACHINE_STATUS", 67 },
+  { "MACHINE_CALL", 70 },
+  { "MACHINE_DIAGNOSTICS", 72 },
+  { "MACHINE_INPUT", 71 },
+  { "MACHINE_REACH", 69 },
+  { "MACHINE_STATUS", 68 },
   { "MEMBER_ADD", 24 },
   { "MEMBER_LIST", 23 },
   { "MEMBER_PROMOTE", 26 },
@@ -766,6 +769,7 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "SCRUB", 64 },
   { "SECRETS_KEYS_ADD", 66 },
   { "SECRETS_KEYS_GET", 65 },
+  { "SECRETS_KEYS_STATUS", 67 },
   { "SESSION_CLOSE", 15 },
   { "SESSION_OPEN", 14 },
   { "SLOW_OPERATIONS", 60 },
@@ -775,15 +779,15 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "TREE_WATCH", 36 },
   { "TXN", 4 },
   { "UNLOCK", 18 },
-  { "UPDATE_CHECK", 75 },
-  { "UPDATE_FETCH", 78 },
-  { "UPDATE_HOLD", 76 },
-  { "UPDATE_INSTALL", 72 },
-  { "UPDATE_PROBE", 79 },
-  { "UPDATE_REBOOT", 73 },
-  { "UPDATE_ROLLBACK", 74 },
-  { "UPDATE_STATUS", 71 },
-  { "UPDATE_UPLOAD", 77 },
+  { "UPDATE_CHECK", 77 },
+  { "UPDATE_FETCH", 80 },
+  { "UPDATE_HOLD", 78 },
+  { "UPDATE_INSTALL", 74 },
+  { "UPDATE_PROBE", 81 },
+  { "UPDATE_REBOOT", 75 },
+  { "UPDATE_ROLLBACK", 76 },
+  { "UPDATE_STATUS", 73 },
+  { "UPDATE_UPLOAD", 79 },
   { "USER_ADD", 42 },
   { "USER_DELETE", 45 },
   { "USER_GET", 43 },
@@ -801,9 +805,9 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  82,
+  84,
   martlet__wire__method__enum_values_by_number,
-  82,
+  84,
   martlet__wire__method__enum_values_by_name,
   10,
   martlet__wire__method__value_ranges,

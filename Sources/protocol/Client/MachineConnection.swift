@@ -29,6 +29,13 @@ package final class MachineConnection {
         send(.machineReach, request, span, then)
     }
 
+    package func diagnostics(
+        _ request: MachineDiagnosticsRequest, within span: Instant.Span,
+        then: @escaping Then<MachineDiagnosticsResponse>
+    ) {
+        send(.machineDiagnostics, request, span, then)
+    }
+
     func send<Answer: WireMessage>(
         _ method: Wire.Method, _ request: some WireMessage, _ span: Instant.Span,
         _ then: @escaping Then<Answer>

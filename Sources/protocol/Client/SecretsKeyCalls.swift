@@ -18,3 +18,13 @@ extension Client {
         read(.secretsKeysAdd, request, policy, then)
     }
 }
+
+extension SecretsKeysStatusRequest {
+    @discardableResult
+    package func send(
+        with client: Client, _ policy: CallPolicy = .init(),
+        then: @escaping Client.Then<SecretsKeysStatusResponse>
+    ) -> RetriedCall {
+        client.read(.secretsKeysStatus, self, policy, then)
+    }
+}

@@ -14,6 +14,8 @@ package enum SystemKeys {
     package static let pendingReasons = key("verdicts/")
     package static let unitLocks = key("claims/")
     package static let secrets = key("secrets/")
+    /// Which key encrypts secrets; see ROTATION in proto/raft.proto.
+    package static let keyRotation = key("keyring")
     package static let scheduler = key("scheduler")
     package static let reboots = key("reboots/")
     package static let volumes = key("volumes/")

@@ -26,6 +26,9 @@ typedef struct Martlet__Machine__MachineStatusRequest Martlet__Machine__MachineS
 typedef struct Martlet__Machine__MachineStatusResponse Martlet__Machine__MachineStatusResponse;
 typedef struct Martlet__Machine__MachineReachRequest Martlet__Machine__MachineReachRequest;
 typedef struct Martlet__Machine__MachineReachResponse Martlet__Machine__MachineReachResponse;
+typedef struct Martlet__Machine__MachineDiagnosticsRequest Martlet__Machine__MachineDiagnosticsRequest;
+typedef struct Martlet__Machine__DiagnosticFile Martlet__Machine__DiagnosticFile;
+typedef struct Martlet__Machine__MachineDiagnosticsResponse Martlet__Machine__MachineDiagnosticsResponse;
 
 
 /* --- enums --- */
@@ -245,6 +248,60 @@ struct  Martlet__Machine__MachineReachResponse
     , 0 }
 
 
+/*
+ * Collects the machine's part of a support bundle. Allowed only for a client certificate with the
+ * common name "root". Errors: NOT_PERMITTED; OVERLOADED while another collection runs.
+ */
+struct  Martlet__Machine__MachineDiagnosticsRequest
+{
+  ProtobufCMessage base;
+  /*
+   * Only log entries of so many past seconds.
+   */
+  uint64_t log_seconds;
+  /*
+   * The machine responds after this long with what it has.
+   */
+  uint32_t timeout_seconds;
+};
+#define MARTLET__MACHINE__MACHINE_DIAGNOSTICS_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_diagnostics_request__descriptor) \
+    , 0, 0 }
+
+
+struct  Martlet__Machine__DiagnosticFile
+{
+  ProtobufCMessage base;
+  /*
+   * A relative path, such as "logs/martlet-store.log".
+   */
+  char *name;
+  /*
+   * Text, from which the secrets that the machine knows have been removed.
+   */
+  ProtobufCBinaryData content;
+  /*
+   * What is missing from the content, and why; human-readable. Empty if nothing is.
+   */
+  char *omission;
+};
+#define MARTLET__MACHINE__DIAGNOSTIC_FILE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__diagnostic_file__descriptor) \
+    , (char *)protobuf_c_empty_string, {0,NULL}, (char *)protobuf_c_empty_string }
+
+
+struct  Martlet__Machine__MachineDiagnosticsResponse
+{
+  ProtobufCMessage base;
+  char *machine;
+  size_t n_files;
+  Martlet__Machine__DiagnosticFile **files;
+};
+#define MARTLET__MACHINE__MACHINE_DIAGNOSTICS_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_diagnostics_response__descriptor) \
+    , (char *)protobuf_c_empty_string, 0,NULL }
+
+
 /* Martlet__Machine__CallTicket methods */
 void   martlet__machine__call_ticket__init
                      (Martlet__Machine__CallTicket         *message);
@@ -454,6 +511,63 @@ Martlet__Machine__MachineReachResponse *
 void   martlet__machine__machine_reach_response__free_unpacked
                      (Martlet__Machine__MachineReachResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Machine__MachineDiagnosticsRequest methods */
+void   martlet__machine__machine_diagnostics_request__init
+                     (Martlet__Machine__MachineDiagnosticsRequest         *message);
+size_t martlet__machine__machine_diagnostics_request__get_packed_size
+                     (const Martlet__Machine__MachineDiagnosticsRequest   *message);
+size_t martlet__machine__machine_diagnostics_request__pack
+                     (const Martlet__Machine__MachineDiagnosticsRequest   *message,
+                      uint8_t             *out);
+size_t martlet__machine__machine_diagnostics_request__pack_to_buffer
+                     (const Martlet__Machine__MachineDiagnosticsRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__MachineDiagnosticsRequest *
+       martlet__machine__machine_diagnostics_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__machine_diagnostics_request__free_unpacked
+                     (Martlet__Machine__MachineDiagnosticsRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__DiagnosticFile methods */
+void   martlet__machine__diagnostic_file__init
+                     (Martlet__Machine__DiagnosticFile         *message);
+size_t martlet__machine__diagnostic_file__get_packed_size
+                     (const Martlet__Machine__DiagnosticFile   *message);
+size_t martlet__machine__diagnostic_file__pack
+                     (const Martlet__Machine__DiagnosticFile   *message,
+                      uint8_t             *out);
+size_t martlet__machine__diagnostic_file__pack_to_buffer
+                     (const Martlet__Machine__DiagnosticFile   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__DiagnosticFile *
+       martlet__machine__diagnostic_file__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__diagnostic_file__free_unpacked
+                     (Martlet__Machine__DiagnosticFile *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__MachineDiagnosticsResponse methods */
+void   martlet__machine__machine_diagnostics_response__init
+                     (Martlet__Machine__MachineDiagnosticsResponse         *message);
+size_t martlet__machine__machine_diagnostics_response__get_packed_size
+                     (const Martlet__Machine__MachineDiagnosticsResponse   *message);
+size_t martlet__machine__machine_diagnostics_response__pack
+                     (const Martlet__Machine__MachineDiagnosticsResponse   *message,
+                      uint8_t             *out);
+size_t martlet__machine__machine_diagnostics_response__pack_to_buffer
+                     (const Martlet__Machine__MachineDiagnosticsResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__MachineDiagnosticsResponse *
+       martlet__machine__machine_diagnostics_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__machine_diagnostics_response__free_unpacked
+                     (Martlet__Machine__MachineDiagnosticsResponse *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Machine__CallTicket_Closure)
@@ -489,6 +603,15 @@ typedef void (*Martlet__Machine__MachineReachRequest_Closure)
 typedef void (*Martlet__Machine__MachineReachResponse_Closure)
                  (const Martlet__Machine__MachineReachResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Machine__MachineDiagnosticsRequest_Closure)
+                 (const Martlet__Machine__MachineDiagnosticsRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__DiagnosticFile_Closure)
+                 (const Martlet__Machine__DiagnosticFile *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__MachineDiagnosticsResponse_Closure)
+                 (const Martlet__Machine__MachineDiagnosticsResponse *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -506,6 +629,9 @@ extern const ProtobufCMessageDescriptor martlet__machine__machine_status_request
 extern const ProtobufCMessageDescriptor martlet__machine__machine_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__diagnostic_file__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_response__descriptor;
 
 PROTOBUF_C__END_DECLS
 

@@ -178,10 +178,17 @@ struct  Martlet__Raft__SecretsKeyExchange
    * False: the receiver must respond with a message of its own.
    */
   protobuf_c_boolean reply;
+  /*
+   * The ids of the members that the sender knows. A receiver that knows of any other member ignores
+   * `keys`: it may have missed a removal, and would pass them on. Empty from a sender that cannot
+   * rotate keys.
+   */
+  size_t n_members;
+  int64_t *members;
 };
 #define MARTLET__RAFT__SECRETS_KEY_EXCHANGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__raft__secrets_key_exchange__descriptor) \
-    , 0,NULL, 0,NULL, 0 }
+    , 0,NULL, 0,NULL, 0, 0,NULL }
 
 
 /*

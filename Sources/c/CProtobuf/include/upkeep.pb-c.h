@@ -38,6 +38,9 @@ typedef struct Martlet__Upkeep__MemberVersion Martlet__Upkeep__MemberVersion;
 typedef struct Martlet__Upkeep__ClusterVersionResponse Martlet__Upkeep__ClusterVersionResponse;
 typedef struct Martlet__Upkeep__SecretsKeysRequest Martlet__Upkeep__SecretsKeysRequest;
 typedef struct Martlet__Upkeep__SecretsKeysResponse Martlet__Upkeep__SecretsKeysResponse;
+typedef struct Martlet__Upkeep__SecretsKeysStatusRequest Martlet__Upkeep__SecretsKeysStatusRequest;
+typedef struct Martlet__Upkeep__MemberSecretsKeys Martlet__Upkeep__MemberSecretsKeys;
+typedef struct Martlet__Upkeep__SecretsKeysStatusResponse Martlet__Upkeep__SecretsKeysStatusResponse;
 
 
 /* --- enums --- */
@@ -611,6 +614,81 @@ struct  Martlet__Upkeep__SecretsKeysResponse
     , 0,NULL }
 
 
+/*
+ * Reads what the responding member knows about the secrets keys, without the keys. Needs the role
+ * "root". Errors: VERSION_TOO_LOW before cluster version 3.
+ */
+struct  Martlet__Upkeep__SecretsKeysStatusRequest
+{
+  ProtobufCMessage base;
+};
+#define MARTLET__UPKEEP__SECRETS_KEYS_STATUS_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__upkeep__secrets_keys_status_request__descriptor) \
+     }
+
+
+struct  Martlet__Upkeep__MemberSecretsKeys
+{
+  ProtobufCMessage base;
+  char *name;
+  protobuf_c_boolean is_voter;
+  /*
+   * The responding member has a connection to it, or is it.
+   */
+  protobuf_c_boolean reachable;
+  /*
+   * It has reported its keys since the responding member started. If not, the rest is unknown.
+   */
+  protobuf_c_boolean reported;
+  /*
+   * Its release can rotate keys.
+   */
+  protobuf_c_boolean rotates;
+  /*
+   * The ids of the keys in its key file.
+   */
+  size_t n_held;
+  int64_t *held;
+};
+#define MARTLET__UPKEEP__MEMBER_SECRETS_KEYS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__upkeep__member_secrets_keys__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0,NULL }
+
+
+struct  Martlet__Upkeep__SecretsKeysStatusResponse
+{
+  ProtobufCMessage base;
+  size_t n_members;
+  Martlet__Upkeep__MemberSecretsKeys **members;
+  /*
+   * The value of "\0keyring" (raft.proto, ROTATION), and its revision; empty and 0 if there is none.
+   */
+  ProtobufCBinaryData rotation;
+  int64_t rotation_revision;
+  /*
+   * The number of encrypted secrets.
+   */
+  uint32_t secrets;
+  /*
+   * How many of them have yet to be encrypted with the active key, and the names of the first few.
+   */
+  uint32_t pending;
+  size_t n_pending_names;
+  ProtobufCBinaryData *pending_names;
+  /*
+   * How many have a key that the responding member lacks. They are not counted as pending.
+   */
+  uint32_t unreadable;
+  /*
+   * The store's revision.
+   */
+  int64_t revision;
+};
+#define MARTLET__UPKEEP__SECRETS_KEYS_STATUS_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__upkeep__secrets_keys_status_response__descriptor) \
+    , 0,NULL, {0,NULL}, 0, 0, 0, 0,NULL, 0, 0 }
+
+
 /* Martlet__Upkeep__MetricsRequest methods */
 void   martlet__upkeep__metrics_request__init
                      (Martlet__Upkeep__MetricsRequest         *message);
@@ -1029,6 +1107,63 @@ Martlet__Upkeep__SecretsKeysResponse *
 void   martlet__upkeep__secrets_keys_response__free_unpacked
                      (Martlet__Upkeep__SecretsKeysResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Upkeep__SecretsKeysStatusRequest methods */
+void   martlet__upkeep__secrets_keys_status_request__init
+                     (Martlet__Upkeep__SecretsKeysStatusRequest         *message);
+size_t martlet__upkeep__secrets_keys_status_request__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest   *message);
+size_t martlet__upkeep__secrets_keys_status_request__pack
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest   *message,
+                      uint8_t             *out);
+size_t martlet__upkeep__secrets_keys_status_request__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysStatusRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Upkeep__SecretsKeysStatusRequest *
+       martlet__upkeep__secrets_keys_status_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__upkeep__secrets_keys_status_request__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysStatusRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Upkeep__MemberSecretsKeys methods */
+void   martlet__upkeep__member_secrets_keys__init
+                     (Martlet__Upkeep__MemberSecretsKeys         *message);
+size_t martlet__upkeep__member_secrets_keys__get_packed_size
+                     (const Martlet__Upkeep__MemberSecretsKeys   *message);
+size_t martlet__upkeep__member_secrets_keys__pack
+                     (const Martlet__Upkeep__MemberSecretsKeys   *message,
+                      uint8_t             *out);
+size_t martlet__upkeep__member_secrets_keys__pack_to_buffer
+                     (const Martlet__Upkeep__MemberSecretsKeys   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Upkeep__MemberSecretsKeys *
+       martlet__upkeep__member_secrets_keys__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__upkeep__member_secrets_keys__free_unpacked
+                     (Martlet__Upkeep__MemberSecretsKeys *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Upkeep__SecretsKeysStatusResponse methods */
+void   martlet__upkeep__secrets_keys_status_response__init
+                     (Martlet__Upkeep__SecretsKeysStatusResponse         *message);
+size_t martlet__upkeep__secrets_keys_status_response__get_packed_size
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse   *message);
+size_t martlet__upkeep__secrets_keys_status_response__pack
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse   *message,
+                      uint8_t             *out);
+size_t martlet__upkeep__secrets_keys_status_response__pack_to_buffer
+                     (const Martlet__Upkeep__SecretsKeysStatusResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Upkeep__SecretsKeysStatusResponse *
+       martlet__upkeep__secrets_keys_status_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__upkeep__secrets_keys_status_response__free_unpacked
+                     (Martlet__Upkeep__SecretsKeysStatusResponse *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Upkeep__MetricsRequest_Closure)
@@ -1097,6 +1232,15 @@ typedef void (*Martlet__Upkeep__SecretsKeysRequest_Closure)
 typedef void (*Martlet__Upkeep__SecretsKeysResponse_Closure)
                  (const Martlet__Upkeep__SecretsKeysResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Upkeep__SecretsKeysStatusRequest_Closure)
+                 (const Martlet__Upkeep__SecretsKeysStatusRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Upkeep__MemberSecretsKeys_Closure)
+                 (const Martlet__Upkeep__MemberSecretsKeys *message,
+                  void *closure_data);
+typedef void (*Martlet__Upkeep__SecretsKeysStatusResponse_Closure)
+                 (const Martlet__Upkeep__SecretsKeysStatusResponse *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -1129,6 +1273,9 @@ extern const ProtobufCMessageDescriptor martlet__upkeep__member_version__descrip
 extern const ProtobufCMessageDescriptor martlet__upkeep__cluster_version_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_status_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__upkeep__member_secrets_keys__descriptor;
+extern const ProtobufCMessageDescriptor martlet__upkeep__secrets_keys_status_response__descriptor;
 
 PROTOBUF_C__END_DECLS
 

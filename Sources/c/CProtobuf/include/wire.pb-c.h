@@ -370,6 +370,10 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__SECRETS_KEYS_ADD = 137,
   /*
+   * SecretsKeysStatusRequest → SecretsKeysStatusResponse
+   */
+  MARTLET__WIRE__METHOD__SECRETS_KEYS_STATUS = 138,
+  /*
    * Served by martlet-scheduler (machine.proto)
    */
   /*
@@ -388,6 +392,10 @@ typedef enum _Martlet__Wire__Method {
    * MachineInputRequest → MachineInputResponse
    */
   MARTLET__WIRE__METHOD__MACHINE_INPUT = 147,
+  /*
+   * MachineDiagnosticsRequest → MachineDiagnosticsResponse
+   */
+  MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS = 148,
   /*
    * Served by martlet-update (update.proto)
    */

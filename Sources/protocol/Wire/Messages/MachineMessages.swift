@@ -534,3 +534,135 @@ extension MachineReachResponse: @unsafe Packed {
         unsafe raw.reached = reached ? 1 : 0
     }
 }
+
+/// Collects the machine's part of a support bundle. Allowed only for a client certificate with the
+/// common name "root". Errors: NOT_PERMITTED; OVERLOADED while another collection runs.
+package struct MachineDiagnosticsRequest: WireMessage {
+    /// Only log entries of so many past seconds.
+    package var logSeconds: UInt64
+    /// The machine responds after this long with what it has.
+    package var timeoutSeconds: UInt32
+
+    package init() { self.init(logSeconds: 0) }
+
+    package init(logSeconds: UInt64 = 0, timeoutSeconds: UInt32 = 0) {
+        self.logSeconds = logSeconds
+        self.timeoutSeconds = timeoutSeconds
+    }
+}
+
+extension MachineDiagnosticsRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineDiagnosticsRequest: @unsafe Packed {
+    static var name: StaticString { "MachineDiagnosticsRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsRequest>) {
+        unsafe martlet__machine__machine_diagnostics_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Machine__MachineDiagnosticsRequest) {
+        self.init()
+        logSeconds = unsafe raw.log_seconds
+        timeoutSeconds = unsafe raw.timeout_seconds
+    }
+
+    func pack(into raw: inout Martlet__Machine__MachineDiagnosticsRequest, _ arena: Arena) {
+        unsafe raw.log_seconds = logSeconds
+        unsafe raw.timeout_seconds = timeoutSeconds
+    }
+}
+
+package struct DiagnosticFile: WireMessage {
+    /// A relative path, such as "logs/martlet-store.log".
+    package var name: String
+    /// Text, from which the secrets that the machine knows have been removed.
+    package var content: [UInt8]
+    /// What is missing from the content, and why; human-readable. Empty if nothing is.
+    package var omission: String
+
+    package init() { self.init(name: "") }
+
+    package init(name: String = "", content: [UInt8] = [], omission: String = "") {
+        self.name = name
+        self.content = content
+        self.omission = omission
+    }
+}
+
+extension DiagnosticFile {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DiagnosticFile: @unsafe Packed {
+    static var name: StaticString { "DiagnosticFile" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__DiagnosticFile>) {
+        unsafe martlet__machine__diagnostic_file__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Machine__DiagnosticFile) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        content = unsafe [UInt8](unpacking: raw.content)
+        omission = unsafe String(unpacking: raw.omission)
+    }
+
+    func pack(into raw: inout Martlet__Machine__DiagnosticFile, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.content = arena.copy(content)
+        unsafe raw.omission = arena.copy(omission)
+    }
+}
+
+package struct MachineDiagnosticsResponse: WireMessage {
+    package var machine: String
+    package var files: [DiagnosticFile]
+
+    package init() { self.init(machine: "") }
+
+    package init(machine: String = "", files: [DiagnosticFile] = []) {
+        self.machine = machine
+        self.files = files
+    }
+}
+
+extension MachineDiagnosticsResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineDiagnosticsResponse: @unsafe Packed {
+    static var name: StaticString { "MachineDiagnosticsResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsResponse>) {
+        unsafe martlet__machine__machine_diagnostics_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Machine__MachineDiagnosticsResponse) {
+        self.init()
+        machine = unsafe String(unpacking: raw.machine)
+        files = unsafe Array(unpacking: raw.files, raw.n_files)
+    }
+
+    func pack(into raw: inout Martlet__Machine__MachineDiagnosticsResponse, _ arena: Arena) {
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.n_files = files.count
+        unsafe raw.files = arena.copy(files)
+    }
+}

@@ -292,13 +292,22 @@ package struct SecretsKeyExchange: WireMessage {
     package var keys: [[UInt8]]
     /// False: the receiver must respond with a message of its own.
     package var reply: Bool
+    /// The ids of the members that the sender knows. A receiver that knows of any other member
+    /// ignores
+    /// `keys`: it may have missed a removal, and would pass them on. Empty from a sender that
+    /// cannot
+    /// rotate keys.
+    package var members: [Int64]
 
     package init() { self.init(held: []) }
 
-    package init(held: [Int64] = [], keys: [[UInt8]] = [], reply: Bool = false) {
+    package init(
+        held: [Int64] = [], keys: [[UInt8]] = [], reply: Bool = false, members: [Int64] = []
+    ) {
         self.held = held
         self.keys = keys
         self.reply = reply
+        self.members = members
     }
 }
 
@@ -323,6 +332,7 @@ extension SecretsKeyExchange: @unsafe Packed {
         held = unsafe Array(unpacking: raw.held, raw.n_held)
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
         reply = unsafe raw.reply != 0
+        members = unsafe Array(unpacking: raw.members, raw.n_members)
     }
 
     func pack(into raw: inout Martlet__Raft__SecretsKeyExchange, _ arena: Arena) {
@@ -331,6 +341,8 @@ extension SecretsKeyExchange: @unsafe Packed {
         unsafe raw.n_keys = keys.count
         unsafe raw.keys = arena.copy(keys)
         unsafe raw.reply = reply ? 1 : 0
+        unsafe raw.n_members = members.count
+        unsafe raw.members = arena.copy(members)
     }
 }
 

@@ -1364,3 +1364,184 @@ extension SecretsKeysResponse: @unsafe Packed {
         unsafe raw.keys = arena.copy(keys)
     }
 }
+
+/// Reads what the responding member knows about the secrets keys, without the keys. Needs the role
+/// "root". Errors: VERSION_TOO_LOW before cluster version 3.
+package struct SecretsKeysStatusRequest: WireMessage {
+
+    package init() {}
+}
+
+extension SecretsKeysStatusRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SecretsKeysStatusRequest: @unsafe Packed {
+    static var name: StaticString { "SecretsKeysStatusRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusRequest>) {
+        unsafe martlet__upkeep__secrets_keys_status_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusRequest) {
+        self.init()
+    }
+
+    func pack(into raw: inout Martlet__Upkeep__SecretsKeysStatusRequest, _ arena: Arena) {
+    }
+}
+
+package struct MemberSecretsKeys: WireMessage {
+    package var name: String
+    package var isVoter: Bool
+    /// The responding member has a connection to it, or is it.
+    package var reachable: Bool
+    /// It has reported its keys since the responding member started. If not, the rest is unknown.
+    package var reported: Bool
+    /// Its release can rotate keys.
+    package var rotates: Bool
+    /// The ids of the keys in its key file.
+    package var held: [Int64]
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        isVoter: Bool = false,
+        reachable: Bool = false,
+        reported: Bool = false,
+        rotates: Bool = false,
+        held: [Int64] = []
+    ) {
+        self.name = name
+        self.isVoter = isVoter
+        self.reachable = reachable
+        self.reported = reported
+        self.rotates = rotates
+        self.held = held
+    }
+}
+
+extension MemberSecretsKeys {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MemberSecretsKeys: @unsafe Packed {
+    static var name: StaticString { "MemberSecretsKeys" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MemberSecretsKeys>) {
+        unsafe martlet__upkeep__member_secrets_keys__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Upkeep__MemberSecretsKeys) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        isVoter = unsafe raw.is_voter != 0
+        reachable = unsafe raw.reachable != 0
+        reported = unsafe raw.reported != 0
+        rotates = unsafe raw.rotates != 0
+        held = unsafe Array(unpacking: raw.held, raw.n_held)
+    }
+
+    func pack(into raw: inout Martlet__Upkeep__MemberSecretsKeys, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.is_voter = isVoter ? 1 : 0
+        unsafe raw.reachable = reachable ? 1 : 0
+        unsafe raw.reported = reported ? 1 : 0
+        unsafe raw.rotates = rotates ? 1 : 0
+        unsafe raw.n_held = held.count
+        unsafe raw.held = arena.copy(held)
+    }
+}
+
+package struct SecretsKeysStatusResponse: WireMessage {
+    package var members: [MemberSecretsKeys]
+    /// The value of "\0keyring" (raft.proto, ROTATION), and its revision; empty and 0 if there is
+    /// none.
+    package var rotation: [UInt8]
+    package var rotationRevision: Int64
+    /// The number of encrypted secrets.
+    package var secrets: UInt32
+    /// How many of them have yet to be encrypted with the active key, and the names of the first
+    /// few.
+    package var pending: UInt32
+    package var pendingNames: [[UInt8]]
+    /// How many have a key that the responding member lacks. They are not counted as pending.
+    package var unreadable: UInt32
+    /// The store's revision.
+    package var revision: Int64
+
+    package init() { self.init(members: []) }
+
+    package init(
+        members: [MemberSecretsKeys] = [],
+        rotation: [UInt8] = [],
+        rotationRevision: Int64 = 0,
+        secrets: UInt32 = 0,
+        pending: UInt32 = 0,
+        pendingNames: [[UInt8]] = [],
+        unreadable: UInt32 = 0,
+        revision: Int64 = 0
+    ) {
+        self.members = members
+        self.rotation = rotation
+        self.rotationRevision = rotationRevision
+        self.secrets = secrets
+        self.pending = pending
+        self.pendingNames = pendingNames
+        self.unreadable = unreadable
+        self.revision = revision
+    }
+}
+
+extension SecretsKeysStatusResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SecretsKeysStatusResponse: @unsafe Packed {
+    static var name: StaticString { "SecretsKeysStatusResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusResponse>) {
+        unsafe martlet__upkeep__secrets_keys_status_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusResponse) {
+        self.init()
+        members = unsafe Array(unpacking: raw.members, raw.n_members)
+        rotation = unsafe [UInt8](unpacking: raw.rotation)
+        rotationRevision = unsafe raw.rotation_revision
+        secrets = unsafe raw.secrets
+        pending = unsafe raw.pending
+        pendingNames = unsafe Array(unpacking: raw.pending_names, raw.n_pending_names)
+        unreadable = unsafe raw.unreadable
+        revision = unsafe raw.revision
+    }
+
+    func pack(into raw: inout Martlet__Upkeep__SecretsKeysStatusResponse, _ arena: Arena) {
+        unsafe raw.n_members = members.count
+        unsafe raw.members = arena.copy(members)
+        unsafe raw.rotation = arena.copy(rotation)
+        unsafe raw.rotation_revision = rotationRevision
+        unsafe raw.secrets = secrets
+        unsafe raw.pending = pending
+        unsafe raw.n_pending_names = pendingNames.count
+        unsafe raw.pending_names = arena.copy(pendingNames)
+        unsafe raw.unreadable = unreadable
+        unsafe raw.revision = revision
+    }
+}

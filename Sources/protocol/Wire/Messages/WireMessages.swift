@@ -171,6 +171,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case secretsKeysGet
     /// SecretsKeysRequest → SecretsKeysResponse
     case secretsKeysAdd
+    /// SecretsKeysStatusRequest → SecretsKeysStatusResponse
+    case secretsKeysStatus
     /// Served by martlet-scheduler (machine.proto)
     case machineStatus
     /// MachineReachRequest → MachineReachResponse
@@ -179,6 +181,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case machineCall
     /// MachineInputRequest → MachineInputResponse
     case machineInput
+    /// MachineDiagnosticsRequest → MachineDiagnosticsResponse
+    case machineDiagnostics
     /// Served by martlet-update (update.proto)
     case updateStatus
     /// UpdateInstallRequest → UpdateStatusResponse
@@ -273,10 +277,12 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 135: self = .scrub
         case 136: self = .secretsKeysGet
         case 137: self = .secretsKeysAdd
+        case 138: self = .secretsKeysStatus
         case 144: self = .machineStatus
         case 145: self = .machineReach
         case 146: self = .machineCall
         case 147: self = .machineInput
+        case 148: self = .machineDiagnostics
         case 160: self = .updateStatus
         case 161: self = .updateInstall
         case 162: self = .updateReboot
@@ -361,10 +367,12 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .scrub: 135
         case .secretsKeysGet: 136
         case .secretsKeysAdd: 137
+        case .secretsKeysStatus: 138
         case .machineStatus: 144
         case .machineReach: 145
         case .machineCall: 146
         case .machineInput: 147
+        case .machineDiagnostics: 148
         case .updateStatus: 160
         case .updateInstall: 161
         case .updateReboot: 162

@@ -72,10 +72,11 @@ enum RequiredPermissions {
         case .roleGet: [.role(try RoleGetRequest(request: body).name)]
         case .authEnable, .authDisable, .userAdd, .userList, .userDelete, .userGrantRole,
             .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrant, .roleRevoke, .quotaSet,
-            .secretsKeysGet, .secretsKeysAdd:
+            .secretsKeysGet, .secretsKeysAdd, .secretsKeysStatus:
             [.root]
         // Served on the peer port, or by other daemons.
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
+            .machineDiagnostics,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .peerSecretsKeys, .unrecognized:

@@ -179,7 +179,7 @@ extension Store {
         case .roleGet: try serveRole(call, body)
         case .roleList: try serveRoles(call, body)
         case .quotaList: try serveQuotas(call, body)
-        case .secretsKeysGet, .secretsKeysAdd: try authorizeSecretsKeys(call)
+        case .secretsKeysGet, .secretsKeysAdd, .secretsKeysStatus: try authorizeSecretsKeys(call)
         default: throw .unknownMethod(call.method)
         }
     }

@@ -101,7 +101,8 @@ extension Store {
         case .memberUpdate: try updateMember(call, body)
         case .memberReplace: try beginReplacement(call, body)
         case .clusterVersion: try answerVersion(call, body)
-        case .secretsKeysGet, .secretsKeysAdd: try read(call, body, serializable: false)
+        case .secretsKeysGet, .secretsKeysAdd, .secretsKeysStatus:
+            try read(call, body, serializable: false)
         case .moveLeader: try moveLeader(call, body)
         case .authenticate: try authenticate(call, body)
         case .authStatus: try accessStatus(call, body)
@@ -178,7 +179,8 @@ extension Request {
     static func isLogged(_ method: UInt32) -> Bool {
         switch Method(rawValue: Int32(truncatingIfNeeded: method)) {
         case .memberAdd, .memberRemove, .memberPromote, .memberUpdate, .memberReplace, .moveLeader,
-            .alarms, .scrub, .backup, .recording, .clusterVersion, .secretsKeysGet, .secretsKeysAdd:
+            .alarms, .scrub, .backup, .recording, .clusterVersion, .secretsKeysGet, .secretsKeysAdd,
+            .secretsKeysStatus:
             false
         default: true
         }

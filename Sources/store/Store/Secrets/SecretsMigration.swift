@@ -229,7 +229,7 @@ extension Store {
     mutating func authorizeSecretsKeys(_ call: Call) throws(RequestError) {
         precondition(!performing, "requests come between steps")
         precondition(call.method < InternalMethod.first, "the call is a client's")
-        if call.method == Method.secretsKeysGet.number {
+        if call.method != Method.secretsKeysAdd.number {
             try require(.third, for: "encryption of secrets")
         }
         answer(call, SecretsKeysResponse())
