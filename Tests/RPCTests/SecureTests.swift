@@ -298,13 +298,16 @@ struct SecureTests {
 
     @Test func whoseCertificateWasTakenBackIsSentAway() throws {
         try withLoop { loop in
-            let echo = try Echo(on: loop, try ca.server())
+            let ring = try ca.server()
+            let echo = try Echo(on: loop, ring)
             let alice = channel(on: loop, echo.address, try ca.client())
             let bob = channel(on: loop, echo.address, try ca.client("bob"))
             let calls = [alice.call(.put, "1"), bob.call(.put, "1")]
             loop.turn { calls.allSatisfy { $0.isOver } }
-            echo.server.dismiss { $0.commonName == "alice" }
-            loop.turn { echo.closed.count == 1 && !alice.isUp }
+            ring.context = try TLSContext(
+                certifiedKey: ring.context.certifiedKey, authorities: ring.context.authorities,
+                denied: DenyList(entries: [.user("alice", notBefore: .max)]))
+            loop.turn { !echo.closed.isEmpty && !alice.isUp }
             #expect(echo.closed[0].description == "your certificate was revoked")
             #expect(bob.isUp)
             alice.close()

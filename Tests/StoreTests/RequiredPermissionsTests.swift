@@ -46,6 +46,7 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
+            .joinNewCa,
             .peerSecretsKeys:
             true
         default: false

@@ -110,6 +110,8 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     JoinStatusResponse.self,
     JoinRequest.self,
     JoinResponse.self,
+    JoinNewCaRequest.self,
+    JoinNewCaResponse.self,
     CallTicket.self,
     Window.self,
     MachineCallRequest.self,

@@ -45,6 +45,22 @@ package struct CertifiedKey {
         self.key = key
     }
 
+    /// With the key in the PEM file that matches. A file holds two keys while its certificate is being
+    /// replaced, because two files cannot change at once.
+    package init(chain: [Certificate], keys pem: Bytes) throws(CertificateError) {
+        let blocks = pem.array.split(separator: Array("-----BEGIN".utf8))
+        for block in blocks {
+            let text = Array("-----BEGIN".utf8) + block
+            if let key = try? PrivateKey(pem: text.span),
+                let found = try? CertifiedKey(chain: chain, key: key)
+            {
+                self = found
+                return
+            }
+        }
+        try self.init(chain: chain, key: try PrivateKey(pem: pem))
+    }
+
     package var certificate: Certificate { chain[0] }
 }
 

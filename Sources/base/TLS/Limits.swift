@@ -8,6 +8,8 @@ package enum Limits {
     package static let chain = 4
     /// Bytes of a file of certificates or of a key, for those who read them.
     package static let file = 256 * 1024
+    /// Bytes of the text of a `DenyList`, for those who read it.
+    package static let denyList = 2 << 20
     /// Bytes of a name in a certificate that we make (RFC 5280, upper bound of a common name).
     package static let name = 64
     /// Addresses in a certificate that we make.

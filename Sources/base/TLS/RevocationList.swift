@@ -38,7 +38,7 @@ internal import Glibc
     }
 
     /// Whether one of these authorities has signed it.
-    func isOf(_ authorities: [Certificate]) -> Bool {
+    package func isOf(_ authorities: [Certificate]) -> Bool {
         defer { ERR_clear_error() }
         return authorities.contains { authority in
             unsafe X509_CRL_verify(raw, X509_get0_pubkey(authority.raw)) == 1

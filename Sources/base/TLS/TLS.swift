@@ -3,7 +3,7 @@
 /// - `TLSSession` is one TLS connection: it converts between network bytes and plaintext.
 /// - `TLSContext` is the configuration that connections share: our certificate and key, and the
 ///   trusted CAs. `Keyring` holds the current one, so that reloaded files apply to new
-///   connections.
+///   connections. Its `RevocationList`s and its `DenyList` also end connections that are open.
 /// - `Certificate`, `PrivateKey` and `Issuer` parse and create certificates. `CertificateRejection` and
 ///   `Failure` describe why a certificate or connection was rejected.
 ///

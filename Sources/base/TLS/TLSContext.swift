@@ -6,6 +6,7 @@ internal import CTLS
     package let certifiedKey: CertifiedKey?
     package let authorities: [Certificate]
     package let revoked: [RevocationList]
+    package let denied: DenyList
     let requiresClientCertificate: Bool
     let alpnProtocol: String
 
@@ -13,12 +14,13 @@ internal import CTLS
     ///   - papers: our certificate and key. A client may have none if the server allows it.
     ///   - authorities: the CAs that verify the peer; at least one.
     ///   - revoked: their revocation lists.
+    ///   - denied: further certificates to refuse.
     ///   - wantsClientCertificate: whether a server requires a client certificate. One that is
     ///     presented is always verified.
     ///   - offer: the ALPN protocol that a client offers (RFC 7301). A server accepts only ours.
     package init(
         certifiedKey papers: CertifiedKey?, authorities: [Certificate],
-        revoked: [RevocationList] = [],
+        revoked: [RevocationList] = [], denied: DenyList = DenyList(),
         requiresClientCertificate wantsClientCertificate: Bool = true,
         offering offer: String = ALPN.name
     ) throws(CertificateError) {
@@ -27,6 +29,7 @@ internal import CTLS
         self.certifiedKey = papers
         self.authorities = authorities
         self.revoked = revoked
+        self.denied = denied
         self.requiresClientCertificate = wantsClientCertificate
         self.alpnProtocol = offer
         setRules()
@@ -43,14 +46,24 @@ internal import CTLS
         certifiedKey = nil
         authorities = []
         revoked = []
+        denied = DenyList()
         requiresClientCertificate = true
         alpnProtocol = ALPN.name
         setRules()
     }
 
-    /// Whether the certificate is on one of the revocation lists.
+    /// Whether the certificate is on one of the revocation lists, or on the deny list.
     package func revokes(_ certificate: Certificate) -> Bool {
-        revoked.contains { $0.revokes(certificate) }
+        revoked.contains { $0.revokes(certificate) } || denied.denies(certificate)
+    }
+
+    /// Why a connection that an earlier context accepted with this certificate has to end.
+    package func objection(toConnected certificate: Certificate) -> CertificateRejection? {
+        if revokes(certificate) { return .revoked }
+        guard let reissued = denied.reissued, !reissued.contains(certificate.holderID ?? ""),
+            !authorities.contains(where: certificate.isSigned)
+        else { return nil }
+        return .unknownAuthority
     }
 
     var revocationListPath: String? { revoked.first?.path }
@@ -126,9 +139,12 @@ internal import CTLS
     }
 }
 
-/// Holds the current `TLSContext`. Replacing it affects only later connections.
+/// Holds the current `TLSContext`. New connections use it, and open ones end if it has an objection.
 package final class Keyring {
     package var context: TLSContext
+    /// Replaces `context` if its files have changed. It is called before each handshake, so a file
+    /// applies from the moment that it is written.
+    package var refresh: () -> Void = {}
     /// A buffer for whoever reads next.
     private var spare: [UInt8] = []
 

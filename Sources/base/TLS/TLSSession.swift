@@ -50,7 +50,7 @@ internal import CTLS
 
     private init(_ context: TLSContext, _ expectation: ExpectedPeer) {
         self.context = context
-        verifier = Verifier(expectation, revocationListPath: context.revocationListPath)
+        verifier = Verifier(expectation, context)
         unsafe raw = SSL_new(context.raw)!
         let bio = unsafe buffers.makeBIO()
         unsafe SSL_set_bio(raw, bio, bio)

@@ -36,11 +36,11 @@ extension ExpectedPeer {
     private(set) var rejection: CertificateRejection?
     /// The protocol that the client asked for instead of ours.
     private(set) var foreignProtocol: ForeignProtocol?
-    private let revocationListPath: String?
+    private let context: TLSContext
 
-    init(_ expectation: ExpectedPeer, revocationListPath: String?) {
+    init(_ expectation: ExpectedPeer, _ context: TLSContext) {
         self.expectation = expectation
-        self.revocationListPath = revocationListPath
+        self.context = context
     }
 
     /// Reads ALPN before the version is negotiated, because many gRPC clients offer only TLS 1.2.
@@ -76,7 +76,7 @@ extension ExpectedPeer {
         guard isWell || isListless else {
             if rejection == nil {
                 rejection = unsafe CertificateRejection(
-                    X509_STORE_CTX_get_error(store), revocationListPath: revocationListPath)
+                    X509_STORE_CTX_get_error(store), revocationListPath: context.revocationListPath)
             }
             return false
         }
@@ -85,9 +85,12 @@ extension ExpectedPeer {
         else { return true }
         unsafe X509_up_ref(raw)
         if isListless { unsafe X509_STORE_CTX_set_error(store, X509_V_OK) }
-        rejection = expectation.rejection(to: unsafe Certificate(owning: raw))
+        let certificate = unsafe Certificate(owning: raw)
+        rejection =
+            context.denied.denies(certificate) ? .revoked : expectation.rejection(to: certificate)
         guard rejection != nil else { return true }
-        unsafe X509_STORE_CTX_set_error(store, X509_V_ERR_HOSTNAME_MISMATCH)
+        let error = rejection == .revoked ? X509_V_ERR_CERT_REVOKED : X509_V_ERR_HOSTNAME_MISMATCH
+        unsafe X509_STORE_CTX_set_error(store, error)
         return false
     }
 }
@@ -114,6 +117,12 @@ extension CertificateRejection {
 }
 
 extension Certificate {
+    /// Checks only the signature, whatever the dates and names say.
+    package func isSigned(by authority: Certificate) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_verify(raw, X509_get0_pubkey(authority.raw)) == 1
+    }
+
     /// Verifies the certificate against `authorities`, with the intermediates `between`.
     /// Nil if it is valid.
     package func rejection(

@@ -187,6 +187,96 @@ void   martlet__join__join_response__free_unpacked
   assert(message->base.descriptor == &martlet__join__join_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__join__join_new_ca_request__init
+                     (Martlet__Join__JoinNewCaRequest         *message)
+{
+  static const Martlet__Join__JoinNewCaRequest init_value = MARTLET__JOIN__JOIN_NEW_CA_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__join__join_new_ca_request__get_packed_size
+                     (const Martlet__Join__JoinNewCaRequest *message)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__join_new_ca_request__pack
+                     (const Martlet__Join__JoinNewCaRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__join_new_ca_request__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__JoinNewCaRequest *
+       martlet__join__join_new_ca_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__JoinNewCaRequest *)
+     protobuf_c_message_unpack (&martlet__join__join_new_ca_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__join_new_ca_request__free_unpacked
+                     (Martlet__Join__JoinNewCaRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__join_new_ca_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__join__join_new_ca_response__init
+                     (Martlet__Join__JoinNewCaResponse         *message)
+{
+  static const Martlet__Join__JoinNewCaResponse init_value = MARTLET__JOIN__JOIN_NEW_CA_RESPONSE__INIT;
+  *message = init_value;
+}
+size_t martlet__join__join_new_ca_response__get_packed_size
+                     (const Martlet__Join__JoinNewCaResponse *message)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_response__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__join__join_new_ca_response__pack
+                     (const Martlet__Join__JoinNewCaResponse *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_response__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__join__join_new_ca_response__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaResponse *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__join__join_new_ca_response__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Join__JoinNewCaResponse *
+       martlet__join__join_new_ca_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Join__JoinNewCaResponse *)
+     protobuf_c_message_unpack (&martlet__join__join_new_ca_response__descriptor,
+                                allocator, len, data);
+}
+void   martlet__join__join_new_ca_response__free_unpacked
+                     (Martlet__Join__JoinNewCaResponse *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__join__join_new_ca_response__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 #define martlet__join__join_status_request__field_descriptors NULL
 #define martlet__join__join_status_request__field_indices_by_name NULL
 #define martlet__join__join_status_request__number_ranges NULL
@@ -205,7 +295,7 @@ const ProtobufCMessageDescriptor martlet__join__join_status_request__descriptor 
   (ProtobufCMessageInit) martlet__join__join_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[4] =
 {
   {
     "machine",
@@ -243,16 +333,30 @@ static const ProtobufCFieldDescriptor martlet__join__join_status_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "authorities",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, authorities),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_status_response__field_indices_by_name[] = {
+  3,   /* field[3] = authorities */
   2,   /* field[2] = ca */
   1,   /* field[1] = joined */
   0,   /* field[0] = machine */
 };
-static const ProtobufCIntRange martlet__join__join_status_response__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__join__join_status_response__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 15, 3 },
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor =
 {
@@ -262,10 +366,10 @@ const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor
   "Martlet__Join__JoinStatusResponse",
   "martlet.join",
   sizeof(Martlet__Join__JoinStatusResponse),
-  3,
+  4,
   martlet__join__join_status_response__field_descriptors,
   martlet__join__join_status_response__field_indices_by_name,
-  1,  martlet__join__join_status_response__number_ranges,
+  2,  martlet__join__join_status_response__number_ranges,
   (ProtobufCMessageInit) martlet__join__join_status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -421,6 +525,62 @@ const ProtobufCMessageDescriptor martlet__join__join_response__descriptor =
   martlet__join__join_response__field_indices_by_name,
   1,  martlet__join__join_response__number_ranges,
   (ProtobufCMessageInit) martlet__join__join_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__join__join_new_ca_request__field_descriptors[1] =
+{
+  {
+    "key",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinNewCaRequest, key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__join__join_new_ca_request__field_indices_by_name[] = {
+  0,   /* field[0] = key */
+};
+static const ProtobufCIntRange martlet__join__join_new_ca_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__join__join_new_ca_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.JoinNewCaRequest",
+  "JoinNewCaRequest",
+  "Martlet__Join__JoinNewCaRequest",
+  "martlet.join",
+  sizeof(Martlet__Join__JoinNewCaRequest),
+  1,
+  martlet__join__join_new_ca_request__field_descriptors,
+  martlet__join__join_new_ca_request__field_indices_by_name,
+  1,  martlet__join__join_new_ca_request__number_ranges,
+  (ProtobufCMessageInit) martlet__join__join_new_ca_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+#define martlet__join__join_new_ca_response__field_descriptors NULL
+#define martlet__join__join_new_ca_response__field_indices_by_name NULL
+#define martlet__join__join_new_ca_response__number_ranges NULL
+const ProtobufCMessageDescriptor martlet__join__join_new_ca_response__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.join.JoinNewCaResponse",
+  "JoinNewCaResponse",
+  "Martlet__Join__JoinNewCaResponse",
+  "martlet.join",
+  sizeof(Martlet__Join__JoinNewCaResponse),
+  0,
+  martlet__join__join_new_ca_response__field_descriptors,
+  martlet__join__join_new_ca_response__field_indices_by_name,
+  0,  martlet__join__join_new_ca_response__number_ranges,
+  (ProtobufCMessageInit) martlet__join__join_new_ca_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCEnumValue martlet__join__join_role__enum_values_by_number[2] =

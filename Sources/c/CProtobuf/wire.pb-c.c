@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[83] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -705,11 +705,12 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[82]
   { "UPDATE_PROBE", "MARTLET__WIRE__METHOD__UPDATE_PROBE", 168 },
   { "JOIN_STATUS", "MARTLET__WIRE__METHOD__JOIN_STATUS", 176 },
   { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
+  { "JOIN_NEW_CA", "MARTLET__WIRE__METHOD__JOIN_NEW_CA", 180 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{0, 82}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 67},{160, 71},{176, 80},{180, 82},{0, 83}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[82] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[83] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -725,6 +726,7 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
   { "JOIN", 81 },
+  { "JOIN_NEW_CA", 82 },
   { "JOIN_STATUS", 80 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
@@ -801,11 +803,11 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  82,
+  83,
   martlet__wire__method__enum_values_by_number,
-  82,
+  83,
   martlet__wire__method__enum_values_by_name,
-  10,
+  11,
   martlet__wire__method__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

@@ -27,8 +27,6 @@ package final class CertificateReloader {
     private var entries: [Entry] = []
     private var timer: Timer?
     private var signals: Signals?
-    /// Called after a successful reload.
-    package var onReloaded: () -> Void = {}
 
     package init(_ log: Log) { self.log = log }
 
@@ -40,6 +38,7 @@ package final class CertificateReloader {
         let keyring = Keyring(try files.load(use, at: Loop.wallClock))
         var entry = Entry(files: files, use: use, keyring: keyring, stamps: marks)
         warnOfExpiry(&entry)
+        keyring.refresh = { [weak self, index = entries.count] in self?.refresh(index) }
         entries.append(entry)
         return keyring
     }
@@ -63,10 +62,14 @@ package final class CertificateReloader {
 
     private func poll() {
         for index in entries.indices {
-            let marks = entries[index].files.paths.map { FileStamp(of: $0) }
-            if marks != entries[index].stamps { renew(&entries[index]) }
+            refresh(index)
             warnOfExpiry(&entries[index])
         }
+    }
+
+    private func refresh(_ index: Int) {
+        let marks = entries[index].files.paths.map { FileStamp(of: $0) }
+        if marks != entries[index].stamps { renew(&entries[index]) }
     }
 
     private func renew(_ entry: inout Entry) {
@@ -76,7 +79,6 @@ package final class CertificateReloader {
             (entry.lastWarning, entry.lastListError) = (nil, nil)
             let end =
                 entry.keyring.context.certifiedKey.map { Day.text($0.certificate.notAfter) } ?? ""
-            onReloaded()
             log.notice("reloaded certificate '\(entry.files.certificate)', valid until \(end)")
         } catch {
             log.error("\(error.description); keeping the previous certificate")
@@ -106,8 +108,14 @@ package final class CertificateReloader {
         }
         entry.lastWarning = now
         let when = own.notAfter <= now ? "expired on" : "expires on"
+        let outlastsCA = entry.keyring.context.authorities.allSatisfy {
+            $0.notAfter <= own.notAfter
+        }
+        let advice =
+            outlastsCA
+            ? "its CA ends too, so replace that with 'martlet cluster rotate-ca'"
+            : "renew it with 'martlet cert' (the file is reloaded automatically)"
         log.warning(
-            "certificate '\(entry.files.certificate)' \(when) \(Day.text(own.notAfter)); renew it "
-                + "with 'martlet cert' (the file is reloaded automatically)")
+            "certificate '\(entry.files.certificate)' \(when) \(Day.text(own.notAfter)); \(advice)")
     }
 }

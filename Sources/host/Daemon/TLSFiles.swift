@@ -35,7 +35,13 @@ package struct TLSFiles: Equatable {
         self.authority = authority!
     }
 
-    package var paths: [String] { [certificate, key, authority] + (revoked.map { [$0] } ?? []) }
+    /// Where martlet-provision keeps the `DenyList` that goes with a CA file. It need not exist.
+    package static func denyList(beside authority: String) -> String { authority + ".denied" }
+
+    package var paths: [String] {
+        [certificate, key, authority, TLSFiles.denyList(beside: authority)]
+            + (revoked.map { [$0] } ?? [])
+    }
 
     /// What the certificate is used for, which determines how it is validated.
     package enum Use: Equatable {
@@ -60,15 +66,29 @@ package struct TLSFiles: Equatable {
     package func load(_ use: Use, at now: Instant) throws(Fault) -> TLSContext {
         let authorities = try authorities()
         let papers = try loadCertifiedKey()
-        let revoked = try lists()
+        let denied = try TLSFiles.denied(beside: authority)
+        // The list of a retired CA names only certificates that are refused anyway.
+        let revoked = try lists().filter { denied.reissued == nil || $0.isOf(authorities) }
         try check(papers.certificate, at: now)
         try check(papers, authorities, use)
         do throws(CertificateError) {
             return try TLSContext(
-                certifiedKey: papers, authorities: authorities, revoked: revoked,
+                certifiedKey: papers, authorities: authorities, revoked: revoked, denied: denied,
                 requiresClientCertificate: use != .clients(wantsCertificate: false))
         } catch {
             throw Fault(what: "certificate", path: certificate, why: error.description)
+        }
+    }
+
+    /// Empty if there is no such file.
+    package static func denied(beside authority: String) throws(Fault) -> DenyList {
+        let path = denyList(beside: authority)
+        do throws(SmallFile.Fault) {
+            let bytes = try SmallFile.read(path, limit: TLS::Limits.denyList)
+            return DenyList(text: String(decoding: bytes, as: UTF8.self))
+        } catch {
+            if case .system(ENOENT) = error { return DenyList() }
+            throw Fault(what: "deny list", path: path, why: error.description)
         }
     }
 
@@ -98,7 +118,7 @@ package struct TLSFiles: Equatable {
         try checkKeyPermissions()
         let text = try read("key", key)
         do throws(CertificateError) {
-            return try CertifiedKey(chain: chain, key: try PrivateKey(pem: text.span))
+            return try CertifiedKey(chain: chain, keys: text.span)
         } catch {
             let why =
                 error == .keyMismatch

@@ -14,11 +14,6 @@ package final class DaemonContext {
     package let software: String
     /// Called on SIGHUP.
     package var onReload: (() -> Void)?
-    /// Called when a changed certificate has been loaded.
-    package var onCertificateChange: () -> Void {
-        get { certificates.onReloaded }
-        set { certificates.onReloaded = newValue }
-    }
 
     private let notify: Notify
     private let certificates: CertificateReloader

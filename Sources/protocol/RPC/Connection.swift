@@ -449,15 +449,26 @@ package final class Connection {
 
     // MARK: Time and end
 
-    /// To be called now and then: asks whether the other side is still there.
+    /// To be called now and then: asks whether the other side is still there, and still accepted.
     package func checkTimeouts(at now: Instant) {
         guard !isClosed else { return }
+        if let certificate, let objection = tls?.newObjection(to: certificate) {
+            return reject(objection)
+        }
         switch session.checkTimeouts(at: now) {
         case .nothing: break
         case .ping: write(.ping) { $0.append(little: now.nanoseconds) }
         case .handshakeTimeout: close(isSecuring ? .noHandshake : .noHello)
         case .silence: close(isDeaf ? .slow : .silent)
         }
+    }
+
+    private func reject(_ objection: CertificateRejection) {
+        guard session.side == .callee else { return close(.insecure(.refused(objection))) }
+        refuse(
+            .unauthenticated,
+            objection == .revoked
+                ? "your certificate was revoked" : "the CA of your certificate was replaced")
     }
 
     /// Says goodbye: no new calls; closes when those that are open have ended.

@@ -1,9 +1,9 @@
 package import Base
 package import EventLoop
-package import TLS
+internal import TLS
 internal import Wire
 
-/// Accepts connections on its listeners, and checks them for timeouts.
+/// Accepts connections on its listeners, and checks them for timeouts and revoked certificates.
 package final class Server {
     private let loop: Loop
     package let settings: Settings
@@ -98,17 +98,10 @@ package final class Server {
 
     private func sweep() {
         let now = loop.now
+        security?.keyring.refresh()
         // From the end, so that one that goes makes way without being skipped over.
         for index in connections.indices.reversed() where index < connections.count {
             connections[index].checkTimeouts(at: now)
-        }
-    }
-
-    /// Parts from those whose certificate is no longer welcome.
-    package func dismiss(_ isUnwelcome: (Certificate) -> Bool) {
-        for connection in connections {
-            guard let shown = connection.certificate, isUnwelcome(shown) else { continue }
-            connection.refuse(.unauthenticated, "your certificate was revoked")
         }
     }
 

@@ -36,10 +36,14 @@ package final class TLSLayer {
     /// Plaintext that has not been consumed, usually a partial frame.
     private var plaintext: [UInt8] = []
     private var isShuttingDown = false
+    /// The context that the peer's certificate was last checked against.
+    private var checked: TLSContext
 
     package init(_ stream: EventLoop.Stream, _ side: ProtocolState.Side, _ security: Security) {
         self.stream = stream
         keyring = security.keyring
+        keyring.refresh()
+        checked = keyring.context
         var first: [UInt8] = []
         switch side {
         case .caller:
@@ -56,6 +60,13 @@ package final class TLSLayer {
     package var state: TLS.TLSSession.State { session.state }
     var certificate: Certificate? { session.peer }
     var hasInput: Bool { !plaintext.isEmpty }
+
+    /// Why the peer is no longer accepted, if the keyring has changed since the last call.
+    func newObjection(to certificate: Certificate) -> CertificateRejection? {
+        guard checked !== keyring.context else { return nil }
+        checked = keyring.context
+        return checked.objection(toConnected: certificate)
+    }
 
     /// Decrypts bytes from the network, and buffers the plaintext for `deliver`.
     package func receive(_ bytes: Bytes) {

@@ -35,6 +35,10 @@ package enum SystemKeys {
     package static let rolloutLogs = key("health/rollout-logs/")
     /// Of martlet-provision; see proto/join.proto.
     package static let joinTokens = key("tokens/")
+    package static let trust = key("trust/cluster/")
+    package static let authorities = key("trust/cluster/ca")
+    package static let revocations = key("trust/cluster/revoked/")
+    package static let trustReports = key("trust/machines/")
     package static let provisioning = key("provision/machines/")
     package static let changeRequests = key("provision/requests/")
     package static let changeReports = key("provision/reports/")

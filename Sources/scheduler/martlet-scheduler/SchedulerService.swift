@@ -22,9 +22,6 @@ final class SchedulerService: Service {
         let client = context.connect(options.store, keyring: keyring)
         let calls = try SchedulerService.listen(client, keyring, options, log)
         self.server = calls
-        context.onCertificateChange = {
-            if let keyring { calls.closeConnections(revokedBy: keyring) }
-        }
         options.record.listen = calls.address
         let runsUnits = options.runsUnits && (options.owner == .user || SystemdBus.isHere)
         if options.runsUnits, !runsUnits {

@@ -173,10 +173,6 @@ final class MemberDaemon {
         self.clients = clients
         self.peers = peers
         shell.plaintextAddresses = PlaintextListeners.report([clients, peers], to: log)
-        secrecy.reloader.onReloaded = { [weak secrecy] in
-            if let ring = secrecy?.clients { clients.dismiss { ring.context.revokes($0) } }
-            if let ring = secrecy?.peers { peers.dismiss { ring.context.revokes($0) } }
-        }
     }
 
     private func open(_ clients: Server) throws(LoopFailure) {

@@ -19,6 +19,8 @@ typedef struct Martlet__Join__JoinStatusRequest Martlet__Join__JoinStatusRequest
 typedef struct Martlet__Join__JoinStatusResponse Martlet__Join__JoinStatusResponse;
 typedef struct Martlet__Join__JoinRequest Martlet__Join__JoinRequest;
 typedef struct Martlet__Join__JoinResponse Martlet__Join__JoinResponse;
+typedef struct Martlet__Join__JoinNewCaRequest Martlet__Join__JoinNewCaRequest;
+typedef struct Martlet__Join__JoinNewCaResponse Martlet__Join__JoinNewCaResponse;
 
 
 /* --- enums --- */
@@ -55,10 +57,15 @@ struct  Martlet__Join__JoinStatusResponse
    * The CA certificate, in PEM. The caller checks it against the hash in its token.
    */
   ProtobufCBinaryData ca;
+  /*
+   * The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that missed
+   * a rotation get from the CA that it knows to the current one.
+   */
+  ProtobufCBinaryData authorities;
 };
 #define MARTLET__JOIN__JOIN_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, {0,NULL} }
+    , (char *)protobuf_c_empty_string, 0, {0,NULL}, {0,NULL} }
 
 
 /*
@@ -106,6 +113,32 @@ struct  Martlet__Join__JoinResponse
 #define MARTLET__JOIN__JOIN_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_response__descriptor) \
     , {0,NULL}, 0,NULL }
+
+
+/*
+ * Gives a member the key of the CA that a rotation introduces, so that the key never enters the store
+ * or a backup. The member accepts only the key of the newest CA in "\0trust/cluster/ca".
+ */
+struct  Martlet__Join__JoinNewCaRequest
+{
+  ProtobufCMessage base;
+  /*
+   * In PEM.
+   */
+  ProtobufCBinaryData key;
+};
+#define MARTLET__JOIN__JOIN_NEW_CA_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_new_ca_request__descriptor) \
+    , {0,NULL} }
+
+
+struct  Martlet__Join__JoinNewCaResponse
+{
+  ProtobufCMessage base;
+};
+#define MARTLET__JOIN__JOIN_NEW_CA_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_new_ca_response__descriptor) \
+     }
 
 
 /* Martlet__Join__JoinStatusRequest methods */
@@ -184,6 +217,44 @@ Martlet__Join__JoinResponse *
 void   martlet__join__join_response__free_unpacked
                      (Martlet__Join__JoinResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Join__JoinNewCaRequest methods */
+void   martlet__join__join_new_ca_request__init
+                     (Martlet__Join__JoinNewCaRequest         *message);
+size_t martlet__join__join_new_ca_request__get_packed_size
+                     (const Martlet__Join__JoinNewCaRequest   *message);
+size_t martlet__join__join_new_ca_request__pack
+                     (const Martlet__Join__JoinNewCaRequest   *message,
+                      uint8_t             *out);
+size_t martlet__join__join_new_ca_request__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Join__JoinNewCaRequest *
+       martlet__join__join_new_ca_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__join__join_new_ca_request__free_unpacked
+                     (Martlet__Join__JoinNewCaRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Join__JoinNewCaResponse methods */
+void   martlet__join__join_new_ca_response__init
+                     (Martlet__Join__JoinNewCaResponse         *message);
+size_t martlet__join__join_new_ca_response__get_packed_size
+                     (const Martlet__Join__JoinNewCaResponse   *message);
+size_t martlet__join__join_new_ca_response__pack
+                     (const Martlet__Join__JoinNewCaResponse   *message,
+                      uint8_t             *out);
+size_t martlet__join__join_new_ca_response__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Join__JoinNewCaResponse *
+       martlet__join__join_new_ca_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__join__join_new_ca_response__free_unpacked
+                     (Martlet__Join__JoinNewCaResponse *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Join__JoinStatusRequest_Closure)
@@ -198,6 +269,12 @@ typedef void (*Martlet__Join__JoinRequest_Closure)
 typedef void (*Martlet__Join__JoinResponse_Closure)
                  (const Martlet__Join__JoinResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Join__JoinNewCaRequest_Closure)
+                 (const Martlet__Join__JoinNewCaRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Join__JoinNewCaResponse_Closure)
+                 (const Martlet__Join__JoinNewCaResponse *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -209,6 +286,8 @@ extern const ProtobufCMessageDescriptor martlet__join__join_status_request__desc
 extern const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__join__join_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__join__join_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__join__join_new_ca_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__join__join_new_ca_response__descriptor;
 
 PROTOBUF_C__END_DECLS
 

@@ -437,7 +437,11 @@ typedef enum _Martlet__Wire__Method {
   /*
    * JoinRequest → JoinResponse
    */
-  MARTLET__WIRE__METHOD__JOIN = 177
+  MARTLET__WIRE__METHOD__JOIN = 177,
+  /*
+   * JoinNewCaRequest → JoinNewCaResponse
+   */
+  MARTLET__WIRE__METHOD__JOIN_NEW_CA = 180
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*

@@ -43,7 +43,7 @@ package struct ClientTLSFiles: Equatable {
             let chain = try Certificate.read(path: certificate)
             let text = try Descriptor.readAll(path: key)
             do throws(CertificateError) {
-                papers = try CertifiedKey(chain: chain, key: try PrivateKey(pem: text.span))
+                papers = try CertifiedKey(chain: chain, keys: text.span)
             } catch {
                 throw .failed("cannot use key '\(key)' with certificate '\(certificate)': \(error)")
             }

@@ -62,13 +62,20 @@ package struct JoinStatusResponse: WireMessage {
     package var joined: Bool
     /// The CA certificate, in PEM. The caller checks it against the hash in its token.
     package var ca: [UInt8]
+    /// The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that
+    /// missed
+    /// a rotation get from the CA that it knows to the current one.
+    package var authorities: [UInt8]
 
     package init() { self.init(machine: "") }
 
-    package init(machine: String = "", joined: Bool = false, ca: [UInt8] = []) {
+    package init(
+        machine: String = "", joined: Bool = false, ca: [UInt8] = [], authorities: [UInt8] = []
+    ) {
         self.machine = machine
         self.joined = joined
         self.ca = ca
+        self.authorities = authorities
     }
 }
 
@@ -93,12 +100,14 @@ extension JoinStatusResponse: @unsafe Packed {
         machine = unsafe String(unpacking: raw.machine)
         joined = unsafe raw.joined != 0
         ca = unsafe [UInt8](unpacking: raw.ca)
+        authorities = unsafe [UInt8](unpacking: raw.authorities)
     }
 
     func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: Arena) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.joined = joined ? 1 : 0
         unsafe raw.ca = arena.copy(ca)
+        unsafe raw.authorities = arena.copy(authorities)
     }
 }
 
@@ -211,5 +220,74 @@ extension JoinResponse: @unsafe Packed {
         unsafe raw.certificate = arena.copy(certificate)
         unsafe raw.n_endpoints = endpoints.count
         unsafe raw.endpoints = arena.copy(endpoints)
+    }
+}
+
+/// Gives a member the key of the CA that a rotation introduces, so that the key never enters the
+/// store
+/// or a backup. The member accepts only the key of the newest CA in "\0trust/cluster/ca".
+package struct JoinNewCaRequest: WireMessage {
+    /// In PEM.
+    package var key: [UInt8]
+
+    package init() { self.init(key: []) }
+
+    package init(key: [UInt8] = []) {
+        self.key = key
+    }
+}
+
+extension JoinNewCaRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JoinNewCaRequest: @unsafe Packed {
+    static var name: StaticString { "JoinNewCaRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaRequest>) {
+        unsafe martlet__join__join_new_ca_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__JoinNewCaRequest) {
+        self.init()
+        key = unsafe [UInt8](unpacking: raw.key)
+    }
+
+    func pack(into raw: inout Martlet__Join__JoinNewCaRequest, _ arena: Arena) {
+        unsafe raw.key = arena.copy(key)
+    }
+}
+
+package struct JoinNewCaResponse: WireMessage {
+
+    package init() {}
+}
+
+extension JoinNewCaResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JoinNewCaResponse: @unsafe Packed {
+    static var name: StaticString { "JoinNewCaResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaResponse>) {
+        unsafe martlet__join__join_new_ca_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__JoinNewCaResponse) {
+        self.init()
+    }
+
+    func pack(into raw: inout Martlet__Join__JoinNewCaResponse, _ arena: Arena) {
     }
 }

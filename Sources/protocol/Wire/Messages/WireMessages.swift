@@ -201,6 +201,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case joinStatus
     /// JoinRequest → JoinResponse
     case join
+    /// JoinNewCaRequest → JoinNewCaResponse
+    case joinNewCa
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
@@ -288,6 +290,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 168: self = .updateProbe
         case 176: self = .joinStatus
         case 177: self = .join
+        case 180: self = .joinNewCa
         default: self = .unrecognized(rawValue)
         }
     }
@@ -376,6 +379,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .updateProbe: 168
         case .joinStatus: 176
         case .join: 177
+        case .joinNewCa: 180
         case .unrecognized(let number): number
         }
     }

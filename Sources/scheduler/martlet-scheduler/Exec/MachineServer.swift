@@ -66,11 +66,6 @@ final class MachineServer {
             ? Address.host(options.record.address, port: port).description : address.description
     }
 
-    /// Closes the connections of clients whose certificates are revoked.
-    func closeConnections(revokedBy keyring: Keyring) {
-        server.dismiss { keyring.context.revokes($0) }
-    }
-
     private func accept(_ connection: Connection) {
         connection.onFrame = { [weak self] in self?.handle($0, $1, $2) }
         connection.onCancel = { [weak self] connection, number in

@@ -96,7 +96,7 @@ enum Audit {
             .machineCall,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
-            .joinStatus, .join, .none, .peer, .peerSecretsKeys, .unrecognized:
+            .joinStatus, .join, .joinNewCa, .none, .peer, .peerSecretsKeys, .unrecognized:
             .looking
         }
     }

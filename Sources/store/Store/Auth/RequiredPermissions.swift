@@ -78,6 +78,7 @@ enum RequiredPermissions {
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
+            .joinNewCa,
             .peerSecretsKeys, .unrecognized:
             throw .unknownMethod(method)
         }
