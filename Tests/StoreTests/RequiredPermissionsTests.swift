@@ -47,7 +47,7 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
             .machineDiagnostics,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
-            .recoveryStatus, .recover, .peerSecretsKeys:
+            .recoveryStatus, .recover, .joinNewCa, .peerSecretsKeys:
             true
         default: false
         }

@@ -115,6 +115,8 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     RecoveryStatusResponse.self,
     RecoverRequest.self,
     RecoverResponse.self,
+    JoinNewCaRequest.self,
+    JoinNewCaResponse.self,
     CallTicket.self,
     Window.self,
     MachineCallRequest.self,

@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[86] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[87] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -709,11 +709,12 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[86]
   { "JOIN", "MARTLET__WIRE__METHOD__JOIN", 177 },
   { "RECOVERY_STATUS", "MARTLET__WIRE__METHOD__RECOVERY_STATUS", 178 },
   { "RECOVER", "MARTLET__WIRE__METHOD__RECOVER", 179 },
+  { "JOIN_NEW_CA", "MARTLET__WIRE__METHOD__JOIN_NEW_CA", 180 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 73},{176, 82},{0, 86}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 73},{176, 82},{0, 87}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[86] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[87] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -729,6 +730,7 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
   { "JOIN", 83 },
+  { "JOIN_NEW_CA", 86 },
   { "JOIN_STATUS", 82 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
@@ -809,9 +811,9 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  86,
+  87,
   martlet__wire__method__enum_values_by_number,
-  86,
+  87,
   martlet__wire__method__enum_values_by_name,
   10,
   martlet__wire__method__value_ranges,

@@ -25,6 +25,8 @@ typedef struct Martlet__Join__RecoveryStatusRequest Martlet__Join__RecoveryStatu
 typedef struct Martlet__Join__RecoveryStatusResponse Martlet__Join__RecoveryStatusResponse;
 typedef struct Martlet__Join__RecoverRequest Martlet__Join__RecoverRequest;
 typedef struct Martlet__Join__RecoverResponse Martlet__Join__RecoverResponse;
+typedef struct Martlet__Join__JoinNewCaRequest Martlet__Join__JoinNewCaRequest;
+typedef struct Martlet__Join__JoinNewCaResponse Martlet__Join__JoinNewCaResponse;
 
 
 /* --- enums --- */
@@ -88,10 +90,15 @@ struct  Martlet__Join__JoinStatusResponse
   size_t n_replaced_clusters;
   uint64_t *replaced_clusters;
   uint64_t recovered_at;
+  /*
+   * The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that missed
+   * a rotation get from the CA that it knows to the current one.
+   */
+  ProtobufCBinaryData authorities;
 };
 #define MARTLET__JOIN__JOIN_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, {0,NULL}, 0, 0,NULL, 0 }
+    , (char *)protobuf_c_empty_string, 0, {0,NULL}, 0, 0,NULL, 0, {0,NULL} }
 
 
 /*
@@ -274,6 +281,32 @@ struct  Martlet__Join__RecoverResponse
      }
 
 
+/*
+ * Gives a member the key of the CA that a rotation introduces, so that the key never enters the store
+ * or a backup. The member accepts only the key of the newest CA in "\0trust/cluster/ca".
+ */
+struct  Martlet__Join__JoinNewCaRequest
+{
+  ProtobufCMessage base;
+  /*
+   * In PEM.
+   */
+  ProtobufCBinaryData key;
+};
+#define MARTLET__JOIN__JOIN_NEW_CA_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_new_ca_request__descriptor) \
+    , {0,NULL} }
+
+
+struct  Martlet__Join__JoinNewCaResponse
+{
+  ProtobufCMessage base;
+};
+#define MARTLET__JOIN__JOIN_NEW_CA_RESPONSE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_new_ca_response__descriptor) \
+     }
+
+
 /* Martlet__Join__JoinStatusRequest methods */
 void   martlet__join__join_status_request__init
                      (Martlet__Join__JoinStatusRequest         *message);
@@ -445,6 +478,44 @@ Martlet__Join__RecoverResponse *
 void   martlet__join__recover_response__free_unpacked
                      (Martlet__Join__RecoverResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Join__JoinNewCaRequest methods */
+void   martlet__join__join_new_ca_request__init
+                     (Martlet__Join__JoinNewCaRequest         *message);
+size_t martlet__join__join_new_ca_request__get_packed_size
+                     (const Martlet__Join__JoinNewCaRequest   *message);
+size_t martlet__join__join_new_ca_request__pack
+                     (const Martlet__Join__JoinNewCaRequest   *message,
+                      uint8_t             *out);
+size_t martlet__join__join_new_ca_request__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Join__JoinNewCaRequest *
+       martlet__join__join_new_ca_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__join__join_new_ca_request__free_unpacked
+                     (Martlet__Join__JoinNewCaRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Join__JoinNewCaResponse methods */
+void   martlet__join__join_new_ca_response__init
+                     (Martlet__Join__JoinNewCaResponse         *message);
+size_t martlet__join__join_new_ca_response__get_packed_size
+                     (const Martlet__Join__JoinNewCaResponse   *message);
+size_t martlet__join__join_new_ca_response__pack
+                     (const Martlet__Join__JoinNewCaResponse   *message,
+                      uint8_t             *out);
+size_t martlet__join__join_new_ca_response__pack_to_buffer
+                     (const Martlet__Join__JoinNewCaResponse   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Join__JoinNewCaResponse *
+       martlet__join__join_new_ca_response__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__join__join_new_ca_response__free_unpacked
+                     (Martlet__Join__JoinNewCaResponse *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Join__JoinStatusRequest_Closure)
@@ -474,6 +545,12 @@ typedef void (*Martlet__Join__RecoverRequest_Closure)
 typedef void (*Martlet__Join__RecoverResponse_Closure)
                  (const Martlet__Join__RecoverResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Join__JoinNewCaRequest_Closure)
+                 (const Martlet__Join__JoinNewCaRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Join__JoinNewCaResponse_Closure)
+                 (const Martlet__Join__JoinNewCaResponse *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -491,6 +568,8 @@ extern const ProtobufCMessageDescriptor martlet__join__recovery_status_request__
 extern const ProtobufCMessageDescriptor martlet__join__recovery_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__join__recover_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__join__recover_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__join__join_new_ca_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__join__join_new_ca_response__descriptor;
 
 PROTOBUF_C__END_DECLS
 

@@ -453,7 +453,11 @@ typedef enum _Martlet__Wire__Method {
   /*
    * RecoverRequest → RecoverResponse
    */
-  MARTLET__WIRE__METHOD__RECOVER = 179
+  MARTLET__WIRE__METHOD__RECOVER = 179,
+  /*
+   * JoinNewCaRequest → JoinNewCaResponse
+   */
+  MARTLET__WIRE__METHOD__JOIN_NEW_CA = 180
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*

@@ -102,6 +102,10 @@ package struct JoinStatusResponse: WireMessage {
     /// again.
     package var replacedClusters: [UInt64]
     package var recoveredAt: UInt64
+    /// The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that
+    /// missed
+    /// a rotation get from the CA that it knows to the current one.
+    package var authorities: [UInt8]
 
     package init() { self.init(machine: "") }
 
@@ -111,7 +115,8 @@ package struct JoinStatusResponse: WireMessage {
         ca: [UInt8] = [],
         knowsCluster: Bool = false,
         replacedClusters: [UInt64] = [],
-        recoveredAt: UInt64 = 0
+        recoveredAt: UInt64 = 0,
+        authorities: [UInt8] = []
     ) {
         self.machine = machine
         self.joined = joined
@@ -119,6 +124,7 @@ package struct JoinStatusResponse: WireMessage {
         self.knowsCluster = knowsCluster
         self.replacedClusters = replacedClusters
         self.recoveredAt = recoveredAt
+        self.authorities = authorities
     }
 }
 
@@ -146,6 +152,7 @@ extension JoinStatusResponse: @unsafe Packed {
         knowsCluster = unsafe raw.knows_cluster != 0
         replacedClusters = unsafe Array(unpacking: raw.replaced_clusters, raw.n_replaced_clusters)
         recoveredAt = unsafe raw.recovered_at
+        authorities = unsafe [UInt8](unpacking: raw.authorities)
     }
 
     func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: Arena) {
@@ -156,6 +163,7 @@ extension JoinStatusResponse: @unsafe Packed {
         unsafe raw.n_replaced_clusters = replacedClusters.count
         unsafe raw.replaced_clusters = arena.copy(replacedClusters)
         unsafe raw.recovered_at = recoveredAt
+        unsafe raw.authorities = arena.copy(authorities)
     }
 }
 
@@ -567,5 +575,74 @@ extension RecoverResponse: @unsafe Packed {
     }
 
     func pack(into raw: inout Martlet__Join__RecoverResponse, _ arena: Arena) {
+    }
+}
+
+/// Gives a member the key of the CA that a rotation introduces, so that the key never enters the
+/// store
+/// or a backup. The member accepts only the key of the newest CA in "\0trust/cluster/ca".
+package struct JoinNewCaRequest: WireMessage {
+    /// In PEM.
+    package var key: [UInt8]
+
+    package init() { self.init(key: []) }
+
+    package init(key: [UInt8] = []) {
+        self.key = key
+    }
+}
+
+extension JoinNewCaRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JoinNewCaRequest: @unsafe Packed {
+    static var name: StaticString { "JoinNewCaRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaRequest>) {
+        unsafe martlet__join__join_new_ca_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__JoinNewCaRequest) {
+        self.init()
+        key = unsafe [UInt8](unpacking: raw.key)
+    }
+
+    func pack(into raw: inout Martlet__Join__JoinNewCaRequest, _ arena: Arena) {
+        unsafe raw.key = arena.copy(key)
+    }
+}
+
+package struct JoinNewCaResponse: WireMessage {
+
+    package init() {}
+}
+
+extension JoinNewCaResponse {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JoinNewCaResponse: @unsafe Packed {
+    static var name: StaticString { "JoinNewCaResponse" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaResponse>) {
+        unsafe martlet__join__join_new_ca_response__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Join__JoinNewCaResponse) {
+        self.init()
+    }
+
+    func pack(into raw: inout Martlet__Join__JoinNewCaResponse, _ arena: Arena) {
     }
 }

@@ -209,6 +209,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case recoveryStatus
     /// RecoverRequest → RecoverResponse
     case recover
+    /// JoinNewCaRequest → JoinNewCaResponse
+    case joinNewCa
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
@@ -300,6 +302,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 177: self = .join
         case 178: self = .recoveryStatus
         case 179: self = .recover
+        case 180: self = .joinNewCa
         default: self = .unrecognized(rawValue)
         }
     }
@@ -392,6 +395,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .join: 177
         case .recoveryStatus: 178
         case .recover: 179
+        case .joinNewCa: 180
         case .unrecognized(let number): number
         }
     }

@@ -96,7 +96,8 @@ enum Audit {
             .machineCall, .machineDiagnostics, .secretsKeysStatus,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
-            .joinStatus, .join, .recoveryStatus, .recover, .none, .peer, .peerSecretsKeys,
+            .joinStatus, .join, .recoveryStatus, .recover, .joinNewCa, .none, .peer,
+            .peerSecretsKeys,
             .unrecognized:
             .looking
         }

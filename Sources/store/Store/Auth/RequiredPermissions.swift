@@ -79,7 +79,7 @@ enum RequiredPermissions {
             .machineDiagnostics,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
-            .recoveryStatus, .recover, .peerSecretsKeys, .unrecognized:
+            .recoveryStatus, .recover, .joinNewCa, .peerSecretsKeys, .unrecognized:
             throw .unknownMethod(method)
         }
     }
