@@ -352,8 +352,8 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
-                "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
-                "Wire", "Base", argumentParser,
+                "ClusterModel", "Join", "Plans", "RPC", "TLS", "CommandBase", "Archive", "Disk",
+                "Salvage", "Secrets", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/UnitCommands",

@@ -6,88 +6,7 @@ import Testing
 
 let sampleToken = "martlet1.\(String(repeating: "a", count: 64)).secret"
 private let day: Int64 = 86_400
-
-/// A machine whose steps change its state as the daemon's do.
-private struct Machine {
-    let settings: JoinSettings
-    var joiner: Joiner
-    var state: MachineState
-    var answers: [String: Joiner.Probe] = [:]
-    var failure: (Joiner.Step) -> JoinFailure? = { _ in nil }
-    /// The daemon is killed after so many more steps.
-    var stepsToLive = Int.max
-    var steps: [Joiner.Step] = []
-    var probed: [String] = []
-    var status: JoinStatus?
-    var pause: Instant.Span?
-    var hasAccessControl = false
-
-    init(_ role: MachineRole, _ number: Int, listed: Int = 3) throws {
-        settings = try JoinSettings(
-            role: role.rawValue, members: (1...listed).map { "10.0.0.\($0)" }, token: sampleToken)
-        joiner = Joiner(settings)
-        state = MachineState(name: "n\(number)", addresses: ["10.0.0.\(number)"], now: 1000 * day)
-        state.hasPinnedCA = true
-    }
-
-    mutating func attempt() {
-        (steps, probed) = ([], [])
-        var effects = joiner.step(.observed(state))
-        while !effects.isEmpty {
-            switch effects.removeFirst() {
-            case .report(let new):
-                status = new
-                state.hasStartedDaemons = new.state == .joined
-            case .retry(let span): pause = span
-            case .probe(let address, let round):
-                probed.append(address)
-                let answer = answers[address] ?? .unreachable("\(address) is down")
-                effects += joiner.step(.probed(address, answer, round: round))
-            case .perform(let step):
-                steps.append(step)
-                if let failure = failure(step) {
-                    effects += joiner.step(.failed(failure))
-                    continue
-                }
-                perform(step)
-                stepsToLive -= 1
-                guard stepsToLive != 0 else {
-                    joiner = Joiner(settings)
-                    return
-                }
-                effects += joiner.step(.succeeded)
-            }
-        }
-    }
-
-    private mutating func perform(_ step: Joiner.Step) {
-        switch step {
-        case .signCertificate(let addresses): certify(addresses)
-        case .requestAdmission(_, let addresses, _):
-            if settings.role == .worker { certify(addresses.filter { $0 != "10.88.0.1" }) }
-        case .writeStoreConfig(let config):
-            #expect(config.stage != .founder || hasAccessControl, "an open store is reachable")
-            state.store = config
-        case .enableAccessControl: hasAccessControl = true
-        case .writeClusterConfig: state.cluster = settings.members.map(\.address)
-        case .markWorker, .restartStore, .startDaemons: break
-        }
-    }
-
-    private mutating func certify(_ addresses: [String]) {
-        state.certificate = CertificateState(
-            commonName: settings.role.user(state.name), addresses: addresses,
-            validity: Issuer.Validity(from: state.now - day, to: state.now + 90 * day))
-    }
-
-    static func joined(_ role: MachineRole, _ number: Int) throws -> Machine {
-        var machine = try Machine(role, number)
-        machine.answers = ["10.0.0.1": .joined]
-        machine.attempt()
-        try #require(machine.status?.state == .joined)
-        return machine
-    }
-}
+private typealias Machine = JoiningMachine
 
 @Suite struct JoinerTests {
     private static let probes: [Joiner.Probe] = [
@@ -102,7 +21,7 @@ private struct Machine {
             var machine = try Machine(role, number)
             let peers = (1...3).filter { $0 != number }.map { "10.0.0.\($0)" }
             machine.answers = [peers[0]: one, peers[1]: other]
-            machine.attempt()
+            machine.persist()
             let answers = [one, other]
             let founds =
                 role == .member && number == 1 && answers.contains(.notJoined)
@@ -116,14 +35,15 @@ private struct Machine {
     func aMajorityCountsTheFounder(listed: Int, present: Int, founds: Bool) throws {
         var machine = try Machine(.member, 1, listed: listed)
         for number in 0..<present { machine.answers["10.0.0.\(number + 2)"] = .notJoined }
-        machine.attempt()
+        machine.persist()
         #expect(machine.hasAccessControl == founds)
     }
 
     @Test(arguments: 1...8) func aCrashAfterAnyStepIsRecovered(_ steps: Int) throws {
         for (role, number) in [(MachineRole.member, 1), (.member, 2), (.worker, 9)] {
             var machine = try Machine(role, number)
-            machine.answers = number == 1 ? ["10.0.0.2": .notJoined] : ["10.0.0.1": .joined]
+            let blank: [String: Joiner.Probe] = ["10.0.0.2": .notJoined, "10.0.0.3": .notJoined]
+            machine.answers = number == 1 ? blank : ["10.0.0.1": .joined]
             machine.stepsToLive = steps
             machine.attempt()
             let isFinished = machine.status?.state == .joined

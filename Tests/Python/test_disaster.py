@@ -34,17 +34,34 @@ class Cluster:
     def data(self, name):
         return os.path.join(self.folder, name)
 
+    def launch(self, index, *options):
+        name, peer, client = self.names[index], self.peers[index], self.clients[index]
+        process = subprocess.Popen(
+            [program, "--name", name, "--data", self.data(name), "--listen",
+             f"127.0.0.1:{client}", "--peer-listen", f"127.0.0.1:{peer}", *options],
+            stderr=subprocess.PIPE, text=True)
+        threading.Thread(target=process.stderr.read, daemon=True).start()
+        self.processes.append(process)
+        Cluster.alive.append(process)
+
     def start(self):
-        for name, peer, client in zip(self.names, self.peers, self.clients):
-            process = subprocess.Popen(
-                [program, "--name", name, "--data", self.data(name), "--listen",
-                 f"127.0.0.1:{client}", "--peer-listen", f"127.0.0.1:{peer}", "--initial-cluster",
-                 self.list], stderr=subprocess.PIPE, text=True)
-            threading.Thread(target=process.stderr.read, daemon=True).start()
-            self.processes.append(process)
-            Cluster.alive.append(process)
+        for index in range(len(self.names)):
+            self.launch(index, "--initial-cluster", self.list)
         self.call("status", "--wait", timeout="60s")
         return self
+
+    def join(self):
+        """The first member starts alone, and the others join it."""
+        for index in range(len(self.names)):
+            self.launch(index, *(["--join", f"127.0.0.1:{self.clients[0]}"] if index else []))
+            host = ",".join(self.host.split(",")[:index + 1])
+            run("status", "--wait", "--host", host, "--timeout", "60s")
+
+            def all_vote():
+                members = json.loads(run("store", "member", "list", "--json", "--host", host))["members"]
+                return [member["learner"] for member in members] == [False] * (index + 1)
+
+            until(f"{self.names[index]} votes", all_vote)
 
     def call(self, *words, timeout="20s", code=0):
         return run(*words, "--host", self.host, "--timeout", timeout, code=code)
@@ -151,4 +168,24 @@ def all_but_one_are_lost(folder):
     alone.kill()
 
 
-sys.exit(run_tests([all_are_lost, all_but_one_are_lost], fixture=lambda: scratch_folder(Cluster.alive)))
+def the_survivor_has_everything_only_in_its_log(folder):
+    old = Cluster(folder, ["m1", "m2", "m3"], free_ports(6))
+    old.join()
+    old.call("store", "put", "key", "value")
+    old.wait_until_on_disk("m3")
+    old.kill()
+    alone = Cluster(folder, ["m3"], [old.peers[2], old.clients[2]])
+    alone.launch(0)
+    until("it has the longest log", lambda: "'m3' has the longest log" in subprocess.run(
+        [martlet, "status", "--host", alone.host], capture_output=True, text=True).stdout)
+    file = os.path.join(folder, "last.backup")
+    assert "force-new-cluster" in alone.call("store", "backup", file, "--serializable", code=1)
+    alone.kill()
+    run("store", "force-new-cluster", "--data-dir", old.data("m3"), "--yes", "--bump-revision", "1000")
+    alone.launch(0)
+    assert alone.call("store", "get", "key").strip() == "value"
+    assert json.loads(alone.call("status", "--json"))["revision"] > 1000
+    alone.kill()
+
+
+sys.exit(run_tests([all_are_lost, all_but_one_are_lost, the_survivor_has_everything_only_in_its_log], fixture=lambda: scratch_folder(Cluster.alive)))

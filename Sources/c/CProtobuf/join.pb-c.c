@@ -574,12 +574,12 @@ static const ProtobufCFieldDescriptor martlet__join__join_status_response__field
     "replaced_clusters",
     5,
     PROTOBUF_C_LABEL_REPEATED,
-    PROTOBUF_C_TYPE_FIXED64,
+    PROTOBUF_C_TYPE_STRING,
     offsetof(Martlet__Join__JoinStatusResponse, n_replaced_clusters),
     offsetof(Martlet__Join__JoinStatusResponse, replaced_clusters),
     NULL,
-    NULL,
-    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    &protobuf_c_empty_string,
+    0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
@@ -820,12 +820,12 @@ static const ProtobufCFieldDescriptor martlet__join__recovery_record__field_desc
     "replaced_clusters",
     3,
     PROTOBUF_C_LABEL_REPEATED,
-    PROTOBUF_C_TYPE_FIXED64,
+    PROTOBUF_C_TYPE_STRING,
     offsetof(Martlet__Join__RecoveryRecord, n_replaced_clusters),
     offsetof(Martlet__Join__RecoveryRecord, replaced_clusters),
     NULL,
-    NULL,
-    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    &protobuf_c_empty_string,
+    0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {

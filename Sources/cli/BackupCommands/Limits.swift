@@ -13,4 +13,14 @@ enum Limits {
     static let bump: Int64 = 1 << 40
     /// How often, in bytes, the bar of a work on files is drawn.
     static let progressBytes = 8 << 20
+    /// For a member's response to a survey, and to the other calls of a recovery.
+    static let survey = Instant.Span.seconds(8)
+    static let recoveryCall = Instant.Span.seconds(60)
+    static let surveyPause = Instant.Span.milliseconds(500)
+    /// How long a recovery is put off while an election or a restart may explain the members' state.
+    static let settling = Instant.Span.seconds(10)
+    /// How long a recovery is followed, unless told otherwise.
+    static let recovery = Instant.Span.seconds(600)
+    /// Bytes of a backup in one request.
+    static let uploadPart = 1 << 20
 }

@@ -1,9 +1,11 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 package import CommandBase
 internal import EventLoop
 internal import Salvage
 internal import Secrets
+internal import Wire
 
 package struct RestoreVerb: Verb {
     package static let examples = [
@@ -74,14 +76,7 @@ package struct RestoreVerb: Verb {
                 + "2026-11-21T05:40:00Z, or seconds since the Unix epoch.",
             valueName: "time"))
     package var toTime: String?
-    @Option(
-        name: .customLong("bump-revision"),
-        help: ArgumentHelp(
-            "Increase the revision by this amount and mark earlier revisions as "
-                + "compacted, so that clients of the old cluster never see the revision "
-                + "decrease.",
-            valueName: "count"))
-    package var bump: Int64 = 0
+    @Option(name: .customLong("bump-revision"), help: bumpHelp) package var bump: Int64 = 0
     @Option(
         help: ArgumentHelp(
             "Decrypt the backups with the key in this file.", valueName: "key-file"))
@@ -92,9 +87,7 @@ package struct RestoreVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let limit = try limit()
-        guard (0...Limits.bump).contains(bump) else {
-            throw .usage("--bump-revision must be between 0 and \(Limits.bump)")
-        }
+        try check(bump: bump)
         let key = try KeyFile.read(decrypt)
         let secretsKeys = try SecretsKeyring.read(secretsKey)
         let progress = OfflineProgress(session, "restore")
@@ -108,6 +101,7 @@ package struct RestoreVerb: Verb {
         let secrets = try RestoredSecrets(outcome.secretKeyIDs, in: dataDir, adding: secretsKeys)
         session.print(Rendering.object(json(outcome) + secrets.json), or: words(outcome))
         secrets.warnIfKeyIsMissing(session)
+        notePause(of: outcome.rollouts, session)
     }
 
     private func limit() throws(CommandError) -> Restoration.Limit {
@@ -162,7 +156,8 @@ package struct ForceNewClusterVerb: Verb {
             more: """
                 Use this only when quorum is permanently lost, and stop the member first. If the \
                 other members are only temporarily down, bring them back instead; if all members \
-                are lost, restore a backup.
+                are lost, restore a backup. In a cluster from 'martlet cluster init', 'martlet \
+                cluster recover' does all of this.
 
                 The member keeps its state and applies every entry in its log, including entries \
                 not known to be committed. Acknowledged writes that had not reached this member \
@@ -178,21 +173,31 @@ package struct ForceNewClusterVerb: Verb {
     )
     package var dataDir: String
     @Option(name: .customLong("secrets-key"), help: secretsKeyHelp) package var secretsKey: String?
+    @Option(name: .customLong("bump-revision"), help: bumpHelp) package var bump: Int64 = 0
+    @Option(
+        help: ArgumentHelp(
+            "Create the new data directory here, and leave the original where it is.",
+            valueName: "directory"))
+    package var output: String?
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        try check(bump: bump)
         let forced = try attempt { () throws(Salvage.Failure) in try ForcedCluster(dataDir) }
         let given = try SecretsKeyring.read(secretsKey)
         // A key file inside the directory is moved aside with it.
         let keys = (try? SecretsKeyFile(inside: dataDir).read().adding(given)) ?? given
         try session.confirm(yes, question(forced))
-        let outcome = try attempt { () throws(Salvage.Failure) in try forced.run() }
-        let secrets = try RestoredSecrets(outcome.secretKeyIDs, in: dataDir, adding: keys)
+        let outcome = try attempt { () throws(Salvage.Failure) in
+            try forced.run(into: output, skipping: bump)
+        }
+        let secrets = try RestoredSecrets(outcome.secretKeyIDs, in: output ?? dataDir, adding: keys)
         session.print(
             Rendering.object(json(outcome, forced) + secrets.json), or: words(outcome, forced))
         secrets.warnIfKeyIsMissing(session)
+        notePause(of: outcome.rollouts, session)
     }
 
     private func question(_ forced: ForcedCluster) -> String {
@@ -222,6 +227,24 @@ package struct ForceNewClusterVerb: Verb {
             ("keys", .integer(Int64(outcome.keys))),
             ("entries", .integer(Int64(outcome.entries))), ("kept", .string(outcome.kept)),
         ]
+    }
+}
+
+private var bumpHelp: ArgumentHelp {
+    ArgumentHelp(
+        "Increase the revision by this amount and mark earlier revisions as compacted, so that "
+            + "clients of the old cluster never see the revision decrease.", valueName: "count")
+}
+
+private func check(bump: Int64) throws(CommandError) {
+    guard (0...Limits.bump).contains(bump) else {
+        throw .usage("--bump-revision must be between 0 and \(Limits.bump)")
+    }
+}
+
+private func notePause(of rollouts: [[UInt8]], _ session: CommandContext) {
+    if rollouts.contains(where: ReleaseRollout.isUnderWay) {
+        session.note(ReleaseRollout.pauseNotice)
     }
 }
 

@@ -25,8 +25,8 @@ package struct StatusVerb: Verb {
                 members. The store is healthy if it has a leader, every member is reachable, \
                 follows the leader and applies new entries, and no alarm is active. With a leader \
                 it is otherwise degraded. It is unavailable if it has no leader or no member is \
-                reachable, and inconsistent if two members have different data at the same log \
-                index.
+                reachable, inconsistent if two members have different data at the same log index, \
+                and divided if the addresses lead to different clusters.
 
                 Exits with 0 if the store is healthy and 1 otherwise. Other problems do not affect \
                 the exit code; that of 'martlet health' covers them.

@@ -13,6 +13,15 @@ extension RolloutStage {
 extension ReleaseRollout {
     package var kind: RolloutKind { config == nil ? .release : .config }
     package var hasEnded: Bool { phase == .finished || phase == .aborted }
+
+    /// What the operator is told when a restored store has a rollout that has not ended.
+    package static let pauseNotice =
+        "A rollout was under way. It stays paused until you resume or abort it; see 'martlet status'."
+
+    package static func isUnderWay(_ record: [UInt8]) -> Bool {
+        (try? ReleaseRollout(decoding: record.span))?.hasEnded == false
+    }
+
     /// The machines of the present wave.
     package var waveMachines: [String] { machines.filter(\.stage.isInWave).map(\.name) }
     /// As `RebootRecord.wave` has it.

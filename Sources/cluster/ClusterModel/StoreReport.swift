@@ -49,6 +49,8 @@ package struct StoreReport: Equatable, Sendable {
         case leaderless
         /// Two members have different data at the same applied index.
         case inconsistent(String, String)
+        /// The endpoints belong to several clusters, which the text lists.
+        case divided(String)
         /// No member has a fault, but an alarm is active.
         case alarmed
         case unreachable
@@ -57,6 +59,8 @@ package struct StoreReport: Equatable, Sendable {
     package var members: [Member]
     /// The active alarms, and the cluster time that their age is measured against.
     package var alarms: AlarmsResponse
+    /// Of every endpoint that has responded, whether it is in the member list or not.
+    package var endpoints: [StatusResponse] = []
 
     package init(_ members: [Member], alarms: AlarmsResponse = AlarmsResponse()) {
         self.members = members
@@ -87,6 +91,7 @@ package struct StoreReport: Equatable, Sendable {
 
     package var condition: Condition {
         if statuses.isEmpty { return .unreachable }
+        if let division { return .divided(division) }
         if let (one, other) = difference { return .inconsistent(one, other) }
         guard leading != nil else { return .leaderless }
         guard members.allSatisfy({ fault(of: $0) == nil }) else { return .degraded }
@@ -98,6 +103,20 @@ package struct StoreReport: Equatable, Sendable {
         if leader?.withoutRoom.contains(member.name) == true { return .withoutRoom }
         guard let status = member.status, let leading, !member.isJoining else { return nil }
         return status.leaderID != leading.id ? .cutOff : member.isStalled ? .stalled : nil
+    }
+
+    /// The survivor to recover from; nil if members are too old to report their logs.
+    package var longestLog: StatusResponse? {
+        statuses.filter { $0.lastIndex > 0 }.max { $0.logEnd < $1.logEnd }
+    }
+
+    private var division: String? {
+        let ids = endpoints.compactMap(\.header?.clusterID).withoutRepeats
+        guard ids.count > 1 else { return nil }
+        return ids.map { id in
+            let names = endpoints.filter { $0.header?.clusterID == id }.map(StoreReport.name)
+            return names.map { "'\($0)'" }.joined(separator: ", ") + " in cluster \(Hex.id(id))"
+        }.joined(separator: "; ")
     }
 
     private var difference: (String, String)? {
@@ -131,6 +150,16 @@ package struct StoreReport: Equatable, Sendable {
         case .follower: member.isLearner ? "learner" : "follower"
         case .unrecognized(let number): "role \(number)"
         }
+    }
+}
+
+extension StatusResponse {
+    /// Orders logs as Raft does in an election.
+    package var logEnd: (term: UInt64, index: UInt64) { (lastTerm, lastIndex) }
+
+    /// The entries that the member cannot apply for lack of a leader. They may have been acknowledged.
+    package var strandedEntries: UInt64 {
+        leaderID == 0 ? lastIndex - min(appliedIndex, lastIndex) : 0
     }
 }
 

@@ -177,6 +177,12 @@ package final class StoreSurvey {
     // MARK: The report
 
     private func report() -> StoreReport {
+        var report = listedMembers()
+        report.endpoints = statuses.values.map(\.status).sorted { $0.name < $1.name }
+        return report
+    }
+
+    private func listedMembers() -> StoreReport {
         guard let members else {
             let heard = statuses.sorted { $0.key < $1.key }.map { id, answer in
                 member(id, StoreReport.name(answer.status), addresses: [])

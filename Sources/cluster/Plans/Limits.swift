@@ -2,6 +2,8 @@ internal import Base
 
 /// How long requests are waited for, unless the caller gives a timeout.
 enum Limits {
+    /// Cluster IDs that the record of a recovery keeps.
+    static let replacedClusters = 32
     /// For units that make no progress.
     static let units = Instant.Span.seconds(30)
     /// How long a restarted unit must stay active.

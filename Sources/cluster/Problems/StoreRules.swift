@@ -42,6 +42,12 @@ extension ClusterView {
     }
 
     private func inconsistency(_ store: StoreReport) -> [Finding] {
+        if case .divided(let clusters) = store.condition {
+            let problem = Problem(
+                "store/consistency", .storeInconsistent, .error, .init(.store, "store"),
+                "is divided: \(clusters)", run: "martlet cluster recover")
+            return [Finding(problem)]
+        }
         guard case .inconsistent(let one, let other) = store.condition else { return [] }
         let problem = Problem(
             "store/consistency", .storeInconsistent, .error, .init(.store, "store"),

@@ -140,7 +140,7 @@ extension RecoveryJob {
         guard !record.backup.isEmpty || cluster != nil else {
             throw .refused("the store of '\(machine)' does not respond")
         }
-        guard cluster.map(record.replacedClusters.contains) != false else {
+        guard cluster.map({ record.replacedClusters.contains(Hex.id($0)) }) != false else {
             throw .refused("'\(machine)' has joined another cluster meanwhile")
         }
         (record.machine, record.time, record.finished) = (machine, UInt64(clamping: now), false)
@@ -151,7 +151,7 @@ extension RecoveryJob {
     /// The job of a member of `cluster` to which the member at `address` has sent this status; nil if
     /// its cluster has not been replaced.
     package init?(following status: JoinStatusResponse, at address: String, cluster: UInt64) {
-        guard status.replacedClusters.contains(cluster) else { return nil }
+        guard status.replacedClusters.contains(Hex.id(cluster)) else { return nil }
         self.init(.rejoin, RecoveryRecord(id: cluster ^ status.recoveredAt), address: address)
     }
 }

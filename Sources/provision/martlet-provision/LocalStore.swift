@@ -1,4 +1,5 @@
 import Client
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -16,10 +17,7 @@ struct LocalStore {
 
     var clusterID: UInt64 { status.header?.clusterID ?? 0 }
 
-    /// Without a leader, entries that the member has not applied may hold anything.
-    var isEmpty: Bool {
-        !hasUserData && (status.leaderID != 0 || status.appliedIndex == status.lastIndex)
-    }
+    var isEmpty: Bool { !hasUserData && status.strandedEntries == 0 }
 
     /// `done` gets nil if the store does not respond.
     static func read(_ context: DaemonContext, then done: @escaping (LocalStore?) -> Void) {

@@ -27,19 +27,22 @@ final class RecoveryCalls {
     var announcement: RecoveryRecord? { (try? RecoveryFiles.load())?.announcement ?? watch.record }
 
     func status(then done: @escaping (RecoveryStatusResponse) -> Void) {
+        // A job that ends meanwhile may have written its record after the store was read.
+        let earlier = try? RecoveryFiles.load()
         watch.check { [reporter] store in
-            let job = try? RecoveryFiles.load()
+            let job = (try? RecoveryFiles.load()) ?? earlier
+            let join = reporter.status ?? JoinStatus(.joining, "starting")
             var status = RecoveryStatusResponse(
                 machine: ThisMachine.name, store: store?.status, members: store?.members ?? [],
                 hasData: MachineFiles.hasStoreData(of: ThisMachine.name),
                 isEmpty: store?.isEmpty ?? false, recovery: store?.recovery,
-                activity: reporter.status?.message ?? "starting")
+                activity: join.state == .joined ? "" : join.message)
             if let job, job.phase == .failed {
                 (status.failedID, status.failure) = (job.record.id, job.failure)
             } else if let job {
                 status.isRecovering = true
                 status.recovery = job.kind == .rejoin ? nil : job.record
-                if job.isRunning { status.activity = job.activity }
+                if job.isRunning || status.activity.isEmpty { status.activity = job.activity }
             }
             done(status)
         }

@@ -37,6 +37,8 @@ package struct ForcedCluster {
         package var kept: String
         /// The ID of the key of each encrypted secret.
         package var secretKeyIDs: [UInt64]
+        /// The records of the last rollouts.
+        package var rollouts: [[UInt8]] = []
     }
 
     /// Opens the directory of a stopped member.
@@ -70,13 +72,14 @@ package struct ForcedCluster {
         let state = Replay(cluster: identity.cluster, tables: tables)
         log = try ForcedCluster.log(directory, identity, slots, above: state.mark)
         let id = identity.member
-        guard let own = state.members.first(where: { $0.id.rawValue == id }) else {
+        let members = state.members(after: log)
+        guard let own = (members + state.members).first(where: { $0.id.rawValue == id }) else {
             throw Salvage.Failure(
                 "cannot use '\(path)': the member never joined its cluster, or was removed")
         }
         name = own.name
         peerAddress = own.peerAddress
-        oldMembers = state.members.count
+        oldMembers = members.count
         revision = state.revision.rawValue
         lastIndex = log.last?.index ?? state.mark.index
     }
@@ -100,26 +103,35 @@ package struct ForcedCluster {
         return log
     }
 
-    /// Makes the new directory, and puts it in the place of the old one.
-    package func run() throws(Salvage.Failure) -> Outcome {
-        let kept = try freePath()
-        let builder = try DataDirectoryBuilder(path, of: identity.cluster)
+    /// Makes the new directory at `output` or, without one, in the place of the old one.
+    ///
+    /// - Parameter skipped: revisions to skip, so that watchers of the old cluster see none twice.
+    package func run(into output: String? = nil, skipping skipped: Int64 = 0) throws(Salvage
+        .Failure) -> Outcome
+    {
+        if let output, DataDirectory.occupation(of: output) != .none {
+            throw Salvage.Failure(
+                "cannot create '\(output)': it is not empty. Specify a new directory")
+        }
+        let kept = output == nil ? try freePath() : path
+        let builder = try DataDirectoryBuilder(output ?? path, of: identity.cluster)
         do throws(Salvage.Failure) {
             try copyState(to: builder)
             for record in log { _ = try builder.apply(record, upTo: nil) }
             let state = builder.replay
-            let token = Salvage.seal("", "forced", identity.cluster, state, 0)
+            let token = Salvage.seal("", "forced", identity.cluster, state, skipped)
             var founding = try Salvage.founding(name, peerAddress, nil, token: token)
             founding.members[0].clientAddresses =
                 state.members.first { $0.id.rawValue == identity.member }?.clientAddresses ?? []
             let foundedAs = directory.foundedAs ?? identity.cluster
-            try builder.finish(founding, foundedAs: foundedAs, skipping: 0) {
-                () throws(DiskFailure) in try directory.move(to: kept)
+            try builder.finish(founding, foundedAs: foundedAs, skipping: skipped) {
+                () throws(DiskFailure) in if output == nil { try directory.move(to: kept) }
             }
             return Outcome(
                 cluster: founding.cluster, member: founding.member.rawValue,
-                revision: state.revision.rawValue, keys: state.keyCount, entries: log.count,
-                kept: kept, secretKeyIDs: state.secrets.keyIDs)
+                revision: state.revision.rawValue + skipped, keys: state.keyCount,
+                entries: log.count,
+                kept: kept, secretKeyIDs: state.secrets.keyIDs, rollouts: state.rollouts)
         } catch {
             builder.abandon()
             throw error

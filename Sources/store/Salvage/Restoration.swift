@@ -32,6 +32,8 @@ package struct Restoration {
         package var entries: Int
         /// The ID of the key of each encrypted secret.
         package var secretKeyIDs: [UInt64]
+        /// The records of the last rollouts.
+        package var rollouts: [[UInt8]] = []
     }
 
     private let backups: [String]
@@ -153,7 +155,7 @@ package struct Restoration {
                 cluster: founding.cluster, member: founding.member.rawValue,
                 members: founding.members.count, revision: state.revision.rawValue + skipped,
                 keys: state.keyCount, index: state.mark.index, entries: entries,
-                secretKeyIDs: state.secrets.keyIDs)
+                secretKeyIDs: state.secrets.keyIDs, rollouts: state.rollouts)
         } catch {
             builder.abandon()
             throw error

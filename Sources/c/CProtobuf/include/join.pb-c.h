@@ -88,7 +88,7 @@ struct  Martlet__Join__JoinStatusResponse
    * joins again; a worker that the store does not know, and whose certificate is older, joins again.
    */
   size_t n_replaced_clusters;
-  uint64_t *replaced_clusters;
+  char **replaced_clusters;
   uint64_t recovered_at;
   /*
    * The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that missed
@@ -163,10 +163,11 @@ struct  Martlet__Join__RecoveryRecord
    */
   char *machine;
   /*
-   * The IDs of the clusters that the new one replaces, also through earlier recoveries.
+   * The IDs of the clusters that the new one replaces, also through earlier recoveries,
+   * each as 16 hexadecimal digits.
    */
   size_t n_replaced_clusters;
-  uint64_t *replaced_clusters;
+  char **replaced_clusters;
   /*
    * Identifies the backup; empty if the member's own data was used.
    */
@@ -227,7 +228,7 @@ struct  Martlet__Join__RecoveryStatusResponse
    */
   protobuf_c_boolean is_recovering;
   /*
-   * Human-readable: what the machine does or waits for.
+   * Human-readable: what the machine does or waits for; empty once it has joined.
    */
   char *activity;
   /*

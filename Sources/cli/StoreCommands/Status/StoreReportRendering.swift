@@ -21,8 +21,18 @@ extension StoreReport {
                 "\(name) has \(paint(problems.summary, problems.colour)); store: \(count)\(leads)"
         }
         let warnings = plaintextWarnings.map { "  " + paint($0, .yellow) }
-        return ([first] + problems.briefLines(limit: 10, paint) + warnings + ["", table, "", tail])
-            .joined(separator: "\n")
+        let lines =
+            [first] + problems.briefLines(limit: 10, paint) + warnings + ["", table, "", tail]
+        return (lines + survivorLines).joined(separator: "\n")
+    }
+
+    private var survivorLines: [String] {
+        guard condition == .leaderless, let longestLog else { return [] }
+        return [
+            "'\(StoreReport.name(longestLog))' has the longest log, up to entry "
+                + "\(longestLog.lastIndex) of term \(longestLog.lastTerm). If a majority is lost for "
+                + "good, run 'martlet cluster recover'"
+        ]
     }
 
     private var name: String { "cluster \(Hex.id(clusterID ?? 0))" }
@@ -54,6 +64,8 @@ extension StoreReport {
                 "\(name) is \(paint("inconsistent", .red)): members '\(one)' and "
                 + "'\(other)' have different data. Stop all writes and keep both data "
                 + "directories"
+        case .divided(let clusters):
+            return "the store is \(paint("divided", .red)): \(clusters)"
         case .alarmed:
             let count = Formatting.count(alarms.alarms.count, "active alarm")
             return "\(name) is \(paint("degraded", .yellow)): \(count), \(self.count)\(leads)"
@@ -140,7 +152,7 @@ extension StoreReport {
         case .healthy: "healthy"
         case .degraded, .alarmed: "degraded"
         case .leaderless, .unreachable: "unavailable"
-        case .inconsistent: "inconsistent"
+        case .inconsistent, .divided: "inconsistent"
         }
     }
 
@@ -149,7 +161,7 @@ extension StoreReport {
         case .healthy: "well"
         case .degraded: "limps"
         case .leaderless: "leaderless"
-        case .inconsistent: "damaged"
+        case .inconsistent, .divided: "damaged"
         case .alarmed: "alarmed"
         case .unreachable: "silent"
         }
@@ -183,6 +195,8 @@ extension StoreReport {
             ("commit_index", .integer(Int64(clamping: status.commitIndex))),
             ("applied_index", .integer(Int64(clamping: status.appliedIndex))),
             ("durable_index", .integer(Int64(clamping: status.durableIndex))),
+            ("last_index", .integer(Int64(clamping: status.lastIndex))),
+            ("last_term", .integer(Int64(clamping: status.lastTerm))),
             ("compacted_revision", .integer(status.compactedRevision)),
             ("keys", .integer(status.keys)), ("leases", .integer(status.leases)),
             ("watchers", .integer(status.watchers)), ("disk_bytes", .integer(status.diskBytes)),

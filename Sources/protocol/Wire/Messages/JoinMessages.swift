@@ -100,7 +100,7 @@ package struct JoinStatusResponse: WireMessage {
     /// Of its cluster's RecoveryRecord. A member of one of these clusters moves its data aside and
     /// joins again; a worker that the store does not know, and whose certificate is older, joins
     /// again.
-    package var replacedClusters: [UInt64]
+    package var replacedClusters: [String]
     package var recoveredAt: UInt64
     /// The member's "\0trust/cluster/ca", if the CA has ever been rotated. It lets a machine that
     /// missed
@@ -114,7 +114,7 @@ package struct JoinStatusResponse: WireMessage {
         joined: Bool = false,
         ca: [UInt8] = [],
         knowsCluster: Bool = false,
-        replacedClusters: [UInt64] = [],
+        replacedClusters: [String] = [],
         recoveredAt: UInt64 = 0,
         authorities: [UInt8] = []
     ) {
@@ -285,8 +285,9 @@ package struct RecoveryRecord: WireMessage {
     package var id: UInt64
     /// The member that it began on.
     package var machine: String
-    /// The IDs of the clusters that the new one replaces, also through earlier recoveries.
-    package var replacedClusters: [UInt64]
+    /// The IDs of the clusters that the new one replaces, also through earlier recoveries,
+    /// each as 16 hexadecimal digits.
+    package var replacedClusters: [String]
     /// Identifies the backup; empty if the member's own data was used.
     package var backup: String
     /// When it was ordered, in seconds since 1970 on that member's clock.
@@ -299,7 +300,7 @@ package struct RecoveryRecord: WireMessage {
     package init(
         id: UInt64 = 0,
         machine: String = "",
-        replacedClusters: [UInt64] = [],
+        replacedClusters: [String] = [],
         backup: String = "",
         time: UInt64 = 0,
         finished: Bool = false
@@ -394,7 +395,7 @@ package struct RecoveryStatusResponse: WireMessage {
     package var recovery: RecoveryRecord?
     /// It is building the new cluster, or leaving a replaced one.
     package var isRecovering: Bool
-    /// Human-readable: what the machine does or waits for.
+    /// Human-readable: what the machine does or waits for; empty once it has joined.
     package var activity: String
     /// The last recovery that failed on this machine, and why. It changed nothing.
     package var failedID: UInt64

@@ -41,6 +41,22 @@ package struct Replay {
         MembershipMessage.raft(decoding: store.mvcc.membership).members.map(Member.init)
     }
 
+    /// Who belongs to it after these entries, which follow `mark`.
+    package func members(after log: [Archive.LogRecord]) -> [Member] {
+        precondition(
+            log.first.map { $0.index == mark.index + 1 } ?? true, "the log follows the state")
+        guard let change = log.last(where: { $0.kind == 2 }) else { return members }
+        precondition(Replay.isSound(change), "the entries have been checked")
+        return MembershipMessage.raft(decoding: change.payload).members.map(Member.init)
+    }
+
+    /// The records of the last rollouts.
+    package var rollouts: [[UInt8]] {
+        [SystemKeys.releaseRollout, SystemKeys.configRollout].compactMap {
+            store.mvcc.get($0.span)?.value
+        }
+    }
+
     /// Carries out the entry that follows `mark`; it must be sound.
     package mutating func apply(_ record: Archive.LogRecord) {
         store.apply(Entry(archived: record))

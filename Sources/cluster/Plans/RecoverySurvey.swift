@@ -1,0 +1,92 @@
+internal import Base
+internal import ClusterModel
+package import Wire
+
+/// What the machines at the members' addresses report for a recovery.
+package struct RecoverySurvey: Equatable, Sendable {
+    package enum Answer: Equatable, Sendable {
+        case status(RecoveryStatusResponse)
+        case unreachable(String)
+        /// It runs a release that cannot be recovered from a workstation.
+        case tooOld
+    }
+
+    package struct Machine: Equatable, Sendable {
+        package var address: String
+        package var answer: Answer
+
+        package init(address: String, answer: Answer) {
+            (self.address, self.answer) = (address, answer)
+        }
+
+        package var status: RecoveryStatusResponse? {
+            if case .status(let status) = answer { status } else { nil }
+        }
+
+        package var name: String { status?.machine ?? address }
+        var store: StatusResponse? { status?.store }
+        var clusterID: String? { store?.header.map { Hex.id($0.clusterID) } }
+
+        /// Its state in words.
+        package var summary: String {
+            switch answer {
+            case .unreachable(let reason): return "unreachable: \(reason)"
+            case .tooOld: return "runs an older release"
+            case .status(let status):
+                guard let store = status.store, !status.isRecovering else {
+                    return status.isRecovering
+                        ? status.activity
+                        : status.hasData ? "has data, but its store does not respond" : "blank"
+                }
+                return (status.isEmpty ? "empty " : "") + "cluster \(clusterID ?? ""), "
+                    + (store.leaderID == 0 ? "no leader" : "has a leader")
+                    + "; its log ends at entry \(store.lastIndex) of term \(store.lastTerm)"
+            }
+        }
+    }
+
+    /// The machines whose stores belong to one cluster.
+    struct Cluster {
+        var id: String
+        var machines: [Machine]
+
+        var hasLeader: Bool { machines.contains { $0.store?.leaderID != 0 } }
+        var isEmpty: Bool { machines.contains { $0.status?.isEmpty == true } }
+
+        /// The machine whose log Raft would elect.
+        var longest: Machine {
+            machines.dropFirst().reduce(machines[0]) { best, next in
+                next.store!.logEnd > best.store!.logEnd ? next : best
+            }
+        }
+
+        /// The voters that do not respond, by name.
+        var lost: [String] {
+            voters.filter { voter in !machines.contains { $0.store?.header?.memberID == voter.id } }
+                .map(\.name)
+        }
+
+        var hasMajority: Bool { 2 * lost.count < voters.count }
+        private var voters: [MemberInfo] { longest.status?.members.filter { !$0.learner } ?? [] }
+    }
+
+    package var machines: [Machine]
+
+    package init(_ machines: [Machine]) { self.machines = machines }
+
+    /// The IDs of all clusters that the machines belong to, or that those have replaced.
+    var clusterIDs: [String] { machines.compactMap(\.clusterID) + replaced }
+
+    private var replaced: [String] {
+        machines.flatMap { machine in
+            (machine.status?.recovery?.replacedClusters ?? []).filter { $0 != machine.clusterID }
+        }
+    }
+
+    /// Those that no recovery has replaced.
+    var clusters: [Cluster] {
+        Set(machines.compactMap(\.clusterID)).subtracting(replaced).sorted().map { id in
+            Cluster(id: id, machines: machines.filter { $0.clusterID == id })
+        }
+    }
+}

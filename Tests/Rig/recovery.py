@@ -1,0 +1,143 @@
+"""`martlet cluster recover` on three members and a worker that boot the image."""
+
+import subprocess
+
+from disasters import DIRECTORY, MEMBERS, await_blank, await_whole, recover, replace
+from image_nodes import add, main, node, rig, slow, until
+from releases import FOLDER, cluster, command, martlet, query, sh
+
+MACHINES = [*MEMBERS, "n4"]
+UNIT = """\
+[Service]
+ExecStart=/usr/bin/sleep infinity
+[X-Martlet]
+Secret=password
+[X-Fleet]
+MachineMetadata=hostname=n4
+"""
+
+
+def setup():
+    cluster(3, 1)
+    (FOLDER / "password").write_text("correct horse")
+    (FOLDER / "steady.service").write_text(UNIT)
+    martlet("secret", "put", "password", FOLDER / "password")
+    martlet("machine", "label", "n4", "hostname=n4")
+    martlet("unit", "start", FOLDER / "steady.service")
+
+
+def process():
+    return sh("n4", "systemctl show -P InvocationID steady.service")
+
+
+def cluster_id():
+    return query("status")["cluster"]
+
+
+def backup(name):
+    martlet("store", "backup", FOLDER / name)
+    return FOLDER / name
+
+
+def get(key):
+    return martlet("store", "get", key, code=None).stdout.strip()
+
+
+def join_status(name):
+    return node(name, "cat", "/var/lib/martlet/provision/join", check=False).stdout
+
+
+def test_mistakes_change_nothing():
+    before, good = cluster_id(), backup("good.backup")
+    (FOLDER / "cut.backup").write_bytes(good.read_bytes()[:-9])
+    cases = {
+        (): "needs no recovery",
+        ("--backup", good): "--overwrite",
+        ("--backup", FOLDER / "cut.backup", "--overwrite"): "cut.backup",
+        ("--backup", DIRECTORY / "config", "--overwrite"): "config",
+    }
+    for options, words in cases.items():
+        assert words in martlet("cluster", "recover", DIRECTORY, "--yes", *options, code=1).stderr
+    assert "root" in node("n4", "martlet", "cluster", "recover", "--yes", check=False).stderr
+    assert cluster_id() == before
+
+
+def test_two_members_are_lost_and_the_command_is_interrupted():
+    running = process()
+    martlet("store", "put", "kept", "yes")
+    until("n3 has the key", lambda: node("n3", "martlet", "store", "get", "kept", "--serializable", "--host",
+                                         "unix:/run/martlet/store.sock", check=False).stdout)
+    replace(["n1", "n2"])
+    until("both have seen n3", lambda: all("the store" in join_status(name) or "through" in join_status(name)
+                                           for name in ("n1", "n2")))
+    rig("crash", "n3")
+    until("n1 waits for the existing cluster", lambda: "cluster recover" in join_status("n1"))
+    rig("start", "n3")
+    until("n3 has the longest log", lambda: "'n3' has the longest log" in martlet("status", code=1).stdout)
+    assert "only 'n1', 'n2' are lost" in martlet("cluster", "recover", code=2).stderr
+    assert "goes on" in martlet("cluster", "recover", "--yes", "--timeout", "1ms", code=1).stderr
+    assert recover() == {"members": MEMBERS, "missing": [], "rollout_paused": False}
+    await_whole(MACHINES)
+    assert get("kept") == "yes" and process() == running
+    assert sh("n3", "ls /var/lib/martlet/store").count("n3.before-recovery-") == 1
+    assert "needs no recovery" in martlet("cluster", "recover", "--yes", code=1).stderr
+
+
+@slow
+def test_all_members_are_lost():
+    running, file = process(), backup("all.backup")
+    martlet("store", "put", "later", "yes")
+    add("n5", (DIRECTORY / "worker.yaml").read_text())
+    MACHINES.append("n5")
+    await_whole(MACHINES)
+    replace(MEMBERS)
+    await_blank(MEMBERS)
+    assert recover("--backup", file)["members"] == MEMBERS
+    await_whole(MACHINES)
+    assert (get("kept"), get("later"), process()) == ("yes", "", running)
+    martlet("unit", "restart", "steady.service")
+    assert sh("n4", "cat /run/credentials/steady.service/password") == "correct horse"
+
+
+@slow
+def test_members_that_return_join_the_new_cluster():
+    for name in ("n1", "n2"):
+        rig("crash", name)
+    until("n3 has no leader", lambda: "no leader" in martlet("status", code=1).stdout)
+    assert recover()["missing"] == ["10.99.0.1", "10.99.0.2"]
+    martlet("store", "put", "alone", "yes")
+    for name in ("n1", "n2"):
+        rig("start", name)
+    await_whole(MACHINES)
+    assert sh("n1", "martlet store get alone --serializable --host unix:/run/martlet/store.sock") == "yes"
+
+
+@slow
+def test_a_failure_on_the_member_is_undone():
+    before, file = cluster_id(), backup("undone.backup")
+    # The key file cannot be read, so the restore fails after it has built the directory.
+    sh("n1", "cd /var/lib/martlet/keys/n1; cp -p secrets.key /run; echo damaged >secrets.key")
+    words = ("cluster", "recover", DIRECTORY, "--yes", "--overwrite", "--backup", file)
+    assert "was undone" in martlet(*words, code=1).stderr
+    sh("n1", "cp -p /run/secrets.key /var/lib/martlet/keys/n1; systemctl restart martlet-store@n1")
+    await_whole(MACHINES)
+    assert cluster_id() == before
+
+
+@slow
+def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
+    running, file = process(), backup("overwrite.backup")
+    martlet("store", "delete", "kept")
+    words = command("cluster", "recover", DIRECTORY, "--yes", "--overwrite", "--backup", file)
+    with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as recovery:
+        assert any("locks have expired" in line for line in recovery.stderr)
+        rig("crash", "n1")
+        rig("start", "n1")
+        errors = recovery.communicate()[1]
+    assert recovery.returncode == 0, errors
+    await_whole(MACHINES)
+    assert (get("kept"), process()) == ("yes", running)
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)
