@@ -1,0 +1,202 @@
+package import ArgumentParser
+internal import Base
+internal import Client
+internal import ClusterModel
+package import CommandBase
+internal import EventLoop
+internal import Plans
+internal import RPC
+internal import Wire
+
+package struct ClusterRecoverVerb: Verb {
+    package static let examples = [
+        Example("Recover from the loss of a majority of the members", "martlet cluster recover"),
+        Example(
+            "Recover from the loss of all members",
+            "martlet cluster recover ./cluster --backup latest"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "recover", "Recover a cluster that has lost its quorum or all of its members.",
+            more: """
+                Makes the surviving member with the longest log the first member of a new cluster. \
+                If none has survived, boot blank machines with member.yaml at the members' \
+                addresses, and pass --backup. The command says what will be lost, and asks. It then \
+                waits until all members that respond have joined, for up to --timeout (10m by \
+                default).
+
+                The members do the work themselves. If the command is interrupted, run it again to \
+                see the end. No data directory is deleted, and workers and their units keep \
+                running. A rollout that was under way is paused.
+                """)
+    }
+
+    @Argument(
+        help:
+            "The directory from 'martlet cluster init'. Without --backup, a config file is enough."
+    )
+    package var dir: String?
+    @Option(
+        help: ArgumentHelp(
+            "Restore this backup: a file, the newest in a directory or at an s3:// address, or "
+                + "'latest' for the newest in the cluster's backup target.", valueName: "backup"))
+    package var backup: String?
+    @Option(help: ArgumentHelp("Begin the new cluster on this member.", valueName: "member"))
+    package var from: String?
+    @Flag(help: "Let the backup replace data that members still have.")
+    package var overwrite = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ given: CommandContext) throws(CommandError) {
+        guard backup != nil || !overwrite else { throw .usage("--overwrite needs --backup") }
+        let session = try context(given)
+        defer { if session !== given { session.close() } }
+        let client = try RecoveryClient(session)
+        let source = try backup.map { (what) throws(CommandError) in
+            guard let dir else {
+                throw .usage("--backup needs the directory from 'martlet cluster init'")
+            }
+            return try RecoveryBackup(what, folder: dir, context: session)
+        }
+        defer { source?.discard() }
+        var (plan, survey) = try plan(source, client, session)
+        if plan.isUnderWay {
+            session.note("following the recovery that began on '\(plan.record.machine)'")
+        } else {
+            try confirm(plan, source, session)
+            // The question may have been open for a long time.
+            guard try self.plan(source, client, session, isQuiet: true).0.isSame(as: plan) else {
+                throw .failed("the members have changed meanwhile. Nothing was changed; try again")
+            }
+            plan.record.id = Loop.seed() | 1
+            try start(plan, source, client)
+        }
+        var wait = RecoveryWait(id: plan.record.id, at: plan.machine.address, after: survey)
+        let deadline = session.loop.now + (globalOptions.timeout?.span ?? Limits.recovery)
+        var shown = ""
+        while true {
+            survey = try client.survey()
+            switch wait.progress(survey) {
+            case .failed(let reason):
+                throw .failed(
+                    "the recovery failed on '\(plan.machine.name)' and was undone: \(reason)")
+            case .waiting(let reason):
+                if reason != shown { session.note("waiting for \(reason)") }
+                shown = reason
+            case .done(let members, let missing):
+                let finish = RecoverRequest(action: .recoverFinish, recovery: plan.record)
+                if (try? client.send(finish, to: plan.machine.address)) != nil {
+                    return report(members, missing, session)
+                }
+            }
+            guard session.loop.now < deadline else {
+                throw .failed(
+                    "the recovery has not finished, and goes on. It waits for \(shown). Run this "
+                        + "command again to follow it")
+            }
+            _ = session.loop.run(for: Limits.surveyPause) { false }
+        }
+    }
+
+    /// With a directory, its config file is the default.
+    private func context(_ given: CommandContext) throws(CommandError) -> CommandContext {
+        guard let dir, globalOptions.config == nil else { return given }
+        var options = given.globalOptions
+        options.config = dir + "/config"
+        guard Descriptor.exists(dir + "/config") else {
+            throw .usage(
+                "'\(dir)' is not a directory from 'martlet cluster init': it has no config")
+        }
+        return CommandContext(
+            given.terminal, options, environment: Descriptor.environment(),
+            daemonParsers: given.daemonParsers, on: given.loop)
+    }
+
+    private func plan(
+        _ source: RecoveryBackup?, _ client: RecoveryClient, _ session: CommandContext,
+        isQuiet: Bool = false
+    ) throws(CommandError) -> (RecoveryPlan, RecoverySurvey) {
+        let backup = source.map {
+            RecoveryPlan.Backup(
+                clusterID: $0.clusterID, revision: $0.revision, time: $0.takenAt / 1_000_000_000)
+        }
+        let request = RecoveryPlan.Request(backup: backup, member: from, overwrites: overwrite)
+        let deadline = session.loop.now + Limits.settling
+        while true {
+            let survey = try client.survey()
+            let outcome = Result { () throws(RecoveryPlan.Refusal) in
+                try RecoveryPlan(request, survey)
+            }
+            if case .failure(let refusal) = outcome, refusal.mayPass, session.loop.now < deadline {
+                _ = session.loop.run(for: Limits.surveyPause) { false }
+                continue
+            }
+            if !isQuiet { session.terminal.printError(table(survey)) }
+            switch outcome {
+            case .success(let plan): return (plan, survey)
+            case .failure(let refusal): throw .failed("\(refusal.message). Nothing was changed")
+            }
+        }
+    }
+
+    private func table(_ survey: RecoverySurvey) -> String {
+        var table = Table(["ADDRESS", "MACHINE", "STATE"])
+        for machine in survey.machines {
+            table.add([machine.address, machine.status?.machine ?? "-", machine.summary])
+        }
+        return table.text
+    }
+
+    private func confirm(_ plan: RecoveryPlan, _ source: RecoveryBackup?, _ session: CommandContext)
+        throws(CommandError)
+    {
+        for line in plan.consequences { session.terminal.printError(TerminalText.escape(line)) }
+        let data = source.map {
+            "the backup at revision \($0.revision), with \(Formatting.count($0.keys, "key"))"
+        }
+        let name = TerminalText.escape(plan.machine.name)
+        try session.confirm(yes, "make a new cluster on '\(name)' from \(data ?? "its data")")
+    }
+
+    private func start(_ plan: RecoveryPlan, _ source: RecoveryBackup?, _ client: RecoveryClient)
+        throws(CommandError)
+    {
+        let host = plan.machine.address
+        if let source { try client.upload(source.path, for: plan.record.id, to: host) }
+        let request = RecoverRequest(
+            action: .recoverStart, recovery: plan.record, decryptKey: source?.decryptKey ?? [],
+            secretsKey: source?.secretsKey ?? [], replacesRunning: plan.replacesRunning)
+        do { try client.send(request, to: host) } catch {
+            throw .failed(
+                "cannot start the recovery at \(host): \(error). "
+                    + (error.cause == .answered ? "Nothing was changed" : "Run this command again"))
+        }
+    }
+
+    private func report(_ members: [String], _ missing: [String], _ session: CommandContext) {
+        let paused = RolloutKind.allCases.filter { kind in
+            let found: RangeResponse? = try? session.call("read the rollout") {
+                $0.range(RangeRequest(key: kind.key), session.retryPolicy, then: $1)
+            }
+            return found?.kvs.first.map { ReleaseRollout.isUnderWay($0.value) } ?? false
+        }
+        let lines = [
+            "recovered the store, with \(Formatting.count(members.count, "member")): "
+                + members.joined(separator: ", "),
+            missing.isEmpty
+                ? nil
+                : "To replace the members at \(missing.joined(separator: ", ")), boot blank machines "
+                    + "with member.yaml.",
+            paused.isEmpty ? nil : ReleaseRollout.pauseNotice,
+            "Run 'martlet health' to see how the applications are.",
+        ]
+        session.print(
+            Rendering.object([
+                ("members", .array(members.map { .string($0) })),
+                ("missing", .array(missing.map { .string($0) })),
+                ("rollout_paused", .bool(!paused.isEmpty)),
+            ]), or: lines.compactMap { $0 }.joined(separator: "\n"))
+    }
+}

@@ -1,0 +1,107 @@
+internal import Base
+internal import CommandBase
+internal import EventLoop
+internal import Join
+internal import Plans
+internal import RPC
+internal import TLS
+internal import Wire
+
+/// Calls the members' join ports, which respond without a quorum.
+final class RecoveryClient {
+    private let session: CommandContext
+    private let keyring: Keyring
+    private var hosts: [String]
+
+    init(_ session: CommandContext) throws(CommandError) {
+        self.session = session
+        hosts = try session.hosts().compactMap { Join.host(of: $0.description) }
+            .filter { Join.unicastAddress($0) != nil }.withoutRepeats
+        guard let keyring = try session.keyring(), !hosts.isEmpty else {
+            throw .usage(
+                "a recovery needs the members' addresses and the certificate of 'root'. Name the "
+                    + "directory from 'martlet cluster init'")
+        }
+        self.keyring = keyring
+    }
+
+    /// Asks the members in the config file, and those that these know.
+    func survey() throws(CommandError) -> RecoverySurvey {
+        var machines: [RecoverySurvey.Machine] = []
+        while machines.count < hosts.count {
+            let asked = Array(hosts[machines.count...])
+            let outcomes: [Result<RecoveryStatusResponse, CallFailure>] = call(
+                .recoveryStatus, RecoveryStatusRequest(), asked, Limits.survey)
+            for (host, outcome) in zip(asked, outcomes) {
+                machines.append(.init(address: host, answer: try answer(outcome, from: host)))
+            }
+            let known = machines.flatMap { $0.status?.members ?? [] }.map(\.peerAddress)
+            hosts = (hosts + known.compactMap(Join.host)).withoutRepeats
+        }
+        return RecoverySurvey(machines)
+    }
+
+    func send(_ request: RecoverRequest, to host: String) throws(CallFailure) {
+        let _: RecoverResponse = try call(.recover, request, [host], Limits.recoveryCall)[0].get()
+    }
+
+    func upload(_ path: String, for id: UInt64, to host: String) throws(CommandError) {
+        let file = try Descriptor.openToRead(path)
+        defer { Descriptor.close(file) }
+        let size = Int(Descriptor.size(of: file) ?? 0)
+        let progress = OfflineProgress(session, "upload")
+        defer { progress.end() }
+        var request = RecoverRequest(action: .recoverUpload, recovery: RecoveryRecord(id: id))
+        while true {
+            request.data = try Descriptor.read(from: file, limit: Limits.uploadPart).get()
+            guard !request.data.isEmpty else { return }
+            do { try send(request, to: host) } catch {
+                throw .failed("cannot send the backup to \(host): \(error). Nothing was changed")
+            }
+            request.offset += UInt64(request.data.count)
+            progress.show(Int(request.offset), of: size)
+        }
+    }
+
+    private func answer(_ outcome: Result<RecoveryStatusResponse, CallFailure>, from host: String)
+        throws(CommandError) -> RecoverySurvey.Answer
+    {
+        switch outcome {
+        case .success(let status): return .status(status)
+        case .failure(let failure) where failure.code == .unknownMethod: return .tooOld
+        case .failure(let failure) where failure.code == .notPermitted:
+            throw .failed("the member at \(host) refused: \(failure)")
+        case .failure(let failure): return .unreachable(failure.message)
+        }
+    }
+
+    /// Sends the request to all hosts at once.
+    private func call<Answer: WireMessage>(
+        _ method: Method, _ request: some WireMessage, _ hosts: [String], _ timeout: Instant.Span
+    ) -> [Result<Answer, CallFailure>] {
+        let silence = CallFailure(.deadline, .deadlineExceeded, "no response", mayHaveRun: true)
+        var outcomes = [Result<Answer, CallFailure>](
+            repeating: .failure(silence), count: hosts.count)
+        var open = hosts.count
+        let channels = hosts.enumerated().map { index, host in
+            let channel = Channel(
+                on: session.loop, to: .host(host, port: Join.port),
+                Settings(software: "martlet/\(Program.version)"),
+                generator: SeededGenerator(seed: Loop.seed(), name: "recover"), keyring: keyring)
+            channel.call(method, timeout: timeout) {
+                request.encode(into: &$0)
+            } then: { failure, body in
+                open -= 1
+                if let failure {
+                    outcomes[index] = .failure(failure)
+                } else if let answer = try? Answer(decoding: body) {
+                    outcomes[index] = .success(answer)
+                }
+            }
+            return channel
+        }
+        _ = session.loop.run(for: timeout) { open == 0 }
+        for channel in channels { channel.close() }
+        return outcomes
+    }
+}
