@@ -156,6 +156,7 @@ let package = Package(
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
+        library("host/ObjectStorage", ["Fetch", "Daemon", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(
@@ -169,6 +170,7 @@ let package = Package(
         library(
             "cluster/ClusterOperations",
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
+        library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
         library("cluster/Placement", ["UnitFiles", "Base"]),
@@ -352,6 +354,8 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
+                "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join", "Tickets",
+                "ClusterModel", "ClusterOperations", "ClusterQueries", "UserOperations",
                 "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
                 "Wire", "Base", argumentParser,
             ]),
@@ -433,6 +437,8 @@ let package = Package(
         tests("MVCCTests", ["MVCC", "Base"]),
         tests("WALTests", ["WAL", "Base"]),
         tests("ArchiveTests", ["Archive", "Base"]),
+        tests("BackupsTests", ["Backups", "Base"]),
+        tests("ObjectStorageTests", ["ObjectStorage", "Daemon", "Base"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
         tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
         tests("DiskTests", ["Disk", "CLMDB", "WAL", "MVCC", "Base"]),

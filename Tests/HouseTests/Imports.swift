@@ -16,7 +16,7 @@ enum Layers {
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
         "UserOperations",
-        "Volumes", "ClusterModel", "ClusterOperations", "Problems",
+        "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups",
     ]
 
     /// The system modules that all other targets may import.

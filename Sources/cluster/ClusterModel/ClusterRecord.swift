@@ -23,6 +23,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case ban(of: String, BanRecord?)
     case problem(String, ProblemRecord?)
     case webhookStatus(WebhookStatus?)
+    case backups(of: String, BackupStatus?)
 
     /// `value` is nil for a deleted key. Fails for a key that this version does not know.
     package init?(key: [UInt8], value: [UInt8]?) {
@@ -65,6 +66,7 @@ package enum ClusterRecord: Equatable, Sendable {
         }
         return name(SystemKeys.updateRecords).map { .update(of: $0, .init(stored: value)) }
             ?? name(SystemKeys.problems).map { .problem($0, .init(stored: value)) }
+            ?? name(SystemKeys.backupStatuses).map { .backups(of: $0, .init(stored: value)) }
             ?? name(SystemKeys.bans).map { .ban(of: $0, .init(stored: value)) }
             ?? name(SystemKeys.nameConflicts).map { .nameConflict($0, .init(stored: value)) }
     }

@@ -35,6 +35,7 @@ package struct ClusterView: Equatable, Sendable {
 
     package var problemRecords: [String: ProblemRecord] = [:]
     package var webhookStatus: WebhookStatus?
+    package var backups: [String: BackupStatus] = [:]
     /// Nil unless the members have been asked.
     package var store: StoreReport?
     /// The certificate and the CA of the client that has read this view, if that is not a daemon.
@@ -77,6 +78,7 @@ package struct ClusterView: Equatable, Sendable {
         case .ban(let unit, let record): bans[unit] = record
         case .problem(let id, let record): problemRecords[id] = record
         case .webhookStatus(let status): webhookStatus = status
+        case .backups(let name, let status): backups[name] = status
         }
     }
 
@@ -98,7 +100,9 @@ package struct ClusterView: Equatable, Sendable {
         case .reboots: rebootLocks = [:]
         case .updates:
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
-        case .health: (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
+        case .health:
+            (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
+            backups = [:]
         }
     }
 

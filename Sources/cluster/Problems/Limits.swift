@@ -24,6 +24,10 @@ enum Limits {
     /// A coordinated reboot outside a rollout may take this long.
     static let reboot = Instant.Span.seconds(900)
 
+    /// The newest backup may be this old. An older one is a problem after the second time.
+    static let backupSeconds: UInt64 = 3 * 3_600
+    static let backupCatchUp = Instant.Span.seconds(600)
+
     /// A disk is filling if it is both this full and has less than this free.
     static let diskWarning = (percent: UInt32(90), free: UInt64(20 << 30))
     static let diskError = (percent: UInt32(97), free: UInt64(2 << 30))

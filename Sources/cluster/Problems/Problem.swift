@@ -44,6 +44,10 @@ package struct Problem: Equatable, Sendable {
         case serviceBelowMinimum = "service-below-minimum"
         case serviceUnreachable = "service-unreachable"
         case serviceDegraded = "service-degraded"
+        case backupFailed = "backup-failed"
+        case backupDamaged = "backup-damaged"
+        case backupNotSent = "backup-not-sent"
+        case backupOverdue = "backup-overdue"
         case webhookFailing = "webhook-failing"
 
         fileprivate static let ranks = Dictionary(

@@ -31,7 +31,7 @@ extension ClusterView {
         for finding in findings(at: now) {
             if let problem = problem(for: finding, at: now) {
                 problems.append(problem)
-            } else if finding.problem.kind != .jobFailed {
+            } else if ![.jobFailed, .backupOverdue].contains(finding.problem.kind) {
                 transitions.append(finding.problem)
             }
         }
@@ -45,7 +45,7 @@ extension ClusterView {
         var units = UnitRules(self, reboots, at: now)
         return storeFindings(reboots, at: now) + machineFindings(reboots)
             + certificateFindings(at: now) + units.findings() + jobFindings(at: now)
-            + updateFindings
+            + updateFindings + backupFindings(at: now)
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before.

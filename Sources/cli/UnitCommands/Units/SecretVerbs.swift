@@ -88,6 +88,7 @@ package struct SecretListVerb: Verb {
         }
         let names = answer.kvs.filter {
             !$0.key.starts(with: SystemKeys.changeTexts) && $0.key != SystemKeys.webhookURL
+                && $0.key != SystemKeys.backupTarget
         }.map {
             String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
         }

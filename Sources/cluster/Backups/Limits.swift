@@ -1,0 +1,13 @@
+/// The intervals and sizes of scheduled backups; docs/backup.md lists them.
+enum Limits {
+    /// The seconds between backups.
+    static let interval: UInt64 = 3_600
+    /// A backup is due this much early, which is one period of martlet-backup.timer.
+    static let slack: UInt64 = 300
+    /// The seconds by which another machine's clock may be ahead.
+    static let clockSkew: UInt64 = 900
+    /// Backups leave a third of a volume free, or this much if that is less.
+    static let freeBytes = 1 << 30
+    /// A member's backups take at most this part of their volume, unless the newest alone does.
+    static let volumeShare = 10
+}

@@ -1,0 +1,17 @@
+internal import Base
+
+/// The limits of this target.
+enum Limits {
+    /// The bytes of a file that are read at once.
+    static let block = 256 << 10
+    /// How long connecting may take, and how long a transfer may stall.
+    static let timeout = Instant.Span.seconds(30)
+    /// The bytes of one page of a listing, the pages of a listing, and the nesting of XML.
+    static let listingBytes = 8 << 20
+    static let listingPages = 200
+    static let depth = 16
+    /// The bytes of an address, and of each other setting but the CAs.
+    static let settingBytes = 4_096
+    /// S3 takes no more in one request.
+    static let uploadBytes = 5 << 30
+}
