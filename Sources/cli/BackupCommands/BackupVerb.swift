@@ -7,6 +7,7 @@ internal import Disk
 internal import EventLoop
 internal import Salvage
 internal import Secrets
+internal import TLS
 internal import Wire
 
 package struct BackupVerb: Verb {
@@ -40,8 +41,9 @@ package struct BackupVerb: Verb {
                 any revision, but not to a time before its end. Once those revisions have been \
                 compacted, take a full backup.
 
-                Secrets are encrypted with the cluster's secrets key, which no backup contains. \
-                Save it once with 'martlet secret save-key FILE'.
+                Secrets are encrypted with the cluster's secrets key. A full backup that the role \
+                'root' takes over TLS carries that key, sealed so that only the CA key opens it. \
+                For any other, save the key with 'martlet secret save-key FILE'.
 
                 With --encrypt, the file cannot be read or modified undetected without the key \
                 (AES-256-GCM, with a per-file key derived by scrypt). Generate a key with 'head -c \
@@ -97,29 +99,22 @@ package struct BackupVerb: Verb {
         // Whatever holds on to the sink: nothing is left of what is not whole.
         defer { sink.discard() }
         interrupt.onCome = { sink.giveUp("interrupted; backup '\(sink.path)' was not written") }
-        try run(request, sink, session)
+        let transfer = BackupTransfer(
+            request: request, policy: patience(session),
+            authorities: base == nil ? try authorities(session) : [], session: session)
+        let carriesKeys = try transfer.run(into: sink, as: file)
         progress.end()
         session.print(sink.json, or: sink.words)
-        guard sink.hasEncryptedSecrets else { return }
+        guard sink.hasEncryptedSecrets, !carriesKeys else { return }
         session.note(
             "the secrets in this backup can be restored only with the cluster's secrets key. If you "
                 + "have not saved it yet, run 'martlet secret save-key FILE'")
     }
 
-    private func run(
-        _ request: BackupRequest, _ sink: BackupSink, _ session: CommandContext
-    ) throws(CommandError) {
-        let patience = patience(session)
-        do throws(CommandError) {
-            let _: BackupResponse = try session.call("back up to '\(file)'") { client, then in
-                sink.then = then
-                sink.backup = client.backup(request, patience, onPart: sink.add, then: then)
-            }
-        } catch {
-            throw sink.broken.map { .failed($0) } ?? error
-        }
-        if let words = sink.broken { throw .failed(words) }
-        try sink.finish()
+    /// The CAs that the command trusts; none without TLS.
+    private func authorities(_ session: CommandContext) throws(CommandError) -> [PublicKey] {
+        guard let file = try session.tlsFiles()?.caCertificate else { return [] }
+        return try Certificate.read(path: file).compactMap(\.publicKey)
     }
 
     private static func label(
@@ -161,6 +156,10 @@ final class BackupSink {
     var then: Client.Then<BackupResponse>?
     /// Hears what the backup waits for.
     var note: (String) -> Void = { _ in }
+    /// A block that comes before the store's; empty for none.
+    var preamble: [UInt8] = []
+    /// Is asked before each part, with its size and that of the file so far.
+    var admit: (Int, Int) throws(CommandError) -> Void = { _, _ in }
     private var waiting = ""
 
     init(
@@ -189,6 +188,9 @@ final class BackupSink {
         }
         hasEncryptedSecrets =
             hasEncryptedSecrets || SecretResponses.hasEncryptedSecret(part.records.span)
+        do throws(CommandError) { try admit(part.records.count, writer.size) } catch {
+            return giveUp(error.message)
+        }
         do throws(DiskFailure) {
             if let head = part.head { try begin(head, part.header) }
             try writer.add(part.records.span)
@@ -214,6 +216,8 @@ final class BackupSink {
         self.head = head
         self.label = label
         try writer.begin(label)
+        let preamble = preamble
+        try writer.add(preamble.span)
     }
 
     func giveUp(_ words: String) {

@@ -9,6 +9,25 @@ enum Limits {
     static let shortestKey = 12
     /// The largest part of a backup, in bytes.
     static let backupPart: UInt64 = 2 << 20
+    /// How often a backup begins if the secrets key changes meanwhile.
+    static let backupAttempts = 3
+    /// How long a backup that needs no quorum waits for the secrets key, which does.
+    static let keysTimeout = Instant.Span.seconds(1)
+    /// The CAs that a backup's secrets keys are sealed for.
+    static let recipients = 8
+    /// The bytes of its earlier backups that a member reads again when it takes one.
+    static let verifiedBytes = 1 << 30
+    /// The files that a member lists in its record.
+    static let listedFiles = 100
+    /// The most backups, and days, that a target keeps.
+    static let kept = 10_000
+    /// What martlet-backup.service cannot write to, and so cannot be a target.
+    static let readOnlyDirectories = [
+        "/boot", "/dev", "/efi", "/etc", "/proc", "/run", "/sys", "/usr", "/var/lib/martlet",
+    ]
+    /// How long a command on a member may print nothing, and the bytes of its messages.
+    static let remoteSilence = Instant.Span.seconds(1_800)
+    static let remoteErrors = 4_096
     /// Revisions that a restored store may skip.
     static let bump: Int64 = 1 << 40
     /// How often, in bytes, the bar of a work on files is drawn.

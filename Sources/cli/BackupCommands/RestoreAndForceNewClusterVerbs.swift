@@ -40,6 +40,10 @@ package struct RestoreVerb: Verb {
                 needs nothing more; otherwise pass the file from 'martlet secret save-key' with \
                 --secrets-key. Without the key, all else is restored.
 
+                The CA key opens a scheduled backup, and the secrets key that a backup carries. It \
+                is used if it is beside the CA certificate: on a member, or with --config \
+                DIR/config.
+
                 With --decrypt, every backup must be encrypted with that key; unencrypted backups \
                 are rejected because they cannot be authenticated.
                 """)
@@ -95,8 +99,9 @@ package struct RestoreVerb: Verb {
         guard (0...Limits.bump).contains(bump) else {
             throw .usage("--bump-revision must be between 0 and \(Limits.bump)")
         }
-        let key = try KeyFile.read(decrypt)
-        let secretsKeys = try SecretsKeyring.read(secretsKey)
+        let access = try BackupAccess(backups[0], decrypt: decrypt, session)
+        let key = access.key
+        let secretsKeys = try access.secretsKeys(adding: try SecretsKeyring.read(secretsKey))
         let progress = OfflineProgress(session, "restore")
         defer { progress.end() }
         let outcome = try attempt { () throws(Salvage.Failure) in

@@ -22,6 +22,9 @@ package struct VerifyVerb: Verb {
                 write-ahead log and every page and record of the state, then replays the remaining \
                 log entries in memory. Exits with 1 if it finds corruption. Replaces 'etcdutl \
                 snapshot status' and 'etcdutl hashkv'.
+
+                A scheduled backup is opened with the CA key, if that is beside the CA certificate: \
+                on a member, or with --config DIR/config.
                 """)
     }
 
@@ -49,7 +52,7 @@ package struct VerifyVerb: Verb {
     }
 
     private func verify(_ backup: String, _ session: CommandContext) throws(CommandError) {
-        let key = try KeyFile.read(decrypt)
+        let key = try BackupAccess(backup, decrypt: decrypt, session).key
         let progress = OfflineProgress(session, "verify")
         let check = try attempt { () throws(Salvage.Failure) in
             try BackupCheck(backup, key: key, progress: progress.show)

@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupCommands
 internal import ClusterCommands
 package import CommandBase
 internal import Roff
@@ -37,7 +38,7 @@ package struct Martlet: ParsableCommand {
                 subcommands: [
                     HealthVerb.self, StatusVerb.self, ClusterTopVerb.self, EventsVerb.self,
                     DashboardVerb.self, WebhookNoun.self,
-                    ClusterNoun.self, MachineNoun.self,
+                    ClusterNoun.self, MachineNoun.self, BackupNoun.self,
                 ]),
             CommandGroup(
                 name: "Workload",

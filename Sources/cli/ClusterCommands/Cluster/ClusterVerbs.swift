@@ -143,7 +143,10 @@ package struct ClusterInitVerb: Verb {
         let lines = [
             "Wrote the CA, your credentials and two cloud-configs to \(dir).",
             installed.map { "Installed your credentials as \($0)." },
-            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.", "",
+            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.",
+            "Keep a copy of it: with one backup, it is all that a recovery needs, secrets included.",
+            "The members take backups every hour; 'martlet backup target set' sends them elsewhere.",
+            "",
             "Next:",
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",

@@ -1,0 +1,51 @@
+internal import Backups
+internal import Base
+internal import CommandBase
+internal import Daemon
+internal import Disk
+internal import TLS
+
+/// A private key of the cluster's CA, from which the key of scheduled backups follows.
+struct CAKey {
+    let key: PrivateKey
+    /// It is text, so that it can be given to `--decrypt` as a file.
+    let backupSecret: [UInt8]
+
+    init(_ key: PrivateKey) {
+        self.key = key
+        backupSecret = Array(Secret.digest(Array("Martlet backup key 1\n".utf8) + key.pem).utf8)
+    }
+
+    init(path: String) throws(CommandError) {
+        let text = try Descriptor.readAll(path: path)
+        do throws(CertificateError) { self.init(try PrivateKey(pem: text.span)) } catch {
+            throw .failed("cannot use '\(path)': \(error)")
+        }
+    }
+
+    /// Names the key in a `BackupName`.
+    var id: String { String(Secret.digest(backupSecret).prefix(BackupName.keyDigits)) }
+
+    var backupKey: BackupKey { BackupKey(backupSecret) }
+
+    /// The usable keys of a directory such as DIR/pki: the present one, that of a rotation in
+    /// progress, and the earlier ones.
+    static func all(in directory: String) -> [CAKey] {
+        let earlier = ((try? SmallFile.names(in: "\(directory)/previous")) ?? [])
+            .filter { $0.hasSuffix(".key") }.map { "previous/\($0)" }
+        return (["ca.key", "next.key"] + earlier).compactMap {
+            try? CAKey(path: "\(directory)/\($0)")
+        }
+    }
+
+    /// Those beside the CA certificate that the command is configured with.
+    static func atHand(_ session: CommandContext) -> [CAKey] {
+        all(in: directory(session) ?? machineDirectory)
+    }
+
+    static let machineDirectory = "/etc/martlet/pki"
+
+    static func directory(_ session: CommandContext) -> String? {
+        (try? session.tlsFiles()).map { PrivateFile(path: $0.caCertificate).directory }
+    }
+}

@@ -1,0 +1,56 @@
+internal import Backups
+internal import Base
+internal import Client
+internal import ClusterQueries
+internal import CommandBase
+internal import EventLoop
+internal import TLS
+internal import Wire
+
+/// Reads from the store what a `BackupSchedule` needs to know of the cluster.
+extension BackupSchedule {
+    init(reading session: CommandContext, keyID: String) throws(CommandError) {
+        let known = try Self.series(session)
+        let series = if let known { known } else { try Self.drawSeries(session) }
+        self.init(
+            series: series, keyID: keyID,
+            isEmpty: try Self.isEmpty(session), now: Loop.wallSeconds)
+    }
+
+    /// Nil before the cluster's first scheduled backup.
+    static func series(_ session: CommandContext) throws(CommandError) -> String? {
+        let pair = try session.readKey(SystemKeys.backupSeries, "read the series of backups")
+        return pair.map { String(decoding: $0.value, as: UTF8.self) }
+    }
+
+    /// Of several members that draw at once, the first one wins.
+    private static func drawSeries(_ session: CommandContext) throws(CommandError) -> String {
+        let drawn = Hex.text(Secret.random(count: BackupName.seriesDigits / 2))
+        let put = PutRequest(key: SystemKeys.backupSeries, value: Array(drawn.utf8))
+        let request = TxnRequest(
+            compare: [Compare(target: .mod, key: put.key, number: 0)],
+            success: [Operation(operation: .put(put))])
+        let _: TxnResponse = try session.call("begin a series of backups") {
+            $0.transact(request, session.retryPolicy, then: $1)
+        }
+        return try series(session) ?? drawn
+    }
+
+    /// Martlet's own secrets begin with a dot, which sorts before the names of all others.
+    private static func isEmpty(_ session: CommandContext) throws(CommandError) -> Bool {
+        let ranges = [
+            (SystemKeys.units, SystemKeys.end(of: SystemKeys.units)), (SystemKeys.users, [0]),
+            (SystemKeys.secrets + Array("/".utf8), SystemKeys.end(of: SystemKeys.secrets)),
+        ]
+        for (start, end) in ranges {
+            let request = RangeRequest(key: start, rangeEnd: end, limit: 1, keysOnly: true)
+            let answer: RangeResponse = try session.call("read the store") {
+                $0.range(request, session.retryPolicy, then: $1)
+            }
+            if !answer.kvs.isEmpty { return false }
+        }
+        return try session.askTree("read the store") {
+            $0.list(TreeRequest(action: .get, path: Array("/".utf8)), session.retryPolicy, then: $1)
+        }.nodes.isEmpty
+    }
+}
