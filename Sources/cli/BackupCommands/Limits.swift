@@ -23,7 +23,8 @@ enum Limits {
     static let kept = 10_000
     /// What martlet-backup.service cannot write to, and so cannot be a target.
     static let readOnlyDirectories = [
-        "/boot", "/dev", "/efi", "/etc", "/proc", "/run", "/sys", "/usr", "/var/lib/martlet",
+        "/boot", "/dev", "/efi", "/etc", "/home", "/proc", "/root", "/run", "/sys", "/usr",
+        "/var/lib/martlet",
     ]
     /// How long a command on a member may print nothing, and the bytes of its messages.
     static let remoteSilence = Instant.Span.seconds(1_800)

@@ -39,7 +39,7 @@ package struct DirectoryStore: ObjectStore {
             let (directory, temporary) = (try open(), ".partial-\(ThisMachine.name)")
             let destination = AtomicFile(name, in: directory, temporary: temporary)
             defer { destination.discard() }
-            try copy(file, to: try destination.stage([], .masked(0o644)))
+            try copy(file, to: try destination.stage([], .masked(0o600)))
             guard try FileDigest(try directory.file(temporary, O_RDONLY)) == FileDigest(file) else {
                 throw .other("the copy differs from the original")
             }
@@ -52,6 +52,8 @@ package struct DirectoryStore: ObjectStore {
             try copy.writeAll(block)
             return true
         }
+        // Other users of a shared directory read it. Some network file systems have no modes.
+        try? copy.set(mode: 0o644)
         try copy.sync()
         // The comparison is to read the disk.
         _ = posix_fadvise(copy.raw, 0, 0, POSIX_FADV_DONTNEED)

@@ -1,0 +1,70 @@
+import ObjectStorage
+import Testing
+
+private let credentials = ["AWS_ACCESS_KEY_ID": "AKID", "AWS_SECRET_ACCESS_KEY": "hunter2"]
+
+private func location(_ address: String, _ more: [String: String] = [:]) throws -> StorageLocation {
+    try StorageLocation(address) { more[$0] ?? credentials[$0] }
+}
+
+private func bucket(_ address: String, _ more: [String: String] = [:]) throws -> BucketLocation? {
+    if case .bucket(let bucket) = try location(address, more) { bucket } else { nil }
+}
+
+@Suite struct LocationTests {
+    @Test func urlsFollowTheServersStyle() throws {
+        let amazon = try bucket("s3://b/x//y/", ["AWS_REGION": "eu-west-1"])
+        #expect(amazon?.url(of: "f") == "https://b.s3.eu-west-1.amazonaws.com/x/y/f")
+        #expect(amazon?.address == "s3://b/x/y")
+        #expect(try bucket("s3://a.b")?.url(of: "f") == "https://s3.us-east-1.amazonaws.com/a.b/f")
+        let own = try bucket("s3://b/x", ["AWS_ENDPOINT_URL": "http://[::1]:9000/"])
+        #expect(
+            own?.listingURL(prefix: "s-", after: "x/a b+")
+                == "http://[::1]:9000/b/?list-type=2&prefix=x%2Fs-&start-after=x%2Fa%20b%2B")
+    }
+
+    @Test(arguments: [
+        ("backups", "", ""), ("/a/../b", "", ""), ("s3://", "", ""), ("s3://b/../c", "", ""),
+        ("s3://AKID:hunter2@b", "", ""), ("https://AKID:hunter2@host/b", "", ""),
+        ("s3://b", "AWS_ENDPOINT_URL", "https://AKID:hunter2@host"),
+        ("s3://b", "AWS_ENDPOINT_URL", "host:9000"), ("s3://b", "AWS_REGION", "a:b"),
+        ("s3://b", "AWS_SECRET_ACCESS_KEY", "hunter2\nX: y"),
+    ])
+    func badSettingsAreRefusedWithoutBeingRepeated(address: String, name: String, value: String) {
+        let failure = #expect(throws: StorageFailure.self) { try location(address, [name: value]) }
+        #expect(failure?.description.contains("hunter2") == false)
+    }
+
+    @Test(arguments: ["/mnt//backups/./a", "s3://b/x\nhttp://127.0.0.1:1\nr", "<a>", ""])
+    func aLocationSurvivesItsEncoding(text: String) {
+        #expect(storageComplaint(Array(text.utf8)) == nil)
+    }
+}
+
+@Suite struct ResponseTests {
+    @Test func aListingHasKeysAndSizes() throws {
+        let body = """
+            <ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">
+            <IsTruncated>true</IsTruncated><Contents><Key>a&amp;b</Key><Size>3</Size></Contents>
+            </ListBucketResult>
+            """
+        let listing = try BucketListing(Array(body.utf8))
+        #expect(listing.isTruncated && listing.objects == [StoredObject(name: "a&b", size: 3)])
+    }
+
+    @Test(arguments: [
+        "", "<html></html>", "<ListBucketResult>", "<!DOCTYPE a><ListBucketResult/>",
+        "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+        "<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>",
+    ])
+    func anotherResponseIsNoEmptyListing(body: String) {
+        #expect(throws: StorageFailure.self) { try BucketListing(Array(body.utf8)) }
+    }
+
+    @Test func aRefusalGivesItsCodeAlone() {
+        let body = "<Error><Code>InvalidAccessKeyId</Code><Message>AKID</Message></Error>"
+        #expect(
+            StorageFailure(status: 403, body: Array(body.utf8)).description
+                == "the server does not know the access key (HTTP status 403, InvalidAccessKeyId)")
+    }
+}
