@@ -8,12 +8,12 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 
 import s3_stand_in
 from backup_sites import PLAIN, PROCESSES, Site, aged, assert_restores, check_bucket, init, martlet, offline_names
-from harness import Skip, collect, run_tests, scratch_folder, select
+from harness import collect, run_tests, scratch_folder, select
+from test_start import mounted
 
 
 def damage(file):
@@ -119,17 +119,16 @@ def test_a_bucket_gets_signed_requests(folder):
 
 def test_backups_leave_room_for_the_store(folder):
     site = Site(folder, init(folder)).start().fill()
-    site.backups.mkdir()
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=12m", "none", site.backups], check=False).returncode:
-        raise Skip("cannot mount a tmpfs")
-    try:
+
+    def test(place):
+        site.backups = pathlib.Path(place)
         small = site.run()["taken"]
         for number in range(4):
             site.call("store", "put", f"large{number}", stdin="x" * 900_000)
         assert "too little free space" in site.run("--now", code=1)["errors"]
         assert site.files() == [small] and "too little free space" in site.problems()["backup-failed"]
-    finally:
-        subprocess.run(["umount", site.backups], check=True)
+
+    mounted(folder, "size=12m", test)
 
 
 if __name__ == "__main__":
