@@ -33,7 +33,7 @@ extension ClusterView {
     private func ca(_ validity: CertificateValidity?, at now: Instant) -> Finding? {
         validity.flatMap { Expiry($0, Expiry.margins(days: Limits.caDays), at: now) }?.finding(
             "ca", .caExpiring, .init(.cluster, "cluster"), "has a CA that",
-            run: "martlet cert show ca.crt")
+            run: "martlet cluster rotate-ca")
     }
 
     private func client(at now: Instant) -> Finding? {

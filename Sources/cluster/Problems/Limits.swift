@@ -32,7 +32,7 @@ enum Limits {
     static let clockError: Int64 = 60
     /// The days before its end at which a certificate or a CA is a warning, and an error.
     static let certificateDays = (warning: Int64(30), error: Int64(7))
-    static let caDays = (warning: Int64(90), error: Int64(14))
+    static let caDays = (warning: Int64(365), error: Int64(30))
     /// The seconds by which a machine's certificate is dated back.
     static let backdating: Int64 = 86_400
 

@@ -45,16 +45,10 @@ package struct Admission: Equatable, Sendable {
     /// `token` is this member's own, and `record` what the store has under the ID of the request's.
     package init(
         _ request: JoinRequest, from caller: Caller, token: JoinToken, record: TokenRecord? = nil,
-        now: Int64 = 0
+        trust: MachineTrust? = nil, now: Int64 = 0
     ) throws(JoinFailure) {
         hasToken = !request.token.isEmpty
-        if hasToken, let mismatch = token.mismatch(request.token, record: record) {
-            throw .refused(mismatch)
-        }
-        let state = record?.state(at: now) ?? "valid"
-        lapse =
-            state == "valid"
-            ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
+        let isRetired = try hasToken && Admission.check(request.token, token, record, trust)
         if let fault = Join.fault(inName: request.machine) { throw .refused(fault) }
         machine = request.machine
         source = Join.unicastAddress(caller.address)
@@ -62,6 +56,12 @@ package struct Admission: Equatable, Sendable {
         isProven =
             caller.commonName == wanted.role.user(machine)
             && caller.publicKey == Array(wanted.publicKey.utf8)
+        if trust?.denyList.entries.contains(.holder(wanted.holderID(of: machine))) == true {
+            throw .refused(
+                "this machine was removed from the cluster. To join again, run 'martlet machine reset --local' on it")
+        }
+        // A machine that has followed a rotation still has the token that it came with.
+        lapse = Admission.lapse(record?.state(at: now) ?? "valid", isRetired: isRetired && !isProven)
         switch wanted.role {
         case .member where !(isProven && hasToken):
             throw .refused("a member needs the token, and a certificate signed with the CA's key")
@@ -69,6 +69,26 @@ package struct Admission: Equatable, Sendable {
             throw .refused("a worker needs the token, or its current certificate")
         case .member, .worker: break
         }
+    }
+
+    /// Throws unless the token is one of this cluster's. Returns whether it is from before a rotation.
+    private static func check(
+        _ text: String, _ own: JoinToken, _ stored: TokenRecord?, _ trust: MachineTrust?
+    ) throws(JoinFailure) -> Bool {
+        var (shown, record) = (text, stored)
+        if let token = JoinToken(text), trust?.fingerprints.contains(token.caHash) == true {
+            shown = token.pinned(to: own.caHash).text
+        }
+        let isRetired = record.flatMap { trust?.authorities.hasRetired($0.generation) } == true
+        // No member may have it in its settings any more, but a worker that was off does.
+        if isRetired { record?.isFromConfig = false }
+        if let mismatch = own.mismatch(shown, record: record) { throw .refused(mismatch) }
+        return isRetired
+    }
+
+    private static func lapse(_ state: String, isRetired: Bool) -> String? {
+        if isRetired { return "the token is from before the CA was rotated; use the current cloud-config" }
+        return state == "valid" ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
     }
 
     private static func identity(_ request: JoinRequest) throws(JoinFailure) -> Identity {

@@ -1,5 +1,6 @@
 internal import Base
 internal import Client
+internal import TLS
 internal import Wire
 
 /// The record that binds a machine's name to its key. It is JSON, and only members write it.
@@ -9,6 +10,8 @@ package struct Identity: Equatable, Sendable {
     /// PEM.
     package var publicKey: String
     package var addresses: [String]
+    /// When the last of a worker's certificates ends, in seconds since 1970.
+    package var expires: Int64?
 
     private static let version: Int64 = 1
 
@@ -27,6 +30,12 @@ package struct Identity: Equatable, Sendable {
             let addresses = json["addresses"]?.items?.compactMap(\.text)
         else { return nil }
         self.init(role: role, machineID: machineID, publicKey: publicKey, addresses: addresses)
+        expires = json["expires"]?.integer
+    }
+
+    /// The `Certificate.holderID` of the machine's certificates.
+    package func holderID(of machine: String) -> String {
+        Certificate.holderID(commonName: role.user(machine), publicKey: Array(publicKey.utf8))
     }
 
     package var encoded: [UInt8] {
@@ -34,7 +43,7 @@ package struct Identity: Equatable, Sendable {
             .init("version", .integer(Identity.version)), .init("role", .string(role.rawValue)),
             .init("machine_id", .string(machineID)), .init("public_key", .string(publicKey)),
             .init("addresses", .array(addresses.map { .string($0) })),
-        ])
+        ] + (expires.map { [.init("expires", .integer($0))] } ?? []))
         return Array(json.line.utf8)
     }
 

@@ -3,6 +3,8 @@
 /// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
+/// - `Rotation` decides the steps that replace the CA, and `MachineTrust` whom a machine trusts, from the
+///   records `Authorities` and `Revocation`.
 /// - `EtcdBootstrap` decides the same as `Joiner` for a cluster that etcd's settings describe.
 /// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the
 ///   formats.
@@ -45,4 +47,10 @@ package enum MachineRole: String, Equatable, Sendable {
 
     /// The common name of the machine's certificate, which is its store user.
     package func user(_ machine: String) -> String { "\(rawValue):\(machine)" }
+
+    /// Nil if the store user is not a machine's.
+    package init?(ofUser name: String) {
+        guard let colon = name.firstIndex(of: ":") else { return nil }
+        self.init(rawValue: String(name[..<colon]))
+    }
 }

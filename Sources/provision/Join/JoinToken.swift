@@ -1,5 +1,5 @@
 internal import Base
-internal import TLS
+package import TLS
 
 /// `martlet1.HASH.SECRET`: the SHA-256 of the CA certificate, and a secret, both hexadecimal.
 package struct JoinToken: Equatable, Sendable {
@@ -14,6 +14,18 @@ package struct JoinToken: Equatable, Sendable {
         self.caHash = caHash
         secret = Hex.text(Secret.random(count: JoinToken.secretBytes))
     }
+
+    /// The token of the cloud-configs after a rotation. It follows from the CA's key, so that an interrupted
+    /// rotation arrives at the same one.
+    package init(of issuer: Issuer) {
+        let digest = Secret.digest(Array("martlet join token\n".utf8) + issuer.key.pem)
+        self.init(caHash: issuer.certificate.fingerprint, secret: String(digest.prefix(2 * JoinToken.secretBytes)))
+    }
+
+    private init(caHash: String, secret: String) { (self.caHash, self.secret) = (caHash, secret) }
+
+    /// The same secret with another CA of the cluster.
+    package func pinned(to caHash: String) -> JoinToken { JoinToken(caHash: caHash, secret: secret) }
 
     package init?(_ text: String) {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)

@@ -23,6 +23,13 @@ package enum Limits {
     /// Between checks of the certificate and the machine's address.
     package static let renewalCheck = Instant.Span.seconds(5)
 
+    /// The CAs that a cluster remembers. A machine that has missed more rotations must be reset.
+    package static let authorities = 16
+    /// Entries of the deny list. Beyond this the oldest are dropped.
+    package static let revocations = 4_096
+    /// Operations in one transaction that corrects the store's deny list.
+    package static let corrections = 100
+
     /// Permissions of one worker: the store's limit for a role. Further requests are not granted.
     package static let permissions = 4_096
     /// Bytes of a key that a worker asks for.

@@ -1,6 +1,6 @@
 internal import Base
 internal import TLS
-internal import Wire
+package import Wire
 
 /// What the store knows about a join token. A record is never deleted, so a revoked token stays revoked.
 package struct TokenRecord: Equatable, Sendable {
@@ -13,6 +13,8 @@ package struct TokenRecord: Equatable, Sendable {
     package var isRevoked = false
     /// A member found it in its own settings. Only members that still have it there accept it.
     package var isFromConfig = false
+    /// Of the CA that it names. It admits no machine once that CA is retired.
+    package var generation: Int64 = 1
 
     private static let version: Int64 = 1
 
@@ -26,7 +28,7 @@ package struct TokenRecord: Equatable, Sendable {
         else { return nil }
         self.digest = digest
         (note, created) = (json["note"]?.text ?? "", json["created"]?.integer ?? 0)
-        expires = json["expires"]?.integer
+        (expires, generation) = (json["expires"]?.integer, json["generation"]?.integer ?? 1)
         (isRevoked, isFromConfig) = (
             json["revoked"]?.isTrue == true, json["from_config"]?.isTrue == true
         )
@@ -38,7 +40,7 @@ package struct TokenRecord: Equatable, Sendable {
             .init("note", .string(note)), .init("created", .integer(created)),
             .init("expires", expires.map(JSON.integer) ?? .null),
             .init("revoked", .bool(isRevoked)),
-            .init("from_config", .bool(isFromConfig)),
+            .init("from_config", .bool(isFromConfig)), .init("generation", .integer(generation)),
         ])
         return Array(json.line.utf8)
     }
@@ -48,8 +50,17 @@ package struct TokenRecord: Equatable, Sendable {
     static func id(ofDigest digest: String) -> String { String(digest.prefix(12)) }
     package static func key(of id: String) -> [UInt8] { SystemKeys.joinTokens + Array(id.utf8) }
 
+    /// Stores the record unless there is one for the token.
+    package var creation: TxnRequest {
+        let key = TokenRecord.key(of: id)
+        return TxnRequest(
+            compare: [Compare(target: .mod, key: key, number: 0)],
+            success: [Operation(operation: .put(PutRequest(key: key, value: encoded)))])
+    }
+
     /// `valid`, `expired` or `revoked`.
-    package func state(at now: Int64) -> String {
-        isRevoked ? "revoked" : now >= expires ?? .max ? "expired" : "valid"
+    package func state(at now: Int64, in authorities: Authorities? = nil) -> String {
+        if isRevoked || authorities?.hasRetired(generation) == true { return "revoked" }
+        return now >= expires ?? .max ? "expired" : "valid"
     }
 }

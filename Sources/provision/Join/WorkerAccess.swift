@@ -10,10 +10,11 @@ package struct WorkerAccess: Equatable, Sendable {
     /// The role that all workers have.
     package static let sharedRole = "worker"
 
-    /// What discovery reads, and the member list for following the members.
+    /// What discovery reads, the CAs and revocations, and the member list for following the members.
     package static let sharedPermissions = [
         Permission(space: .cluster, right: .inspect),
         prefix(SystemKeys.services, .read), prefix(SystemKeys.nodes, .read),
+        prefix(SystemKeys.trust, .read),
         Permission(space: .treePaths, mode: .read, key: Array("/skydns".utf8)),
         Permission(
             space: .treePaths, mode: .read, key: Array("/skydns/".utf8),
@@ -51,6 +52,7 @@ package struct WorkerAccess: Equatable, Sendable {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
             SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
+            SystemKeys.trustReports,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
