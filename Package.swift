@@ -383,7 +383,7 @@ let package = Package(
                 "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
                 "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
                 "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
-                "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
+                "Timeline", "UnitFiles", "Client", "EventLoop", "RPC", "TLS", "Wire", "Base",
                 argumentParser,
             ]),
         library(

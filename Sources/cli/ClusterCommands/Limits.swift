@@ -11,6 +11,11 @@ enum Limits {
     /// How long certificates are valid, unless told otherwise: an authority's, and all others.
     static let authorityDays = 3_650
     static let certificateDays = 365
+    /// Between two looks of `cluster rotate-ca`, and until it says why a machine may be late.
+    static let rotationInterval = Instant.Span.milliseconds(500)
+    static let rotationPatience = Instant.Span.seconds(5)
+    /// How long it keeps trying while the store does not respond.
+    static let rotationOutage = Instant.Span.seconds(60)
     /// Between two looks of `health --watch` and `--wait`.
     static let healthInterval = Instant.Span.seconds(1)
     /// How long `webhook set` waits for the first request, which may itself take 10 seconds.

@@ -17,12 +17,18 @@ extension CommandContext {
             of: machine, view, onlyIfOffline: onlyIfOffline,
             withProvisioning: try mayRead(SystemKeys.provisioning + Array(machine.utf8), what),
             identityKey: keepsIdentity ? nil : identity?.key)
-        guard try commit("remove '\(machine)'", removal.writes) else { return false }
+        let revocation = keepsIdentity ? [] : try revocationWrites(of: machine, identity)
+        guard try commit("remove '\(machine)'", removal.writes + revocation) else { return false }
         // The members delete a worker's user themselves.
         if !keepsIdentity, identity.flatMap({ Identity(decoding: $0.value) })?.role == .member {
             let user = UserDeleteRequest(name: MachineRole.member.user(machine))
-            _ = try call("delete the user '\(user.name)'") {
-                $0.deleteUser(user, retryPolicy, then: $1)
+            let _: Bool = try call("delete the user '\(user.name)'") { client, then in
+                client.deleteUser(user, retryPolicy) { result in
+                    if case .failure(let failure) = result, failure.code == .userNotFound {
+                        return then(.success(false))
+                    }
+                    then(result.map { _ in true })
+                }
             }
         }
         return true

@@ -48,7 +48,7 @@ package struct Admission: Equatable, Sendable {
         trust: MachineTrust? = nil, now: Int64 = 0
     ) throws(JoinFailure) {
         hasToken = !request.token.isEmpty
-        let isRetired = try hasToken && Admission.check(request.token, token, record, trust)
+        let isRetired = hasToken ? try Admission.check(request.token, token, record, trust) : false
         if let fault = Join.fault(inName: request.machine) { throw .refused(fault) }
         machine = request.machine
         source = Join.unicastAddress(caller.address)
@@ -58,10 +58,12 @@ package struct Admission: Equatable, Sendable {
             && caller.publicKey == Array(wanted.publicKey.utf8)
         if trust?.denyList.entries.contains(.holder(wanted.holderID(of: machine))) == true {
             throw .refused(
-                "this machine was removed from the cluster. To join again, run 'martlet machine reset --local' on it")
+                "this machine was removed from the cluster. To join again, run 'martlet machine reset --local' on it"
+            )
         }
         // A machine that has followed a rotation still has the token that it came with.
-        lapse = Admission.lapse(record?.state(at: now) ?? "valid", isRetired: isRetired && !isProven)
+        lapse = Admission.lapse(
+            record?.state(at: now) ?? "valid", isRetired: isRetired && !isProven)
         switch wanted.role {
         case .member where !(isProven && hasToken):
             throw .refused("a member needs the token, and a certificate signed with the CA's key")
@@ -87,8 +89,11 @@ package struct Admission: Equatable, Sendable {
     }
 
     private static func lapse(_ state: String, isRetired: Bool) -> String? {
-        if isRetired { return "the token is from before the CA was rotated; use the current cloud-config" }
-        return state == "valid" ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
+        if isRetired {
+            return "the token is from before the CA was rotated; use the current cloud-config"
+        }
+        return state == "valid"
+            ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
     }
 
     private static func identity(_ request: JoinRequest) throws(JoinFailure) -> Identity {

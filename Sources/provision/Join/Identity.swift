@@ -25,7 +25,7 @@ package struct Identity: Equatable, Sendable {
     /// Nil for a record that this version cannot read.
     package init?(decoding bytes: [UInt8]) {
         guard let json = try? JSON(parsing: bytes), json["version"] == .integer(Identity.version),
-            let role = json["role"]?.text.flatMap(MachineRole.init),
+            let role = json["role"]?.text.flatMap(MachineRole.init(rawValue:)),
             let machineID = json["machine_id"]?.text, let publicKey = json["public_key"]?.text,
             let addresses = json["addresses"]?.items?.compactMap(\.text)
         else { return nil }
@@ -39,11 +39,12 @@ package struct Identity: Equatable, Sendable {
     }
 
     package var encoded: [UInt8] {
-        let json = JSON.object([
-            .init("version", .integer(Identity.version)), .init("role", .string(role.rawValue)),
-            .init("machine_id", .string(machineID)), .init("public_key", .string(publicKey)),
-            .init("addresses", .array(addresses.map { .string($0) })),
-        ] + (expires.map { [.init("expires", .integer($0))] } ?? []))
+        let json = JSON.object(
+            [
+                .init("version", .integer(Identity.version)), .init("role", .string(role.rawValue)),
+                .init("machine_id", .string(machineID)), .init("public_key", .string(publicKey)),
+                .init("addresses", .array(addresses.map { .string($0) })),
+            ] + (expires.map { [.init("expires", .integer($0))] } ?? []))
         return Array(json.line.utf8)
     }
 

@@ -5,12 +5,9 @@ package import Base
 /// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
 /// - `Admission` decides whether a member accepts a machine, and what its certificate says.
 /// - `WorkerAccess` derives a worker's permissions from its assignments and requests.
-<<<<<<< HEAD
 /// - `Rotation` decides the steps that replace the CA, and `MachineTrust` whom a machine trusts, from the
 ///   records `Authorities` and `Revocation`.
-=======
 /// - `RecoveryJob` orders what a member does with its store's data in a recovery.
->>>>>>> lead
 /// - `EtcdBootstrap` decides the same as `Joiner` for a cluster that etcd's settings describe.
 /// - `JoinToken`, `TokenRecord`, `ClusterMember`, `Identity`, `JoinStatus` and `StoreConfig` are the
 ///   formats.

@@ -237,7 +237,8 @@ package struct Joiner: Equatable, Sendable {
         {
             return .refused(
                 "the token belongs to another cluster than the member at \(other): the hash in it "
-                    + "is not that of the member's CA")
+                    + "is not that of the member's CA. If the CA was rotated, use the current cloud-config"
+            )
         }
         let details = targets.map { target in
             switch answers[target] {

@@ -35,6 +35,15 @@ package struct MachineState: Equatable, Sendable {
 
 /// What matters about a machine certificate.
 package struct CertificateState: Equatable, Sendable {
+    /// What a rotation has made of its CA.
+    package enum Standing: Equatable, Sendable {
+        case current
+        /// It is still trusted, but another one signs.
+        case outgoing
+        case retired
+    }
+
+    package var standing = Standing.current
     package var commonName: String
     package var addresses: [String]
     package var validity: Issuer.Validity
@@ -47,11 +56,13 @@ package struct CertificateState: Equatable, Sendable {
 
     var issued: Int64 { validity.from + Limits.clockSkew }
 
-    package func isValid(at now: Int64) -> Bool { validity.from <= now && now < validity.to }
+    package func isValid(at now: Int64) -> Bool {
+        standing != .retired && validity.from <= now && now < validity.to
+    }
 
-    /// Half of its lifetime is over, or it is from a time when the clock was ahead.
+    /// Half of its lifetime is over, its CA is being replaced, or it is from a time when the clock was ahead.
     package func isDue(at now: Int64) -> Bool {
-        !isValid(at: now) || now >= issued + (validity.to - issued) / 2
+        !isValid(at: now) || standing == .outgoing || now >= issued + (validity.to - issued) / 2
     }
 }
 

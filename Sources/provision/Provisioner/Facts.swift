@@ -2,6 +2,7 @@ internal import CloudConfig
 internal import Daemon
 internal import DataSources
 internal import Glibc
+internal import Join
 
 /// Reads the `MachineFacts`.
 extension Provisioner {
@@ -25,8 +26,17 @@ extension Provisioner {
             facts.clusterRole = role.flatMap(CloudConfig.Cluster.Role.init)
             facts.caCertificate = try tree.read(Paths.caCertificate)
             facts.hasJoined = tree.exists(Paths.clusterSettings)
+            facts.rotatedCA = try rotatedCA()
         }
         return facts
+    }
+
+    private func rotatedCA() throws(Diagnostic) -> RotatedCA? {
+        guard let trust = try tree.read(Paths.trust).flatMap(MachineTrust.init(decoding:)),
+            trust.fingerprints.count > 1
+        else { return nil }
+        return RotatedCA(
+            signer: trust.authorities.signer.fingerprint, fingerprints: trust.fingerprints)
     }
 
     /// Adds the files that the plan for `config` depends on.

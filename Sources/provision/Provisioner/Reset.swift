@@ -9,9 +9,11 @@ extension Provisioner {
     private static let identityFiles =
         [
             Paths.joinSettings, Paths.clusterSettings, Paths.caCertificate, Paths.caKey,
+            Paths.trust,
             Systemctl.targetLink,
         ]
-        + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
+        + ["worker", "pki/machine.crt", "pki/machine.key", "pki/next.key", "pki/ca.crt.denied"].map
+    { "/etc/martlet/" + $0 }
         + ["store", "keys", "scheduler"].map { "/var/lib/martlet/" + $0 }
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
     private static let keptRecords = ["user-data", "source", "reset"]

@@ -17,6 +17,7 @@ final class AccessController {
     private let log: Log
     /// Of this member's own settings.
     private let token: JoinToken
+    private let trust: TrustFollower
     private var replicas: [Replica] = []
     private var running: Set<String> = []
     /// Machines that need another pass, and who waits for it.
@@ -25,7 +26,8 @@ final class AccessController {
     private var needsSweep = false
     private var retry: Timer?
 
-    init(_ client: Client, token: JoinToken, _ log: Log) {
+    init(_ client: Client, token: JoinToken, trust: TrustFollower, _ log: Log) {
+        self.trust = trust
         self.token = token
         self.client = client
         self.log = log
@@ -109,11 +111,9 @@ final class AccessController {
     private func registerToken() -> Action {
         var record = TokenRecord(token, note: "from the cloud-config", created: MachineFiles.now)
         record.isFromConfig = true
-        let key = TokenRecord.key(of: record.id)
-        let request = TxnRequest(
-            compare: [Compare(target: .mod, key: key, number: 0)],
-            success: [Operation(operation: .put(PutRequest(key: key, value: record.encoded)))])
-        return storeCall { [client] in client.transact(request, $0, then: $1) }
+        record.generation =
+            (try? trust.trust())?.authorities.authority(token.caHash)?.generation ?? 1
+        return storeCall { [client, record] in client.transact(record.creation, $0, then: $1) }
     }
 
     private func tryAgain() {

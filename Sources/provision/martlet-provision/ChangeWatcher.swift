@@ -39,6 +39,7 @@ final class ChangeWatcher: Service {
         timer?.start(every: Limits.changeCheck)
     }
 
+    private var trust: TrustFollower? { (membership as? JoinService)?.trust }
     private var statusKey: [UInt8] { SystemKeys.provisioning + Array(machine.utf8) }
 
     var healthFailure: String? { membership.healthFailure }
@@ -54,6 +55,7 @@ final class ChangeWatcher: Service {
         if client == nil || clientStamps != StoreConnection.stamps { connect() }
         startIfRequested()
         publish()
+        trust?.tick()
     }
 
     private func connect() {
@@ -62,6 +64,7 @@ final class ChangeWatcher: Service {
         guard let client = StoreConnection.open(on: context.loop) else { return }
         self.client = client
         sync = client.syncEndpoints { _ in }
+        trust?.attach(client)
         replicas = [
             watch(ChangeRequest.key(of: machine), client) {
                 $0.requestID = $1.flatMap(ChangeRequest.init)?.id
@@ -87,6 +90,7 @@ final class ChangeWatcher: Service {
 
     private func disconnect() {
         for replica in replicas { replica.cancel() }
+        trust?.attach(nil)
         sync?.close()
         client?.close()
         (replicas, sync, client) = ([], nil, nil)

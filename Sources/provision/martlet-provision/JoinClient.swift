@@ -9,52 +9,88 @@ import Wire
 
 /// Calls the join ports of members.
 final class JoinClient {
-    /// The CA that the token names, once a member has shown it.
+    /// The CA that a member has last proven to have.
     private(set) var ca: Certificate?
     private let context: DaemonContext
     private let settings: JoinSettings
+    private let trust: TrustFollower
 
-    init(_ context: DaemonContext, _ settings: JoinSettings) {
+    init(_ context: DaemonContext, _ settings: JoinSettings, _ trust: TrustFollower) {
         self.context = context
         self.settings = settings
+        self.trust = trust
+    }
+
+    /// Those of the machine or, before it has any, the one that the token names.
+    func authorities() throws(JoinFailure) -> [Certificate] {
+        try trust.trust()?.authorities.trusted.map(\.certificate) ?? ca.map { [$0] } ?? []
+    }
+
+    func probe(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
+        verify(member) { [self] probe in
+            probe == .otherCluster ? reportOtherCluster(to: member) { done(probe) } : done(probe)
+        }
     }
 
     /// Fetches the member's CA without trusting it, compares it with the token, and only then asks
     /// over a verified connection.
-    func probe(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
+    private func verify(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
         status(of: member, .unverified()) { [self] outcome in
-            switch outcome {
-            case .failure(let failure): done(.unreachable(failure.description))
-            case .success(let status):
-                let pem = status.ca
-                guard let shown = try? Certificate.all(pem: pem.span).first,
-                    shown.fingerprint == settings.token.caHash,
-                    let trusting = try? TLSContext(certifiedKey: nil, authorities: [shown])
-                else { return reportOtherCluster(to: member) { done(.otherCluster) } }
+            do throws(JoinFailure) {
+                guard let shown = try recognizedCA(in: try outcome.get()),
+                    let trusting = try? TLSContext(
+                        certifiedKey: nil, authorities: [shown], denied: TrustFiles.denied())
+                else { return done(.otherCluster) }
                 ca = shown
                 verifiedProbe(member, trusting, done)
+            } catch {
+                done(.unreachable(error.description))
             }
         }
+    }
+
+    /// The member's CA, if this machine trusts it or a CA that has endorsed it. A machine that has not joined
+    /// goes no further with a retired CA.
+    private func recognizedCA(in status: JoinStatusResponse) throws(JoinFailure) -> Certificate? {
+        let pem = status.ca
+        guard let shown = try? Certificate.all(pem: pem.span).first else { return nil }
+        let anchors =
+            try trust.trust()?.authorities.trusted.map(\.fingerprint) ?? [settings.token.caHash]
+        if anchors.contains(shown.fingerprint) { return shown }
+        guard let record = Authorities(decoding: status.authorities),
+            record.leads(from: anchors, to: shown.fingerprint)
+        else { return nil }
+        let hasJoined = FileStamp(of: StoreSettings.clusterFile) != nil
+        return hasJoined || record.trusted.contains { anchors.contains($0.fingerprint) }
+            ? shown : nil
     }
 
     private func verifiedProbe(
         _ member: String, _ tls: TLSContext, _ done: @escaping (Joiner.Probe) -> Void
     ) {
-        status(of: member, tls) { outcome in
-            switch outcome {
-            case .success(let status):
+        status(of: member, tls) { [trust] outcome in
+            do throws(JoinFailure) {
+                let status = try outcome.get()
+                if let record = Authorities(decoding: status.authorities) {
+                    try trust.adopt(record)
+                }
                 done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
-            case .failure(let failure): done(.unreachable(failure.description))
+            } catch {
+                done(.unreachable(error.description))
             }
         }
     }
 
-    /// Asks with this machine's certificate.
+    /// Asks with this machine's certificate. If that fails, the machine may have missed a rotation, and
+    /// catches up with it.
     func status(
         of member: String, then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
         do throws(JoinFailure) {
-            status(of: member, try MachineFiles.context(), then: done)
+            status(of: member, try MachineFiles.context()) { [self] outcome in
+                if case .failure = outcome { verify(member) { _ in } }
+                done(outcome)
+            }
         } catch {
             done(.failure(error))
         }
@@ -70,7 +106,7 @@ final class JoinClient {
 
     /// Only after a probe of this member has succeeded.
     func join(
-        _ member: String, addresses: [String], withToken: Bool,
+        _ member: String, addresses: [String], withToken: Bool, isCertified: Bool,
         then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void
     ) {
         do throws(JoinFailure) {
@@ -79,7 +115,10 @@ final class JoinClient {
                 machineID: ThisMachine.id,
                 role: settings.role == .member ? .roleMember : .roleWorker, addresses: addresses,
                 publicKey: try MachineFiles.privateKey().publicKey.pem)
-            let showsCertificate = settings.role == .member || !withToken
+            // After a rotation the token alone admits nobody.
+            let hasRotated = try trust.trust()?.authorities.hasRetired(1) == true
+            let showsCertificate =
+                settings.role == .member || !withToken || hasRotated && isCertified
             let tls = try showsCertificate ? MachineFiles.context() : anonymous()
             call(.join, request, member, tls, Limits.admission, done)
         } catch {
@@ -88,7 +127,10 @@ final class JoinClient {
     }
 
     private func anonymous() throws(JoinFailure) -> TLSContext {
-        guard let ca, let tls = try? TLSContext(certifiedKey: nil, authorities: [ca]) else {
+        guard
+            let tls = try? TLSContext(
+                certifiedKey: nil, authorities: authorities(), denied: TrustFiles.denied())
+        else {
             throw .transient("no member has sent the CA certificate yet")
         }
         return tls

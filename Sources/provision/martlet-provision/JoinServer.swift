@@ -16,6 +16,7 @@ final class JoinServer {
     private(set) var hasSeenWorker = false
     private let server: Server
     private let recovery: RecoveryCalls
+    private let trust: TrustFollower
     private let keyring: Keyring
     private let token: JoinToken
     private let context: DaemonContext
@@ -24,8 +25,9 @@ final class JoinServer {
 
     init(
         _ context: DaemonContext, _ settings: JoinSettings, _ keyring: Keyring,
-        _ recovery: RecoveryCalls
+        _ recovery: RecoveryCalls, _ trust: TrustFollower
     ) throws(JoinFailure) {
+        self.trust = trust
         self.recovery = recovery
         self.context = context
         self.keyring = keyring
@@ -61,6 +63,7 @@ final class JoinServer {
             if connection.certificate?.workerName != nil { hasSeenWorker = true }
             answer(connection, header, status)
         case .recoveryStatus, .recover: recover(connection, header, body)
+        case .joinNewCa: acceptKey(connection, header, body)
         case .join:
             guard let request = try? JoinRequest(decoding: body) else {
                 return fail(connection, header, .badMessage, "the request is malformed")
@@ -75,11 +78,22 @@ final class JoinServer {
     private var status: JoinStatusResponse {
         let job = try? RecoveryFiles.load()
         let record = recovery.announcement
+        let authorities = try? trust.trust()?.authorities
         return JoinStatusResponse(
             machine: ThisMachine.name, joined: registrar != nil && job?.isRunning != true,
             ca: keyring.context.authorities[0].pem,
             knowsCluster: MachineFiles.knowsCluster || (job?.phase ?? .failed) != .failed,
-            replacedClusters: record?.replacedClusters ?? [], recoveredAt: record?.time ?? 0)
+            replacedClusters: record?.replacedClusters ?? [], recoveredAt: record?.time ?? 0,
+            authorities: authorities.flatMap { $0.newest.generation > 1 ? $0.encoded : nil } ?? [])
+    }
+
+    private func acceptKey(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
+        do throws(JoinFailure) {
+            try trust.accept(key: (try? JoinNewCaRequest(decoding: body))?.key ?? [])
+            answer(connection, header, JoinNewCaResponse())
+        } catch {
+            fail(connection, header, .notPermitted, error.description)
+        }
     }
 
     private func recover(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
@@ -110,9 +124,10 @@ final class JoinServer {
             address: Join.host(of: connection.peerName) ?? "",
             commonName: connection.certificate?.commonName,
             publicKey: connection.certificate?.publicKey?.pem)
-        let check = { [token] (record: TokenRecord?) throws(JoinFailure) -> Admission in
+        let check = { [token, trust] (record: TokenRecord?) throws(JoinFailure) -> Admission in
             try Admission(
-                request, from: caller, token: token, record: record, now: MachineFiles.now)
+                request, from: caller, token: token, record: record, trust: try trust.trust(),
+                now: MachineFiles.now)
         }
         guard let registrar else {
             return done(.failure(.transient("this member has not joined yet")))

@@ -11,6 +11,7 @@ import Wire
 /// Performs the effects of a `Joiner`, and runs a member's join port.
 final class JoinService: Service {
     let recovery: RecoveryWatch
+    let trust: TrustFollower
     private let context: DaemonContext
     private let settings: JoinSettings
     private let certificateLifetime: Int64
@@ -37,10 +38,12 @@ final class JoinService: Service {
         self.settings = settings
         self.certificateLifetime = certificateLifetime
         self.reporter = reporter
-        members = JoinClient(context, settings)
+        trust = TrustFollower(settings, context.log)
+        members = JoinClient(context, settings, trust)
         recovery = RecoveryWatch(context, settings, members)
         joiner = Joiner(settings)
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
+        trust.onChange = { [weak self] in self?.trustChanged() }
         observe()
     }
 
@@ -77,9 +80,21 @@ final class JoinService: Service {
 
     // MARK: Events and effects
 
+    private func readMachine() throws(JoinFailure) -> MachineState {
+        var machine = try MachineFiles.observe(token: settings.token)
+        try trust.amend(&machine)
+        return machine
+    }
+
+    /// The machine may need a new certificate now.
+    private func trustChanged() {
+        if let keyring, let current = try? MachineFiles.context() { keyring.context = current }
+        timer?.start(after: .milliseconds(0))
+    }
+
     private func observe() {
         do throws(JoinFailure) {
-            machine = try MachineFiles.observe(token: settings.token)
+            machine = try readMachine()
             machine?.hasSeenWorker = server?.hasSeenWorker ?? false
             machine?.recoveredAt = recovery.recoveredAt
             try serve()
@@ -112,7 +127,7 @@ final class JoinService: Service {
         guard timer != nil else { return }
         do throws(JoinFailure) {
             if let failure { throw failure }
-            machine = try MachineFiles.observe(token: settings.token)
+            machine = try readMachine()
             guard machine?.recovery?.isRunning != true else {
                 throw .transient("a recovery has begun")
             }
@@ -133,14 +148,14 @@ final class JoinService: Service {
             let calls = RecoveryCalls(context, recovery, reporter) { [weak self] in
                 self?.joiner.address
             }
-            server = try JoinServer(context, settings, keyring, calls)
+            server = try JoinServer(context, settings, keyring, calls, trust)
         }
         guard let server, server.registrar == nil, let store = try MachineFiles.storeEndpoints()
         else { return }
         let client = context.connect(
             StoreSettings(endpoints: store, certificates: nil), keyring: keyring)
         server.registrar = Registrar(
-            client, listed: settings.members, token: settings.token,
+            client, listed: settings.members, token: settings.token, trust: trust,
             certificateLifetime: certificateLifetime, context.log)
     }
 
@@ -151,7 +166,10 @@ final class JoinService: Service {
         case .signCertificate(let addresses):
             complete(done) { () throws(JoinFailure) in try sign(addresses) }
         case .requestAdmission(let member, let addresses, let withToken):
-            members.join(member, addresses: addresses, withToken: withToken) { [self] outcome in
+            let isCertified = machine?.certificate?.isValid(at: MachineFiles.now) == true
+            members.join(
+                member, addresses: addresses, withToken: withToken, isCertified: isCertified
+            ) { [self] outcome in
                 complete(done) { () throws(JoinFailure) in try accept(outcome.get()) }
             }
         case .markWorker:
@@ -190,10 +208,10 @@ final class JoinService: Service {
         guard let ca = members.ca, let certificate = try? Certificate.all(pem: pem.span).first,
             certificate.workerName == name, certificate.publicKey?.pem == key
         else { throw .transient("the member sent no certificate for this machine") }
-        if let objection = certificate.rejection(trusting: [ca]) {
+        if let objection = certificate.rejection(trusting: try members.authorities()) {
             throw .transient("cannot use the member's response: \(objection)")
         }
-        if machine?.hasPinnedCA != true { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
+        if try trust.trust() == nil { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
         try install(certificate)
     }
 

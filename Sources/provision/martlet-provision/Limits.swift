@@ -44,6 +44,11 @@ enum Limits {
     /// The seconds for which a refusal over a duplicate name is a problem of the cluster.
     static let conflictTTL: Int64 = 20
 
+    /// Seconds between checks for revocations that have expired.
+    static let trustCheck: Int64 = 3_600
+    /// Bytes of the file of a `MachineTrust`.
+    static let trustFile = 4 << 20
+
     /// Bytes of a certificate, a key or a config file.
     static let file = 256 * 1024
 }

@@ -75,12 +75,19 @@ enum MachineFiles {
         return try? Certificate.all(pem: pem.span).first
     }
 
+    /// The CAs that the machine trusts: two during a rotation.
+    static func authorities() throws(JoinFailure) -> [Certificate] {
+        guard let pem = try read(ca) else { return [] }
+        return (try? Certificate.all(pem: pem.span)) ?? []
+    }
+
     static func issuer() throws(JoinFailure) -> Issuer {
-        guard let certificate = try certificate(at: ca), let pem = try read(caKey) else {
+        let authorities = try authorities()
+        guard !authorities.isEmpty, let pem = try read(caKey) else {
             throw .refused("a member needs '\(ca)' and '\(caKey)'")
         }
         do {
-            return try Issuer(certificate: certificate, key: try PrivateKey(pem: pem.span))
+            return try Issuer(among: authorities, key: try PrivateKey(pem: pem.span))
         } catch {
             throw .refused("cannot use '\(caKey)': \(error)")
         }
@@ -102,13 +109,14 @@ enum MachineFiles {
 
     /// TLS with the machine's certificate. As a server it also accepts clients without one.
     static func context() throws(JoinFailure) -> TLSContext {
-        guard let authority = try certificate(at: ca), let own = try certificate(at: certificate)
+        let (authorities, denied) = (try authorities(), try TrustFiles.denied())
+        guard !authorities.isEmpty, let own = try certificate(at: certificate)
         else { throw .transient("this machine has no certificate yet") }
         let key = try privateKey()
         do {
             return try TLSContext(
-                certifiedKey: try CertifiedKey(chain: [own], key: key), authorities: [authority],
-                requiresClientCertificate: false)
+                certifiedKey: try CertifiedKey(chain: [own], key: key), authorities: authorities,
+                denied: denied, requiresClientCertificate: false)
         } catch {
             throw .refused("cannot use '\(certificate)': \(error)")
         }
@@ -119,9 +127,9 @@ enum MachineFiles {
     }
 
     /// Nil only if there is no such file.
-    private static func read(_ path: String) throws(JoinFailure) -> [UInt8]? {
+    static func read(_ path: String, limit: Int = Limits.file) throws(JoinFailure) -> [UInt8]? {
         do {
-            return try SmallFile.read(path, limit: Limits.file)
+            return try SmallFile.read(path, limit: limit)
         } catch {
             if case .system(ENOENT) = error { return nil }
             throw .transient("cannot read '\(path)': \(error)")
@@ -135,7 +143,7 @@ enum MachineFiles {
     static func write(
         _ bytes: [UInt8], to path: String, mode: UInt32 = 0o644
     ) throws(JoinFailure) -> Bool {
-        guard try read(path) != bytes else { return false }
+        guard try read(path, limit: Limits.trustFile) != bytes else { return false }
         do {
             try SmallFile.makeFolder(folder(of: path))
             try SmallFile.replace(path, bytes, mode: mode)

@@ -22,6 +22,11 @@ enum ManPage {
         terms: [
             ("/etc/martlet/provision.conf", "The settings, from the cloud-config."),
             (MachineFiles.pki, "ca.crt, machine.crt and machine.key; on members also ca.key."),
+            (
+                TrustFiles.state,
+                "The cluster's CAs and revocations, as far as this machine knows them."
+            ),
+            (TrustFiles.denyList, "The revoked certificates. Every daemon refuses them."),
             (StoreSettings.clusterFile, "How to reach the store. Written when the machine joins."),
             ("/etc/martlet/store/NAME.conf", "On a member: the configuration of its store."),
             (MachineFiles.workerMarker, "Exists on a worker, and keeps the store from starting."),

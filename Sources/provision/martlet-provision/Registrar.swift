@@ -9,18 +9,21 @@ final class Registrar {
     let access: AccessController
     private let client: Client
     private let log: Log
+    private let trust: TrustFollower
     private let listed: [ClusterMember]
     private let certificateLifetime: Int64
 
     init(
-        _ client: Client, listed: [ClusterMember], token: JoinToken, certificateLifetime: Int64,
+        _ client: Client, listed: [ClusterMember], token: JoinToken, trust: TrustFollower,
+        certificateLifetime: Int64,
         _ log: Log
     ) {
         self.client = client
         self.log = log
+        self.trust = trust
         self.listed = listed
         self.certificateLifetime = certificateLifetime
-        access = AccessController(client, token: token, log)
+        access = AccessController(client, token: token, trust: trust, log)
     }
 
     func close() { access.close() }
@@ -72,7 +75,12 @@ final class Registrar {
         let register: Action = { [self] done in
             do throws(JoinFailure) {
                 let cluster = try cluster(members, without: admission.machine)
-                let identity = try admission.decide(existing: record?.value, in: cluster)
+                var identity = try admission.decide(existing: record?.value, in: cluster)
+                if identity.role == .worker {
+                    let known = record.flatMap { Identity(decoding: $0.value) }
+                    identity.expires = max(
+                        known?.expires ?? 0, MachineFiles.now + certificateLifetime)
+                }
                 response = JoinResponse(
                     certificate: try certificate(admission.machine, identity),
                     endpoints: members.flatMap(\.clientAddresses))
@@ -136,9 +144,16 @@ final class Registrar {
         _ machine: String, _ identity: Identity, replacing record: KeyValue?
     ) -> [Action] {
         let key = Identity.key(of: machine)
-        let request = TxnRequest(
+        var request = TxnRequest(
             compare: [Compare(target: .mod, key: key, number: record?.modRevision ?? 0)],
             success: [Operation(operation: .put(PutRequest(key: key, value: identity.encoded)))])
+        if let old = record.flatMap({ Identity(decoding: $0.value) }),
+            old.publicKey != identity.publicKey
+        {
+            let authorities = try? trust.trust()?.authorities
+            request.success.append(
+                Revocation(of: machine, old, in: authorities, at: MachineFiles.now).put)
+        }
         var isWritten = false
         let write = storeCall { [client] in
             client.transact(request, $0, then: $1)

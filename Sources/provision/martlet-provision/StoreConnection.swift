@@ -26,6 +26,11 @@ enum StoreConnection {
         if let files = settings.certificates {
             guard let context = try? files.load(.client, at: Loop.wallClock) else { return nil }
             keyring = Keyring(context)
+            keyring?.refresh = { [weak keyring] in
+                if let current = try? files.load(.client, at: Loop.wallClock) {
+                    keyring?.context = current
+                }
+            }
         }
         return Client(
             on: loop, endpoint.map { [$0] } ?? settings.endpoints,

@@ -195,7 +195,14 @@ package struct UserDeleteVerb: Verb {
     package static let examples = [
         Example("Delete a user without confirmation", "martlet store user delete bob --yes")
     ]
-    package static var configuration: CommandConfiguration { entry("delete", "Delete a user.") }
+    package static var configuration: CommandConfiguration {
+        entry(
+            "delete", "Delete a user.",
+            more: """
+                In a cluster from 'martlet cluster init', this also revokes every certificate that the user \
+                has been issued so far. They stay revoked if the name is used again.
+                """)
+    }
 
     @Argument(help: "The user name.") package var name: String
     @Flag(help: "Do not ask for confirmation.") package var yes = false
@@ -204,6 +211,7 @@ package struct UserDeleteVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         try session.confirm(yes, "delete user '\(name)'")
+        try session.revokeCertificates(ofUser: name)
         let _: UserListResponse = try session.call("delete user '\(name)'") {
             $0.deleteUser(UserDeleteRequest(name: name), session.retryPolicy, then: $1)
         }

@@ -1,6 +1,7 @@
 internal import Base
 internal import CommandBase
 internal import EventLoop
+internal import Join
 internal import TLS
 
 /// A directory with a CA (`ca.crt`, `ca.key`) and the certificates it has issued (`KIND-NAME.crt`,
@@ -73,16 +74,16 @@ struct CADirectory {
         return Issuer.Validity(from: wanted.from, to: end)
     }
 
-    private func issuer() throws(CommandError) -> Issuer {
+    func issuer() throws(CommandError) -> Issuer {
         guard Descriptor.exists(caPath) else {
             throw .failed(
                 "no CA found in '\(path)'; create one with 'martlet cert ca \(path)', or "
                     + "specify its directory with --dir")
         }
-        let certificate = try Certificate.read(path: caPath)[0]
+        let certificates = try Certificate.read(path: caPath)
         let text = try Descriptor.readAll(path: "\(path)/ca.key")
         do throws(CertificateError) {
-            return try Issuer(certificate: certificate, key: try PrivateKey(pem: text.span))
+            return try Issuer(among: certificates, key: try PrivateKey(pem: text.span))
         } catch {
             throw .failed("cannot use '\(path)/ca.key': \(error)")
         }
@@ -113,7 +114,7 @@ struct CADirectory {
 enum Validity {
     static let day: Int64 = 86_400
     /// Clocks differ: what is made now is already valid where it is a little earlier.
-    private static let backward: Int64 = 600
+    static let backward: Int64 = 600
 
     static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
 

@@ -218,9 +218,11 @@ package struct CertRevokeVerb: Verb {
         entry(
             "revoke", "Revoke a certificate.",
             more: """
-                Adds the certificate to the revocation list ca.crl. Members that use that file as \
-                --crl-file or --peer-crl-file then reject the certificate and close its existing \
-                connections.
+                If you are connected to a cluster from 'martlet cluster init' that uses this CA, all its \
+                machines reject the certificate at once, and close its connections.
+
+                The certificate is also added to the revocation list ca.crl, for members that use that \
+                file as --crl-file or --peer-crl-file.
                 """)
     }
 
@@ -238,13 +240,13 @@ package struct CertRevokeVerb: Verb {
         let folder = CADirectory(path: dir)
         try session.confirm(yes, "revoke the certificate of \(certificate.holder)")
         try folder.revoke(certificate, at: Validity.now)
+        let isPublished = session.publishRevocation(of: certificate)
+        let effect = isPublished ? " on all machines" : "; copy '\(folder.crlPath)' to all members"
         session.print(
             Rendering.object([
                 ("revoked", .string(certificate.serial)), ("list", .string(folder.crlPath)),
-            ]),
-            or:
-                "revoked the certificate of \(certificate.holder); copy '\(folder.crlPath)' to all "
-                + "members")
+                ("published", .bool(isPublished)),
+            ]), or: "revoked the certificate of \(certificate.holder)\(effect)")
     }
 }
 

@@ -1,16 +1,18 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterQueries
 package import CommandBase
 internal import Join
 internal import Provisioner
+internal import Records
 internal import Wire
 
 package struct ClusterNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
             "cluster", "Create a cluster's credentials, cloud-configs and join tokens.",
-            [ClusterInitVerb.self, JoinTokenNoun.self, ClusterForgetVerb.self])
+            [ClusterInitVerb.self, JoinTokenNoun.self, RotateCAVerb.self, ClusterForgetVerb.self])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -164,7 +166,7 @@ package struct ClusterForgetVerb: Verb {
         entry(
             "forget", "Free the name of a worker, and delete its store user.",
             more: """
-                The worker loses its access to the store. A machine that has the token can then \
+                The worker's certificate is revoked. Another machine that has the token can then \
                 join with this name.
                 """)
     }
@@ -187,8 +189,11 @@ package struct ClusterForgetVerb: Verb {
             throw .failed("'\(name)' is a member. Try 'martlet store member remove \(name)'")
         }
         try session.confirm(yes, "forget the worker '\(name)'")
-        let _: DeleteRangeResponse = try session.call("forget '\(name)'") {
-            $0.delete(DeleteRangeRequest(key: key), session.retryPolicy, then: $1)
+        let request = TxnRequest(
+            success: [.delete(key)]
+                + (try session.revocationWrites(of: name, record)).compactMap(\.operation))
+        let _: TxnResponse = try session.call("forget '\(name)'") {
+            $0.transact(request, session.retryPolicy, then: $1)
         }
         session.print(
             Rendering.object([("forgotten", .string(name))]), or: "forgot the worker '\(name)'")

@@ -56,8 +56,10 @@ package struct JoinTokenCreateVerb: Verb {
                 "join tokens need a cluster with a CA. Use the config file written by 'martlet cluster init'"
             )
         }
-        let token = JoinToken(caHash: authority.fingerprint)
-        let record = TokenRecord(token, note: note, created: now, expires: expires)
+        let signer = try session.authorities()?.signer ?? Authority(authority)
+        let token = JoinToken(caHash: signer.fingerprint)
+        var record = TokenRecord(token, note: note, created: now, expires: expires)
+        record.generation = signer.generation
         let hosts = try session.members().members.compactMap {
             $0.clientAddresses.first.flatMap(Join.host)
         }
@@ -96,8 +98,9 @@ package struct JoinTokenListVerb: Verb {
         try session.scan(SystemKeys.joinTokens, "list the tokens") {
             records += TokenRecord(decoding: $0.value).map { [$0] } ?? []
         }
+        let authorities = try session.authorities()
         let rows = records.sorted { ($0.created, $0.id) < ($1.created, $1.id) }.map {
-            $0.json(at: Validity.now)
+            $0.json(at: Validity.now, in: authorities)
         }
         var table = Table(["ID", "STATE", "CREATED", "EXPIRES", "NOTE"])
         for row in rows {
@@ -165,10 +168,11 @@ package struct JoinTokenRevokeVerb: Verb {
 }
 
 extension TokenRecord {
-    fileprivate func json(at now: Int64) -> JSON {
+    fileprivate func json(at now: Int64, in authorities: Authorities? = nil) -> JSON {
         let time = { (seconds: Int64) in JSON.string(UTC.text(seconds: UInt64(clamping: seconds))) }
         return Rendering.object([
-            ("id", .string(id)), ("state", .string(state(at: now))), ("created", time(created)),
+            ("id", .string(id)), ("state", .string(state(at: now, in: authorities))),
+            ("created", time(created)),
             ("expires", expires.map(time) ?? .null), ("note", .string(note)),
         ])
     }

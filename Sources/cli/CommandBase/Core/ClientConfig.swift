@@ -4,9 +4,9 @@ internal import Daemon
 package struct ClientConfig: Equatable {
     var path: String
     var store: String?
-    var ca: String?
-    var certificate: String?
-    var key: String?
+    package var ca: String?
+    package var certificate: String?
+    package var key: String?
 
     static let machinePath = "/etc/martlet/cluster.conf"
 
@@ -30,7 +30,7 @@ package struct ClientConfig: Equatable {
     }
 
     /// Relative paths in the file are relative to its folder.
-    init(path: String) throws(CommandError) {
+    package init(path: String) throws(CommandError) {
         let keys = ["store", "cert-file", "key-file", "ca-file"].map { ConfigFile.Key($0) }
         let file: ConfigFile
         do {

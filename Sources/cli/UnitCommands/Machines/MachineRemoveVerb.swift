@@ -20,8 +20,8 @@ package struct MachineRemoveVerb: Verb {
             "remove", "Remove an offline machine from the cluster.",
             more: """
                 Deletes the machine's labels, cordon, reboot lock, version, unit assignments and identity, \
-                and removes its store member unless that still answers. Its certificate then gives no \
-                access, and its name is free. For a machine that is running, use 'martlet machine reset'.
+                and removes its store member unless that still answers. Its certificate is revoked on all \
+                machines, and its name is free. For a machine that is running, use 'martlet machine reset'.
                 """)
     }
     @Argument(help: "The name of the machine.") package var machine: String

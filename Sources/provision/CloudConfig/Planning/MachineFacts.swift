@@ -21,6 +21,7 @@ package struct MachineFacts: Equatable, Sendable {
     /// What an earlier `martlet.cluster` configured.
     package var clusterRole: CloudConfig.Cluster.Role?
     package var caCertificate: [UInt8]?
+    package var rotatedCA: RotatedCA?
     /// An earlier `coreos.etcd2` configured a cluster.
     package var isInEtcdCluster = false
     /// Joining has completed.
@@ -58,6 +59,7 @@ package enum Paths {
     package static let clusterSettings = "/etc/martlet/cluster.conf"
     package static let caCertificate = "/etc/martlet/pki/ca.crt"
     package static let caKey = "/etc/martlet/pki/ca.key"
+    package static let trust = "/etc/martlet/pki/trust.json"
     package static let storeData = "/var/lib/martlet/store"
 }
 

@@ -82,6 +82,8 @@ package struct Plan: Equatable, Sendable {
     package private(set) var sshEntries: [Entry] = []
 
     package init(_ config: CloudConfig, for machine: MachineFacts, naming: Naming) {
+        var config = config
+        config.cluster = config.cluster.map { machine.rotatedCA?.current($0) ?? $0 }
         let isNew = machine.stores.isEmpty && !machine.hasJoined
         let given = config.hostName(for: machine.addresses) ?? (isNew ? config.etcdName : nil)
         switch naming {

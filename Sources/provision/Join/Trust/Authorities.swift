@@ -84,7 +84,8 @@ package struct Authorities: Equatable, Sendable {
     package func introducing(_ authority: Authority) -> Authorities {
         precondition(phase != .reissuing, "a CA that signs cannot be withdrawn")
         var next = self
-        next.chain = ((phase == .done ? chain : chain.dropLast()) + [authority]).suffix(Limits.authorities)
+        next.chain = ((phase == .done ? chain : chain.dropLast()) + [authority]).suffix(
+            Limits.authorities)
         next.phase = .trusting
         return next
     }
@@ -98,6 +99,7 @@ package struct Authorities: Equatable, Sendable {
     func finished(reissued: [String], token: TokenRecord) -> Authorities {
         var next = self
         (next.phase, next.reissued, next.token) = (.done, reissued.sorted(), token)
+        next.token?.generation = newest.generation
         return next
     }
 
@@ -111,7 +113,8 @@ package struct Authorities: Equatable, Sendable {
 
     init?(_ json: JSON) {
         guard json["version"]?.integer == Authorities.version,
-            let phase = json["phase"]?.text.flatMap(Phase.init), let items = json["authorities"]?.items,
+            let phase = json["phase"]?.text.flatMap(Phase.init),
+            let items = json["authorities"]?.items,
             ((phase == .done ? 1 : 2)...Limits.authorities).contains(items.count)
         else { return nil }
         let bytes = { (text: JSON?) in Array((text?.text ?? "").utf8) }
@@ -126,7 +129,9 @@ package struct Authorities: Equatable, Sendable {
 
     var json: JSON {
         let text = { (bytes: [UInt8]) in JSON.string(String(decoding: bytes, as: UTF8.self)) }
-        let items = chain.map { JSON(["certificate": text($0.pem), "endorsement": text($0.endorsement)]) }
+        let items = chain.map {
+            JSON(["certificate": text($0.pem), "endorsement": text($0.endorsement)])
+        }
         return JSON([
             "version": .integer(Authorities.version), "phase": .string(phase.rawValue),
             "authorities": .array(items), "reissued": .strings(reissued),

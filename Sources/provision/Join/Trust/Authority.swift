@@ -15,7 +15,8 @@ package struct Authority: Equatable, Sendable {
 
     package init(_ certificate: Certificate, endorsement: [UInt8] = []) {
         let name = certificate.commonName ?? ""
-        let number = name.hasPrefix(Authority.namePrefix) ? name.dropFirst(Authority.namePrefix.count) : ""
+        let number =
+            name.hasPrefix(Authority.namePrefix) ? name.dropFirst(Authority.namePrefix.count) : ""
         generation = max(1, Int64(Int32(number) ?? 1))
         (fingerprint, pem) = (certificate.fingerprint, certificate.pem)
         self.endorsement = endorsement
@@ -51,5 +52,13 @@ package struct Authority: Equatable, Sendable {
     func isEndorsed(by predecessor: Authority) -> Bool {
         guard let proof = try? Certificate.all(pem: endorsement.span).first else { return false }
         return proof.commonName == fingerprint && proof.isSigned(by: predecessor.certificate)
+    }
+}
+
+extension Issuer {
+    /// With the one of these certificates that the key belongs to. There must be at least one.
+    package init(among certificates: [Certificate], key: PrivateKey) throws(CertificateError) {
+        let own = certificates.first { (try? CertifiedKey(chain: [$0], key: key)) != nil }
+        try self.init(certificate: own ?? certificates[0], key: key)
     }
 }

@@ -1,4 +1,4 @@
-internal import Base
+package import TLS
 
 /// Replaces the credentials in the text of a cloud-config, and leaves every other byte as it is.
 package struct CloudConfigText: Equatable, Sendable {
@@ -6,23 +6,47 @@ package struct CloudConfigText: Equatable, Sendable {
 
     package init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// Replaces the tokens that name this CA.
-    package mutating func replaceTokens(of authority: Authority, with token: JoinToken) {
+    /// Replaces the certificates of the `old` CAs, the tokens that name them, and these keys.
+    package mutating func replaceCredentials(
+        of old: [Authority], keys: [PrivateKey], with new: Issuer
+    ) {
+        for authority in old {
+            replaceTokens(of: authority, with: JoinToken(of: new))
+            replace(pem: authority.pem, with: new.certificate.pem)
+        }
+        for key in keys { replace(pem: key.pem, with: new.key.pem) }
+    }
+
+    /// Whether it has the CA's token and, where it has a CA at all, that CA.
+    package func hasOnlyCredentials(of ca: Issuer) -> Bool {
+        let has = { (text: String) in bytes.firstRange(of: Array(text.utf8)) != nil }
+        let hasPEM = { (pem: [UInt8]) in
+            CloudConfigText.body(pem).allSatisfy { bytes.firstRange(of: $0) != nil }
+        }
+        return has(JoinToken(of: ca).text)
+            && (!has("ca-key") || hasPEM(ca.key.pem) && hasPEM(ca.certificate.pem))
+    }
+
+    private mutating func replaceTokens(of authority: Authority, with token: JoinToken) {
         let prefix = Array(token.pinned(to: authority.fingerprint).withoutSecret.utf8)
         for range in bytes.ranges(of: prefix).reversed() {
-            let secret = bytes[range.upperBound...].prefix { $0 > 0x20 && !"\"',}".utf8.contains($0) }
-            bytes.replaceSubrange(range.lowerBound..<secret.endIndex, with: token.text.utf8)
+            let secret = bytes[range.upperBound...].prefix {
+                $0 > 0x20 && !"\"',}".utf8.contains($0)
+            }
+            bytes.replaceSubrange(range.lowerBound..<secret.endIndex, with: Array(token.text.utf8))
         }
     }
 
     /// The new lines get whatever separates the old ones: an indented line break, or `\n` in a quoted string.
-    package mutating func replace(pem old: [UInt8], with new: [UInt8]) {
+    private mutating func replace(pem old: [UInt8], with new: [UInt8]) {
         let (before, after) = (CloudConfigText.body(old), CloudConfigText.body(new))
         guard before.count > 1, let first = bytes.firstRange(of: before[0]),
             let second = bytes[first.upperBound...].firstRange(of: before[1])
         else { return }
         let separator = Array(bytes[first.upperBound..<second.lowerBound])
-        bytes.replace(Array(before.joined(separator: separator)), with: Array(after.joined(separator: separator)))
+        bytes.replace(
+            Array(before.joined(separator: separator)),
+            with: Array(after.joined(separator: separator)))
     }
 
     private static func body(_ pem: [UInt8]) -> [[UInt8]] {

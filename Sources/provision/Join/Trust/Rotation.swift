@@ -22,9 +22,12 @@ package struct Rotation: Equatable, Sendable {
         package var memberHost: String?
 
         package init(
-            name: String, identity: Identity?, report: TrustReport?, isOnline: Bool, memberHost: String?
+            name: String, identity: Identity?, report: TrustReport?, isOnline: Bool,
+            memberHost: String?
         ) {
-            (self.name, self.identity, self.isOnline, self.memberHost) = (name, identity, isOnline, memberHost)
+            (self.name, self.identity, self.isOnline, self.memberHost) = (
+                name, identity, isOnline, memberHost
+            )
             self.report = report?.holderID == identity?.holderID(of: name) ? report : nil
         }
     }
@@ -39,7 +42,8 @@ package struct Rotation: Equatable, Sendable {
         package var token: TokenRecord?
 
         package init(
-            authorities: Authorities, machines: [Machine], key: String?, nextKey: String?, token: TokenRecord?
+            authorities: Authorities, machines: [Machine], key: String?, nextKey: String?,
+            token: TokenRecord?
         ) {
             (self.authorities, self.machines) = (authorities, machines)
             (self.key, self.nextKey, self.token) = (key, nextKey, token)
@@ -85,7 +89,10 @@ package struct Rotation: Equatable, Sendable {
     /// The previous step must have succeeded, except for `store` and `wait`.
     package mutating func step(_ seen: Observation) -> Step {
         defer { isFirstStep = false }
-        if isFirstStep, let objection = skipped.lazy.compactMap({ Rotation.objection(toSkipping: $0, seen) }).first {
+        if isFirstStep,
+            let objection = skipped.lazy.compactMap({ Rotation.objection(toSkipping: $0, seen) })
+                .first
+        {
             return .refuse(objection)
         }
         let (authorities, newest) = (seen.authorities, seen.authorities.newest.fingerprint)
@@ -119,24 +126,29 @@ package struct Rotation: Equatable, Sendable {
         let authorities = seen.authorities
         let isUnused =
             authorities.phase == .trusting
-            && !seen.machines.contains { $0.identity?.role == .member && $0.hasKey(of: authorities) }
+            && !seen.machines.contains {
+                $0.identity?.role == .member && $0.hasKey(of: authorities)
+            }
         guard isFirstStep, authorities.phase == .done || isUnused else {
             return .refuse(
                 "another copy of this directory is being used for a rotation. Continue there or, if it is lost, copy "
-                    + "/etc/martlet/pki/\(authorities.phase == .trusting ? "next" : "ca").key from a member to pki/next.key")
+                    + "/etc/martlet/pki/\(authorities.phase == .trusting ? "next" : "ca").key from a member to pki/next.key"
+            )
         }
         guard seen.key == authorities.signer.fingerprint else {
             return .refuse("pki/ca.key is not the key of the cluster's CA")
         }
         guard seen.machines.contains(where: { $0.identity != nil }) else {
-            return .refuse("this cluster was not set up with 'martlet cluster init', so its machines would not follow")
+            return .refuse(
+                "this cluster was not set up with 'martlet cluster init', so its machines would not follow"
+            )
         }
         return .introduce(generation: authorities.newest.generation + 1)
     }
 
     private static func objection(toSkipping name: String, _ seen: Observation) -> String? {
         guard let machine = seen.machines.first(where: { $0.name == name }) else {
-            return "there is no machine '\(name.printable)' to skip"
+            return "there is no machine '\(name)' to skip"
         }
         return machine.canCatchUp(with: seen.authorities)
             ? nil
@@ -146,7 +158,8 @@ package struct Rotation: Equatable, Sendable {
 
     private func laggard(_ machine: Machine, _ authorities: Authorities) -> Laggard? {
         let canCatchUp = machine.canCatchUp(with: authorities)
-        guard !machine.hasReached(authorities), machine.isOnline || !canCatchUp || !skipped.contains(machine.name)
+        guard !machine.hasReached(authorities),
+            machine.isOnline || !canCatchUp || !skipped.contains(machine.name)
         else { return nil }
         let isReady = machine.report?.position.generation == authorities.newest.generation
         return Laggard(
@@ -166,14 +179,16 @@ extension Rotation.Machine {
     }
 
     fileprivate func hasReached(_ authorities: Authorities) -> Bool {
-        guard let report, report.position >= authorities.position, canCatchUp(with: authorities) else { return false }
+        guard let report, report.position >= authorities.position, canCatchUp(with: authorities)
+        else { return false }
         return authorities.phase == .trusting || report.issuer == authorities.newest.generation
     }
 
     fileprivate func advice(canCatchUp: Bool) -> String? {
         let removal = "'martlet machine remove \(name)'"
         guard let identity else {
-            return "its store member did not join through martlet-provision; run 'martlet store member remove \(name)'"
+            return
+                "its store member did not join through martlet-provision; run 'martlet store member remove \(name)'"
         }
         if identity.role == .member, memberHost == nil {
             return "it has no store member; if it has left the cluster, run \(removal)"

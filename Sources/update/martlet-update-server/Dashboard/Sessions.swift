@@ -14,6 +14,8 @@ final class Sessions {
         /// Nil after a sign-in with a ticket; operations then run as this server.
         let password: String?
         fileprivate(set) var mayWrite: Bool
+        /// The revision at which its ticket was written.
+        fileprivate var ticketRevision: Int64 = 0
 
         fileprivate init(user: String, password: String?, mayWrite: Bool) {
             (self.user, self.password, self.mayWrite) = (user, password, mayWrite)
@@ -106,18 +108,36 @@ final class Sessions {
             guard let pair = try? result.get().kvs.first else { return then(.failure(expired)) }
             client.delete(DeleteRangeRequest(key: key)) { result in
                 guard (try? result.get().deleted) == 1 else { return then(.failure(expired)) }
-                then(
-                    .success(
-                        Session(
-                            user: String(decoding: pair.value, as: UTF8.self), password: nil,
-                            mayWrite: true)))
+                let user = String(decoding: pair.value, as: UTF8.self)
+                let session = Session(user: user, password: nil, mayWrite: true)
+                session.ticketRevision = pair.modRevision
+                then(.success(session))
             }
+        }
+    }
+
+    /// Nobody knows which certificate made a ticket, so its session ends whenever a user's certificate is revoked
+    /// or the CA changes. The keys of users and serial numbers sort after those of machines.
+    private func checkTicket(of session: Session, timeout: Instant.Span, then: @escaping Then) {
+        let users = (
+            SystemKeys.revocations + Array("serial".utf8),
+            SystemKeys.end(of: SystemKeys.revocations)
+        )
+        let unchanged = [users, (SystemKeys.authorities, [])].map {
+            Compare(
+                result: .less, target: .mod, key: $0, rangeEnd: $1, number: session.ticketRevision)
+        }
+        client.transact(TxnRequest(compare: unchanged), CallPolicy(timeout: timeout)) { result in
+            guard (try? result.get().succeeded) == false else { return then(.success(session)) }
+            then(.failure(Refusal(401, "a certificate was revoked; run 'martlet dashboard' again")))
         }
     }
 
     private func check(_ session: Session, timeout: Instant.Span, then: @escaping Then) {
         guard let password = session.password else {
-            guard !session.mayWrite else { return then(.success(session)) }
+            guard !session.mayWrite else {
+                return checkTicket(of: session, timeout: timeout, then: then)
+            }
             client.accessStatus {
                 then(
                     (try? $0.get())?.enabled == true
