@@ -94,6 +94,22 @@ import Testing
         #expect(try joined(.member, ca: "CERTIFICATE") == "")
         #expect(try joined(.worker, ca: "OTHER", isDone: false) == "")
     }
+
+    @Test func aCloudConfigFromBeforeARotationLeavesTheCAAlone() throws {
+        let cluster = try read(case: "09-cluster")
+        func rotated(from old: String) -> MachineFacts {
+            machine {
+                ($0.clusterRole, $0.caCertificate, $0.hasJoined) = (
+                    .member, Array("NEW".utf8), true
+                )
+                $0.rotatedCA = RotatedCA(signer: "4567", fingerprints: [old, "4567"])
+            }
+        }
+        let own = try plan(cluster, for: rotated(from: "0123"))
+        #expect(!own.abandonsData && own[Paths.caCertificate] == nil && own[Paths.caKey] == nil)
+        #expect(own[Paths.joinSettings]?.contains("token = martlet1.4567.s3cret") == true)
+        #expect(try plan(cluster, for: rotated(from: "89ab")).abandonsData)
+    }
 }
 
 @Suite struct UnitRequestTests {

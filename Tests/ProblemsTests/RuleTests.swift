@@ -167,6 +167,10 @@ private let machineCases = [
             certificate: $0.validity(days: 20, of: 90), ca: $0.validity(days: 5, of: 3_650))
         $0.view.machines["m1"]?.health = health
     },
+    Case("a CA in its last year", "warning ca-expiring ca") {
+        let health = MachineHealth(ca: $0.validity(days: 360, of: 3_650))
+        $0.view.machines["m1"]?.health = health
+    },
     Case("a short-lived certificate that is renewed is no problem") {
         let health = MachineHealth(certificate: $0.validity(days: 2, of: 3))
         $0.view.machines["m1"]?.health = health
