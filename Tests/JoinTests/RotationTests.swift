@@ -132,7 +132,7 @@ import Testing
         #expect(!config.hasOnlyCredentials(of: cluster.current))
         for _ in 0..<2 {
             config.replaceCredentials(
-                of: [cluster.record.chain[0]], keys: [cluster.first.key], with: cluster.current)
+                of: [cluster.record.chain[0]], with: cluster.current)
             #expect(config.bytes == text(cluster.current, JoinToken(of: cluster.current)))
         }
         #expect(config.hasOnlyCredentials(of: cluster.current))

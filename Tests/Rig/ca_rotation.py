@@ -261,6 +261,21 @@ def test_only_the_new_cloud_configs_admit_a_machine():
 
 
 @slow
+def test_a_lost_folder_is_rebuilt_from_the_machines():
+    node("n3", "rm", "-r", FOLDER)
+    for name in ("ca.crt", "ca.key"):
+        write("n3", f"{FOLDER}/pki/{name}", node("n1", "cat", f"{PKI}/{name}").stdout)
+    for name, role in (("n1", "member"), (WORKER, "worker")):
+        write("n3", f"{FOLDER}/{role}.yaml", node(name, "cat", "/var/lib/martlet/provision/applied-config").stdout)
+    missing = rotate(check=False)
+    assert missing.returncode == 1 and f"'{FOLDER}/config' does not exist" in missing.stderr, missing
+    operator("cert", "client", "root", "--dir", f"{FOLDER}/pki")
+    files = "ca-file = pki/ca.crt\ncert-file = pki/client-root.crt\nkey-file = pki/client-root.key\n"
+    write("n3", f"{FOLDER}/config", f"store = {STORE}\n{files}")
+    martlet("n3", "store", "user", "list", "--config", f"{FOLDER}/config")
+
+
+@slow
 def test_a_removed_member_is_refused_and_a_second_rotation_goes_on_without_it():
     await_machines([SPARE])
     stem = copy_machine_credentials(SPARE)
@@ -274,6 +289,11 @@ def test_a_removed_member_is_refused_and_a_second_rotation_goes_on_without_it():
     assert accepting(stem) == []
     assert "holder" not in node(WORKER, "cat", f"{PKI}/ca.crt.denied").stdout
     await_voters(3)
+    assert node("n1", "cat", f"{PKI}/ca.key").stdout.splitlines()[2] in cloud_config("member")
+    rig("start", SPARE)
+    reset(SPARE)
+    provision(SPARE, cloud_config("worker"))
+    await_machines([SPARE])
 
 
 image_nodes.main(__doc__, globals(), setup=setup)

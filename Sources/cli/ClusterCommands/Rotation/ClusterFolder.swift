@@ -119,11 +119,7 @@ struct ClusterFolder {
         throws(CommandError) -> Bool
     {
         var text = CloudConfigText(try Descriptor.readAll(path: file))
-        var keys: [PrivateKey] = []
-        for name in (try? SmallFile.names(in: previous)) ?? [] where name.hasSuffix(".key") {
-            keys.append(try ClusterFolder.key(at: "\(previous)/\(name)"))
-        }
-        text.replaceCredentials(of: authorities.chain.dropLast(), keys: keys, with: new)
+        text.replaceCredentials(of: authorities.chain.dropLast(), with: new)
         try Descriptor.replace(file, text.bytes, mode: 0o600)
         return text.hasOnlyCredentials(of: new)
     }

@@ -6,15 +6,26 @@ package struct CloudConfigText: Equatable, Sendable {
 
     package init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// Replaces the certificates of the `old` CAs, the tokens that name them, and these keys.
-    package mutating func replaceCredentials(
-        of old: [Authority], keys: [PrivateKey], with new: Issuer
-    ) {
+    /// Replaces the certificates and keys of the `old` CAs, and the tokens that name them.
+    package mutating func replaceCredentials(of old: [Authority], with new: Issuer) {
+        let keys = privateKeys
         for authority in old {
             replaceTokens(of: authority, with: JoinToken(of: new))
             replace(pem: authority.pem, with: new.certificate.pem)
+            for key in keys where authority.issuer(with: key) != nil {
+                replace(pem: key.pem, with: new.key.pem)
+            }
         }
-        for key in keys { replace(pem: key.pem, with: new.key.pem) }
+    }
+
+    private var privateKeys: [PrivateKey] {
+        let text = bytes.replacing(Array("\\n".utf8), with: [0x0A])
+        let end = Array("-----END PRIVATE KEY-----".utf8)
+        return text.ranges(of: Array("-----BEGIN PRIVATE KEY-----".utf8)).compactMap { start in
+            guard let last = text[start.upperBound...].firstRange(of: end) else { return nil }
+            let pem = Array(text[start.lowerBound..<last.upperBound])
+            return try? PrivateKey(pem: pem.span)
+        }
     }
 
     /// Whether it has the CA's token and, where it has a CA at all, that CA.
