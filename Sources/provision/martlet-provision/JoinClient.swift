@@ -27,24 +27,32 @@ final class JoinClient {
     }
 
     func probe(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
-        verify(member) { [self] probe in
-            probe == .otherCluster ? reportOtherCluster(to: member) { done(probe) } : done(probe)
+        verifiedStatus(of: member) { [self] outcome in
+            switch outcome {
+            case .failure(let failure): done(.unreachable(failure.description))
+            case .success(nil): reportOtherCluster(to: member) { done(.otherCluster) }
+            case .success(let status?):
+                done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
+            }
         }
     }
 
     /// Fetches the member's CA without trusting it, compares it with the token, and only then asks
-    /// over a verified connection.
-    private func verify(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
+    /// over a verified connection. The answer is nil if the member is in another cluster.
+    private func verifiedStatus(
+        of member: String, then done: @escaping (Result<JoinStatusResponse?, JoinFailure>) -> Void
+    ) {
         status(of: member, .unverified()) { [self] outcome in
             do throws(JoinFailure) {
+                let denied = try TrustFiles.denied()
                 guard let shown = try recognizedCA(in: try outcome.get()),
                     let trusting = try? TLSContext(
-                        certifiedKey: nil, authorities: [shown], denied: TrustFiles.denied())
-                else { return done(.otherCluster) }
+                        certifiedKey: nil, authorities: [shown], denied: denied)
+                else { return done(.success(nil)) }
                 ca = shown
-                verifiedProbe(member, trusting, done)
+                status(of: member, trusting) { [self] in done($0.flatMap(catchUp)) }
             } catch {
-                done(.unreachable(error.description))
+                done(.failure(error))
             }
         }
     }
@@ -65,31 +73,23 @@ final class JoinClient {
             ? shown : nil
     }
 
-    private func verifiedProbe(
-        _ member: String, _ tls: TLSContext, _ done: @escaping (Joiner.Probe) -> Void
-    ) {
-        status(of: member, tls) { [trust] outcome in
-            do throws(JoinFailure) {
-                let status = try outcome.get()
-                if let record = Authorities(decoding: status.authorities) {
-                    try trust.adopt(record)
-                }
-                done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
-            } catch {
-                done(.unreachable(error.description))
-            }
+    private func catchUp(with status: JoinStatusResponse) -> Result<
+        JoinStatusResponse?, JoinFailure
+    > {
+        Result { () throws(JoinFailure) in
+            if let record = Authorities(decoding: status.authorities) { try trust.adopt(record) }
+            return status
         }
     }
 
-    /// Asks with this machine's certificate. If that fails, the machine may have missed a rotation, and
-    /// catches up with it.
+    /// Asks with this machine's certificate, and then without: the machine may have missed a rotation.
     func status(
         of member: String, then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
         do throws(JoinFailure) {
             status(of: member, try MachineFiles.context()) { [self] outcome in
-                if case .failure = outcome { verify(member) { _ in } }
-                done(outcome)
+                guard case .failure = outcome else { return done(outcome) }
+                verifiedStatus(of: member) { done((try? $0.get()).map { .success($0) } ?? outcome) }
             }
         } catch {
             done(.failure(error))
