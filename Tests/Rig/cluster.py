@@ -247,6 +247,16 @@ def test_a_name_is_taken_until_it_is_forgotten():
     await_joined(WORKER)
 
 
+def test_the_ca_is_rotated():
+    node("n3", "cp", "-a", FOLDER, f"{FOLDER}-old")
+    operator("cluster", "rotate-ca", FOLDER, "--yes", "--wait", "90s")
+    assert certificate(WORKER)["issuer"] == "Martlet generation 2"
+    martlet(WORKER, "store", "member", "list")
+    old = ["--config", f"{FOLDER}-old/config", "--ca", f"{FOLDER}/pki/ca.crt"]
+    assert "does not trust the CA" in operator("store", "user", "list", *old, check=False).stderr
+    await_voters(4)
+
+
 @slow
 def test_certificates_are_renewed_without_a_restart():
     for name in [*MEMBERS, SPARE]:
