@@ -353,6 +353,7 @@ let package = Package(
             "cli/BackupCommands",
             [
                 "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
+                "Passwords",
                 "Wire", "Base", argumentParser,
             ]),
         library(

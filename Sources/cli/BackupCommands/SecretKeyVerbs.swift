@@ -13,8 +13,8 @@ package struct SecretSaveKeyVerb: Verb {
         entry(
             "save-key", "Save the key that secrets are encrypted with to a file.",
             more: """
-                Backups contain secrets only in encrypted form, and never this key. Save it once \
-                for each cluster and keep it apart from the backups. Pass it to 'martlet store \
+                Backups contain secrets only in encrypted form, and never this key. Save it again \
+                after each rotation, and keep it apart from the backups. Pass it to 'martlet store \
                 restore' with --secrets-key, or to 'martlet secret load-key'. Needs the role 'root'.
                 """)
     }
@@ -43,8 +43,9 @@ package struct SecretLoadKeyVerb: Verb {
             "load-key", "Give a saved secrets key to the members.",
             more: """
                 Use this after a restore without --secrets-key. The contacted member adds the key \
-                to its key file and passes it to the others; no key is removed. Needs the role \
-                'root'.
+                to its key file and passes it to the others; no key is removed. A key that \
+                'martlet secret rotate-key' has replaced is kept only if a secret needs it. Needs \
+                the role 'root'.
                 """)
     }
     @Argument(help: "A file from 'martlet secret save-key', or a member's key file.")

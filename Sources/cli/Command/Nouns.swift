@@ -69,7 +69,7 @@ package struct SecretNoun: ParsableCommand {
             "secret", "Manage secrets that are passed to units as credentials.",
             [
                 SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self,
-                SecretSaveKeyVerb.self, SecretLoadKeyVerb.self,
+                SecretSaveKeyVerb.self, SecretLoadKeyVerb.self, SecretRotateKeyVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -30,17 +30,27 @@ package enum SecretRequests {
     package static func encrypting(
         _ method: Method, _ body: Bytes, _ encrypt: Encrypt
     ) throws(UnsupportedCompare) -> [UInt8] {
+        try encrypting(method, body, writes: encrypt, compares: encrypt)
+    }
+
+    /// The same with another function for the values to compare with, which need the key that the
+    /// secret has now.
+    package static func encrypting(
+        _ method: Method, _ body: Bytes, writes encrypt: Encrypt, compares: Encrypt
+    ) throws(UnsupportedCompare) -> [UInt8] {
         switch method {
         case .put:
             guard let put = try? PutRequest(decoding: body) else { break }
             return encrypting(put, encrypt).encoded
         case .txn:
             guard let transaction = try? TxnRequest(decoding: body) else { break }
-            return try encrypting(transaction, encrypt).encoded
+            return try encrypting(transaction, encrypt, compares).encoded
         case .once:
             guard var once = try? OnceRequest(decoding: body) else { break }
             let (method, write) = (Method(rawValue: Int32(bitPattern: once.method)), once.body)
-            if method != .once { once.body = try encrypting(method, write.span, encrypt) }
+            if method != .once {
+                once.body = try encrypting(method, write.span, writes: encrypt, compares: compares)
+            }
             return once.encoded
         default: break
         }
@@ -64,17 +74,18 @@ package enum SecretRequests {
     }
 
     private static func encrypting(
-        _ transaction: TxnRequest, _ encrypt: Encrypt
+        _ transaction: TxnRequest, _ encrypt: Encrypt, _ compares: Encrypt
     ) throws(UnsupportedCompare) -> TxnRequest {
         func operation(_ old: Operation) throws(UnsupportedCompare) -> Operation {
             switch old.operation {
             case .put(let put): Operation(operation: .put(encrypting(put, encrypt)))
-            case .txn(let nested): Operation(operation: .txn(try encrypting(nested, encrypt)))
+            case .txn(let nested):
+                Operation(operation: .txn(try encrypting(nested, encrypt, compares)))
             case .range, .deleteRange, nil: old
             }
         }
         func compare(_ old: Compare) throws(UnsupportedCompare) -> Compare {
-            try encrypting(old, encrypt)
+            try encrypting(old, compares)
         }
         return TxnRequest(
             compare: try transaction.compare.map(compare),

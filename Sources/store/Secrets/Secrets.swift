@@ -7,8 +7,11 @@
 /// decides what members tell each other about keys. proto/raft.proto has the formats.
 ///
 /// Invariants:
-/// - A keyring only grows, and all members converge on the union of their keyrings. A key that two
-///   leaders generate at once, or one that an operator adds later, is never lost.
+/// - All members converge on the union of their keyrings. A key that two leaders generate at once,
+///   or one that an operator adds later, is never lost.
+/// - A key leaves a keyring only when a `KeyRotation` has replaced it and no secret uses it.
+/// - A member takes keys only from a peer that knows of all its members, so a member that has
+///   missed a removal cannot pass a later key to the removed one.
 /// - A key is used to encrypt only when it is durable on a majority of the voters.
 /// - A value that cannot be decrypted fails the call. It is never returned.
 ///

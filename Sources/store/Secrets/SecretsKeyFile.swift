@@ -77,15 +77,23 @@ package struct SecretsKeyFile: Equatable, Sendable {
         do throws(SecretsKeyring.Fault) { union = try present.adding(keys) } catch {
             throw Failure(description: "cannot add a key to '\(path)': \(error)")
         }
-        guard union != present else { return union }
+        if union != present { try write(union) }
+        return union
+    }
+
+    /// Removes keys durably. `keeping` is added, in case the file was replaced.
+    package func remove(_ ids: [UInt64], keeping: SecretsKeyring) throws(Failure) {
+        try write(add(keeping.removing(ids)).removing(ids))
+    }
+
+    private func write(_ keys: SecretsKeyring) throws(Failure) {
         do throws(DiskFailure) {
             if isPackaged { try makePackagedDirectory() }
-            try file.replace(with: union.file)
+            try file.replace(with: keys.file)
         } catch {
             throw Failure(description: error.description)
         }
         if isPackaged { giveToOwnerOfDirectory() }
-        return union
     }
 
     /// systemd creates the directory when it starts the member; a restore can come before that.

@@ -75,6 +75,12 @@ package struct SecretsKeyring: Equatable, Sendable {
         return union
     }
 
+    package func removing(_ ids: [UInt64]) -> SecretsKeyring {
+        var rest = self
+        rest.keys.removeAll { ids.contains($0.id) }
+        return rest
+    }
+
     private mutating func insert(_ key: SecretsKey) throws(Fault) {
         guard self[key.id] == nil else { return }
         guard keys.count < Limits.keys else { throw .tooManyKeys }
@@ -103,6 +109,14 @@ extension SecretsKeyring {
             throw .notAuthentic(name: name)
         }
         return plain
+    }
+
+    /// A stored value encrypted with `key`; nil if it has that key already, or cannot be decrypted.
+    package func reencrypt(_ value: Bytes, of name: Bytes, with key: SecretsKey) -> [UInt8]? {
+        guard let id = EncryptedSecret.keyID(of: value), id != key.id,
+            let plain = try? decrypt(value.array, of: name.array)
+        else { return nil }
+        return key.encrypt(plain, of: name.array)
     }
 }
 

@@ -612,6 +612,7 @@ final class Shell {
         do throws(DiskFailure) {
             try read(from: engine)
             store.step(.snapshot(.restored(transfer: transfer, tables: tables)), at: loop.now)
+            secrets.wake()
         } catch {
             stop(error)
         }

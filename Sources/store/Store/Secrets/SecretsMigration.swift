@@ -53,10 +53,22 @@ package struct SecretsSummary: Equatable, Sendable {
     package var plain = 0
     /// The key of each encrypted secret.
     package var keyIDs: [UInt64] = []
+    /// Their store keys, in the same order.
+    package var names: [[UInt8]] = []
+    /// The value of `SystemKeys.keyRotation`, and its revision.
+    package var rotation: [UInt8] = []
+    package var rotationRevision = Revision.zero
 
     package init(_ state: MVCC) {
+        let rotationKey = SystemKeys.keyRotation
+        if let record = state.get(rotationKey.span) {
+            (rotation, rotationRevision) = (record.value, record.facts.mod)
+        }
         state.visitSecrets { key, value, _ in
-            if let id = EncryptedSecret.keyID(of: value) { keyIDs.append(id) }
+            if let id = EncryptedSecret.keyID(of: value) {
+                keyIDs.append(id)
+                names.append(key.array)
+            }
             if EncryptedSecret.isPlain(key: key, value: value) { plain += 1 }
             return true
         }
@@ -83,34 +95,37 @@ extension Store {
     }
 
     /// On the leader, proposes the next step of a pending migration, unless one is in flight.
+    /// Without a migration, it writes the secrets for which `reencrypting` returns a new value.
     package mutating func migrateSecrets(
-        at now: Instant, _ encrypt: (_ value: [UInt8], _ name: [UInt8]) -> [UInt8]
+        at now: Instant, _ encrypt: (_ value: [UInt8], _ name: [UInt8]) -> [UInt8],
+        reencrypting: (_ value: Bytes, _ name: Bytes) -> [UInt8]? = { _, _ in nil }
     ) {
-        guard raft.role == .leader, secretsMigration.isPending, !isSecretsCommandInFlight else {
-            return
+        guard raft.role == .leader, !isSecretsCommandInFlight else { return }
+        let isMigrating = secretsMigration.isPending
+        let secrets = nextSecrets { value, name in
+            guard isMigrating else { return reencrypting(value, name) }
+            guard SecretsMigration.needsEncryption(key: name, value: value) else { return nil }
+            return encrypt(value.array, name.array)
         }
+        guard isMigrating || !secrets.isEmpty else { return }
         precondition(versions.cluster >= .third, "only version 3 has migrations")
         takeUnrecordedInput(at: now)
-        let secrets = nextPlainSecrets()
-        for var secret in secrets {
-            secret.value = encrypt(secret.value, secret.key)
-            proposeSecretsCommand(secret.encoded)
-        }
-        if secrets.count < Limits.migratedSecrets { proposeSecretsCommand([]) }
+        for secret in secrets { proposeSecretsCommand(secret.encoded) }
+        if isMigrating, secrets.count < Limits.migratedSecrets { proposeSecretsCommand([]) }
         checkInvariants()
     }
 
-    private func nextPlainSecrets() -> [KeyValue] {
+    /// The first secrets for which `rewrite` returns a new value, with that value.
+    private func nextSecrets(_ rewrite: (_ value: Bytes, _ name: Bytes) -> [UInt8]?) -> [KeyValue] {
         var (secrets, bytes) = ([KeyValue](), 0)
         mvcc.visitSecrets { key, value, facts in
-            guard SecretsMigration.needsEncryption(key: key, value: value) else { return true }
-            secrets.append(
-                KeyValue(key: key.array, modRevision: facts.mod.rawValue, value: value.array))
+            guard let new = rewrite(value, key) else { return true }
+            secrets.append(KeyValue(key: key.array, modRevision: facts.mod.rawValue, value: new))
             bytes += key.count + value.count
             return secrets.count < Limits.migratedSecrets && bytes < Limits.migratedBytes
         }
         precondition(secrets.count <= Limits.migratedSecrets, "a step is bounded")
-        precondition(secrets.isEmpty == (bytes == 0), "a plain secret is not empty")
+        precondition(secrets.isEmpty == (bytes == 0), "a secret has a name")
         return secrets
     }
 
@@ -152,10 +167,13 @@ extension Store {
     }
 
     /// A member that had not yet applied the upgrade may have proposed a secret in plain text.
+    /// The shell also looks at the secrets again when a rotation of their key begins.
     @inline(__always)
     mutating func notePut(key: Bytes, value: Bytes) {
         guard !key.isEmpty, key[0] == SystemKeys.first, versions.cluster >= .third else { return }
         if EncryptedSecret.isPlain(key: key, value: value) { markMigrationPending() }
+        let rotationKey = SystemKeys.keyRotation
+        if key.compared(to: rotationKey.span) == 0 { effects.secretsMigrationChanged = true }
     }
 
     /// Does `notePut` for both branches, and refuses reads of old revisions that members rewrite.
@@ -211,7 +229,9 @@ extension Store {
 
     private mutating func finishMigration() {
         var migration = secretsMigration
-        guard migration.isPending, nextPlainSecrets().isEmpty else { return }
+        guard migration.isPending,
+            nextSecrets({ SecretsMigration.needsEncryption(key: $1, value: $0) ? [] : nil }).isEmpty
+        else { return }
         precondition(migration.index <= mvcc.mark.index + 1, "migrations finish in log order")
         precondition(migration.revision <= mvcc.revision, "revisions never fall")
         migration.isPending = false

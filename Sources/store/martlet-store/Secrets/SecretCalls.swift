@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import MVCC
 import Passwords
 import RPC
 import Raft
@@ -56,7 +57,7 @@ final class SecretCalls {
 
     @inline(__always)
     private static func isForKeys(_ method: Method) -> Bool {
-        method == .secretsKeysGet || method == .secretsKeysAdd
+        method == .secretsKeysGet || method == .secretsKeysAdd || method == .secretsKeysStatus
     }
 
     func take(
@@ -67,6 +68,7 @@ final class SecretCalls {
             call: Call(connection: connection, stream: header.stream), method: header.method,
             body: body.array, deadline: deadline, arrived: shell.loop.now)
         if request.method == .secretsKeysAdd { return takeKeys(request) }
+        if request.method == .secretsKeysStatus { return forward(request, request.body) }
         if held.isEmpty, submit(request) { return }
         guard held.count < SecretCalls.maximumHeld else {
             return fail(request, .overloaded, "too many requests wait for the secrets key; retry")
@@ -119,9 +121,10 @@ final class SecretCalls {
         }
         guard let key = keys.activeKey else { return false }
         do throws(SecretRequests.UnsupportedCompare) {
-            let body = try SecretRequests.encrypting(request.method, request.body.span) {
-                self.key(for: $1, default: key).encrypt($0, of: $1)
-            }
+            let body = try SecretRequests.encrypting(
+                request.method, request.body.span,
+                writes: { self.key(toWrite: $1, default: key).encrypt($0, of: $1) },
+                compares: { self.key(toCompare: $1, default: key).encrypt($0, of: $1) })
             forward(request, body)
         } catch {
             fail(request, error.error.code, error.error.message)
@@ -129,9 +132,15 @@ final class SecretCalls {
         return true
     }
 
-    /// A secret keeps its key while a majority has that, so that comparisons of its value hold.
-    private func key(for name: [UInt8], default active: SecretsKey) -> SecretsKey {
-        shell.store.keyID(ofSecret: name).flatMap(keys.durableKey) ?? active
+    /// Until a rotation names one key for all, a secret keeps its key while a majority has that, so
+    /// that concurrent comparisons of its value hold.
+    private func key(toWrite name: [UInt8], default active: SecretsKey) -> SecretsKey {
+        guard keys.rotation?.active != active.id else { return active }
+        return shell.store.keyID(ofSecret: name).flatMap(keys.durableKey) ?? active
+    }
+
+    private func key(toCompare name: [UInt8], default active: SecretsKey) -> SecretsKey {
+        shell.store.keyID(ofSecret: name).flatMap { keys.keyring[$0] } ?? active
     }
 
     private func takeKeys(_ request: Request) {
@@ -190,6 +199,8 @@ final class SecretCalls {
             client.send(.error, stream: frame.stream, method: method, body: body)
         } else if method == .secretsKeysGet {
             respond(call, method, SecretsKeysResponse(keys: keys.keyring.rawKeys))
+        } else if method == .secretsKeysStatus {
+            respond(call, method, shell.secrets.rotation.status)
         } else if let added {
             add(added, for: call)
         } else {
@@ -210,7 +221,7 @@ final class SecretCalls {
         }
     }
 
-    private func respond(_ call: Call, _ method: Method, _ response: SecretsKeysResponse) {
+    private func respond(_ call: Call, _ method: Method, _ response: some WireMessage) {
         shell.clients[call.connection]?.send(.response, stream: call.stream, method: method) {
             response.encode(into: &$0)
         }
@@ -229,15 +240,30 @@ final class SecretCalls {
                 client.send(.response, stream: frame.stream, method: method, body: plain.span)
             }
         } catch {
-            let mayHaveWritten = [.put, .deleteRange, .txn, .once].contains(method)
-            let message = "\(error)" + (mayHaveWritten ? ". The request itself was applied" : "")
-            client.fail(frame.stream, method, WireError(code: .internal, message: message))
+            var failure = wireError(error)
+            if [.put, .deleteRange, .txn, .once].contains(method) {
+                failure.message += ". The request itself was applied"
+            }
+            client.fail(frame.stream, method, failure)
             if frame.type == .stream {
                 shell.store.step(
                     .cancelled(frame.connection, stream: frame.stream), at: shell.loop.now)
             }
         }
         if frame.type == .stream { refund(body.count - sent, frame) }
+    }
+
+    /// History whose key was dropped is as good as compacted, and clients react in the same way.
+    private func wireError(_ failure: SecretResponses.Failure) -> WireError {
+        guard case .missingKey(let id, let name) = failure, keys.obsoleteKeys.contains(id) else {
+            return WireError(code: .internal, message: "\(failure)")
+        }
+        let shown = TerminalText.escape(Array(name.dropFirst(SystemKeys.secrets.count)))
+        return WireError(
+            code: .compacted,
+            message: "that revision of secret '\(shown)' is from before the secrets key was "
+                + "rotated, and can no longer be read; read the current revision",
+            revision: shell.store.revision.rawValue)
     }
 
     private func decrypt(_ method: Method, _ body: Bytes) throws(SecretResponses.Failure) -> [UInt8]

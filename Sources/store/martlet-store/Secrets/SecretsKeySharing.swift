@@ -9,6 +9,8 @@ import Wire
 /// Keeps this member's key file, and exchanges keys with its peers as `KeyExchange` decides.
 final class SecretsKeySharing {
     let file: SecretsKeyFile
+    /// The store's record, as `SecretsKeyRotation` last read it.
+    var rotation: KeyRotation?
     private unowned let shell: Shell
     private var exchange: KeyExchange
     private var writesInFlight = 0
@@ -26,9 +28,27 @@ final class SecretsKeySharing {
     var keyring: SecretsKeyring { exchange.keyring }
 
     /// The key to encrypt with; nil before cluster version 3, and until a majority has one.
-    var activeKey: SecretsKey? { isEnabled ? exchange.activeKey(voters: voters) : nil }
+    var activeKey: SecretsKey? {
+        isEnabled ? exchange.activeKey(voters: voters, rotation: rotation) : nil
+    }
 
     func durableKey(_ id: UInt64) -> SecretsKey? { exchange.durableKey(id, voters: voters) }
+
+    /// The keys that a rotation has replaced, and that no secret uses.
+    var obsoleteKeys: [UInt64] {
+        let summary = shell.store.secretsSummary
+        return KeyRotation(decoding: summary.rotation)?.obsolete(inUse: summary.keyIDs) ?? []
+    }
+
+    var holdings: [MemberSecretsKeys] {
+        let reachable = shell.links.reach.up + [shell.store.identity.member]
+        return shell.store.members.map { member in
+            var holding = exchange.holding(of: member.id.rawValue)
+            (holding.name, holding.isVoter) = (member.name, !member.isLearner)
+            holding.reachable = reachable.contains(member.id)
+            return holding
+        }
+    }
 
     private var isEnabled: Bool { shell.store.clusterVersion >= .third }
     private var voters: [UInt64] { shell.store.members.filter { !$0.isLearner }.map(\.id.rawValue) }
@@ -38,7 +58,7 @@ final class SecretsKeySharing {
         if !isLoaded { reload() }
         guard isEnabled else { return false }
         let peers = shell.links.reach.up.filter { !exchange.agrees(with: $0.rawValue) }
-        for peer in peers { shell.links.send(exchange.report(to: peer.rawValue), to: peer) }
+        sendReports(to: peers)
         let generates = shell.store.role == .leader && exchange.needsNewKey(voters: voters)
         if generates, writesInFlight == 0 { generate() }
         if !hasCheckedSecrets, peers.isEmpty, activeKey != nil { reportMissingKeys() }
@@ -64,12 +84,16 @@ final class SecretsKeySharing {
             let keys = try? SecretsKeyring(rawKeys: message.keys)
         else { return }
         if !isLoaded { reload() }
+        updateMembers()
         let before = exchange
         if let response = exchange.receive(message, from: peer.rawValue) {
             shell.links.send(response, to: peer)
         }
-        if writesInFlight == 0, keys.ids.contains(where: { keyring[$0] == nil }) {
-            add(keys) { _ in }
+        if writesInFlight == 0, !keys.removing(keyring.ids).isEmpty,
+            exchange.acceptsKeys(of: message)
+        {
+            let wanted = keys.removing(keyring.ids + obsoleteKeys)
+            if !wanted.isEmpty { add(wanted) { _ in } }
         }
         if exchange != before { shell.secrets.wake() }
     }
@@ -94,6 +118,31 @@ final class SecretsKeySharing {
         }
     }
 
+    /// Removes keys from the file, and then from memory.
+    func drop(_ ids: [UInt64]) {
+        guard !ids.isEmpty, writesInFlight == 0 else { return }
+        writesInFlight += 1
+        shell.passwords.perform { [file, keyring] _ in
+            Result { () throws(SecretsKeyFile.Failure) in try file.remove(ids, keeping: keyring) }
+        } then: { [self] (result: Result<Void, SecretsKeyFile.Failure>) in
+            writesInFlight -= 1
+            if case .failure(let error) = result { return report(error) }
+            failure = nil
+            exchange.keyring = keyring.removing(ids)
+            sendReports(to: shell.links.reach.up)
+            for id in ids {
+                shell.report(.notice("dropped the replaced secrets key \(Hex.id(id))"))
+            }
+        }
+    }
+
+    private func updateMembers() { exchange.members = shell.store.members.map(\.id.rawValue) }
+
+    private func sendReports(to peers: [MemberID]) {
+        updateMembers()
+        for peer in peers { shell.links.send(exchange.report(to: peer.rawValue), to: peer) }
+    }
+
     private func generate() {
         guard let key = SecretsKey.random() else { return }
         add(SecretsKeyring(key)) { [self] failure in
@@ -109,9 +158,7 @@ final class SecretsKeySharing {
         failure = nil
         guard let all = try? keyring.adding(keys), all != keyring else { return }
         exchange.keyring = all
-        for peer in shell.links.reach.up where isEnabled {
-            shell.links.send(exchange.report(to: peer.rawValue), to: peer)
-        }
+        if isEnabled { sendReports(to: shell.links.reach.up) }
         shell.secrets.wake()
     }
 

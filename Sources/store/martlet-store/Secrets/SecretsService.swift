@@ -7,12 +7,13 @@ import Store
 
 /// The member's part in the encryption of secrets; see the library `Secrets`.
 ///
-/// Its timer runs only while something is unfinished: after a start, a change of the cluster or a
-/// migration.
+/// Its timer runs only while something is unfinished: after a start, a change of the cluster, a
+/// migration or a rotation.
 final class SecretsService {
     let keys: SecretsKeySharing
     let calls: SecretCalls
     let purge: PlainSecretsPurge
+    let rotation: SecretsKeyRotation
     private unowned let shell: Shell
     private var timer: Timer?
 
@@ -23,6 +24,7 @@ final class SecretsService {
         keys = SecretsKeySharing(shell, file: file)
         calls = SecretCalls(shell, keys: keys)
         purge = PlainSecretsPurge(shell)
+        rotation = SecretsKeyRotation(shell, keys: keys)
         timer = Timer(on: shell.loop) { [weak self] _ in self?.advance() }
         wake()
     }
@@ -31,7 +33,10 @@ final class SecretsService {
     func wake() { timer?.start(at: shell.loop.now) }
 
     private func advance() {
-        let waits = [keys.advance(), calls.advance(), migrate(), purge.advance(keys.activeKey)]
+        let waits = [
+            keys.advance(), rotation.advance(), calls.advance(), migrate(),
+            purge.advance(keys.activeKey),
+        ]
         if waits.contains(true) { timer?.start(after: SecretsService.retryInterval) }
     }
 
