@@ -116,7 +116,7 @@ extension Provisioner {
         try tree.write(entries) { outcome.changes.append($0.summary) }
     }
 
-    private func setHostName(_ name: String) throws(Diagnostic) {
+    func setHostName(_ name: String) throws(Diagnostic) {
         guard unsafe sethostname(name, name.utf8.count) == 0 else {
             throw FileError.system(errno).diagnostic("set the host name to", name)
         }

@@ -14,6 +14,8 @@ final class SchedulerService: Service {
     private let agent: AgentShell?
     private let fleet: FleetAPIServer?
     private let dispatcher: DispatcherShell?
+    private let copy: CopiedDisk
+    private var exclusion: String?
 
     init(_ options: Options, _ context: DaemonContext) throws {
         var options = options
@@ -26,6 +28,12 @@ final class SchedulerService: Service {
             if let keyring { calls.closeConnections(revokedBy: keyring) }
         }
         options.record.listen = calls.address
+        copy = CopiedDisk(client, options)
+        if let reason = copy.reason {
+            (agent, fleet, dispatcher) = (nil, nil, nil)
+            exclude(because: reason, context)
+            return
+        }
         let runsUnits = options.runsUnits && (options.owner == .user || SystemdBus.isHere)
         if options.runsUnits, !runsUnits {
             log.warning(
@@ -33,9 +41,13 @@ final class SchedulerService: Service {
         }
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
         agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
-        agent?.onAdmission = { admission in
+        agent?.onAdmission = { [copy] admission in
             calls.isRefused = admission.isRefused
             context.report(admission.reason ?? status)
+            guard admission.isRefused else { return }
+            copy.check {
+                context.fail("this machine is a copy of another; restarting without units")
+            }
         }
         do throws(LoopFailure) {
             fleet = try options.fleetSocket.map { path throws(LoopFailure) in
@@ -49,6 +61,14 @@ final class SchedulerService: Service {
             keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
             ? nil
             : DispatcherShell(client, options, log)
+        context.ready(status)
+    }
+
+    private func exclude(because reason: String, _ context: DaemonContext) {
+        let status = "this machine is kept out of the cluster: \(reason)"
+        (exclusion, server.isRefused) = (status, true)
+        copy.isolate(because: reason, context.log)
+        context.log.error(status)
         context.ready(status)
     }
 
@@ -70,13 +90,14 @@ final class SchedulerService: Service {
         }
     }
 
-    var healthFailure: String? { agent?.healthFailure }
+    var healthFailure: String? { exclusion ?? agent?.healthFailure }
 
     func collectMetrics(into page: inout Exposition) { dispatcher?.collectMetrics(into: &page) }
 
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {
         server.close()
+        copy.close()
         fleet?.close()
         agent?.close()
         guard let dispatcher else { return done() }

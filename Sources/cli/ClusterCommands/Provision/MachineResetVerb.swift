@@ -14,6 +14,9 @@ package struct MachineResetVerb: Verb {
         Example(
             "Take a machine out of the cluster and provision it again", "martlet machine reset w1"),
         Example("Reset this machine, as root", "martlet machine reset --local --yes"),
+        Example(
+            "Make a machine that booted from a copied disk a new one",
+            "martlet machine reset --local --new-name w2"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -25,31 +28,44 @@ package struct MachineResetVerb: Verb {
 
                 A named machine is also removed from the cluster; drain it first. With --local the \
                 cluster is not contacted: run 'martlet machine remove' afterwards.
+
+                --new-name is for a machine whose disk is a copy of another's. It keeps its \
+                cloud-config, and joins with the new name and its own machine ID and keys. The copied \
+                volumes are moved to /var/lib/copied-from-NAME. Remove nothing from the cluster.
                 """)
     }
     @Argument(help: "The name of the machine.") package var machine: String?
     @Flag(help: "Reset the machine that runs this command.") package var local = false
     @Flag(help: "With --local, do not reboot.") package var noReboot = false
+    @Option(
+        help: ArgumentHelp(
+            "With --local, make a copy of another machine a new one with this name.",
+            valueName: "name"))
+    package var newName: String?
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        if let machine, !local, !noReboot { return try reset(machine, session) }
+        if let machine, !local, !noReboot, newName == nil { return try reset(machine, session) }
         guard machine == nil, local else {
-            throw .usage("specify either a machine, or --local with an optional --no-reboot")
+            throw .usage(
+                "specify either a machine, or --local with an optional --no-reboot or --new-name")
         }
-        try session.confirm(yes, "delete this machine's store data, certificates and configuration")
+        let question = newName.map {
+            "delete this machine's store data and keys, set its volumes aside and name it '\($0.printable)'"
+        }
+        try session.confirm(
+            yes, question ?? "delete this machine's store data, certificates and configuration")
         let provisioner = try withCommandError { () throws(Diagnostic) in
             try Provisioner(root: nil, on: session.loop)
         }
-        let outcome = provisioner.reset(reboots: !noReboot)
+        let outcome = provisioner.reset(reboots: !noReboot, newName: newName)
         if let error = outcome.diagnostics.first(where: { $0.kind == .error }) {
             throw .failed("cannot reset this machine: \(error.message)")
         }
-        session.print(
-            outcome.json,
-            or: noReboot ? "this machine was reset" : "this machine was reset, and reboots")
+        let done = newName.map { "this machine is now '\($0)'" } ?? "this machine was reset"
+        session.print(outcome.json, or: noReboot ? done : done + ", and reboots")
     }
 
     private func reset(_ name: String, _ session: CommandContext) throws(CommandError) {

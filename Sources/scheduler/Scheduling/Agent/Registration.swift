@@ -104,8 +104,10 @@ struct Registration {
         conflicts += 1
         guard conflicts <= Limits.registrationAttempts else {
             let advice =
-                "if this machine is a clone, delete /etc/machine-id, run "
-                + "'systemd-machine-id-setup' and reboot"
+                holder.hasPrefix("machine '\(name)'")
+                ? "if this machine is a clone, run 'martlet machine reset --local --new-name NAME'"
+                : "if this machine is a clone, delete /etc/machine-id, run "
+                    + "'systemd-machine-id-setup' and reboot"
             return refuse("\(conflict); \(advice)", at: now, &effects)
         }
         hasConflict = true
