@@ -171,6 +171,12 @@ let package = Package(
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
+        library(
+            "cluster/Diagnostics",
+            [
+                "ClusterModel", "Timeline", "UnitFiles", "Client", "Daemon", "EventLoop", "TLS",
+                "YAML", "Wire", "Base",
+            ]),
         library("cluster/Placement", ["UnitFiles", "Base"]),
         library(
             "cluster/Records",
@@ -272,6 +278,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
+                "Diagnostics",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -384,6 +391,7 @@ let package = Package(
                 "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
                 "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
                 "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "Diagnostics",
                 "Timeline", "UnitFiles", "Client", "EventLoop", "TLS", "Wire", "Base",
                 argumentParser,
             ]),
@@ -490,6 +498,7 @@ let package = Package(
                 "Base", "Roff", "Join", argumentParser,
             ],
             resources: ["Golden"]),
+        tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
         tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),

@@ -36,7 +36,7 @@ package struct Martlet: ParsableCommand {
                 name: "Cluster",
                 subcommands: [
                     HealthVerb.self, StatusVerb.self, ClusterTopVerb.self, EventsVerb.self,
-                    DashboardVerb.self, WebhookNoun.self,
+                    DashboardVerb.self, WebhookNoun.self, SupportBundleVerb.self,
                     ClusterNoun.self, MachineNoun.self,
                 ]),
             CommandGroup(

@@ -10,8 +10,8 @@ import Tickets
 import UnitFiles
 import Wire
 
-/// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, and
-/// the machine's status for any client.
+/// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, the
+/// machine's status for any client, and its diagnostics for `root`.
 final class MachineServer {
     /// The cluster has refused this machine. It then gives no name, so that its units are rescheduled.
     var isRefused = false
@@ -20,6 +20,7 @@ final class MachineServer {
     private let log: Log
     private let server: Server
     private let prober: ReachabilityProber
+    private let diagnostics: DiagnosticsHandler
     private var sessions: [ExecSession] = []
     private var runner: ExecRunner
 
@@ -32,6 +33,7 @@ final class MachineServer {
         server = Server(
             on: client.loop, Settings(software: "martlet-scheduler/\(Options.version)"))
         prober = ReachabilityProber(client)
+        diagnostics = DiagnosticsHandler(options, log, on: client.loop)
         runner = ExecRunner(client.loop, options, log)
         server.security = keyring.map { Security($0, expecting: .user) }
         server.onConnection = { [weak self] in self?.accept($0) }
@@ -105,6 +107,9 @@ final class MachineServer {
                 }
             case .machineReach: probe(try MachineReachRequest(decoding: body), connection, number)
             case .machineCall: open(try MachineCallRequest(decoding: body), connection, number)
+            case .machineDiagnostics:
+                diagnostics.handle(
+                    try MachineDiagnosticsRequest(decoding: body), connection, number)
             case .machineInput:
                 let input = try MachineInputRequest(decoding: body)
                 if let session = findSession(connection, input.call) {
