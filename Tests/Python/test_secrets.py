@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Secrets are encrypted on disk, in backups and in flight recordings, and old ones migrate.
+"""Secrets are encrypted on disk, in backups and in flight recordings, old ones migrate, and the key rotates.
 
 usage: test_secrets.py PROGRAM [TEST...]   PROGRAM is the path of martlet-store; martlet lies beside it.
 The migration starts from members with --highest-version 2, or from the older martlet-store and martlet in the
@@ -13,9 +13,10 @@ import os
 import pathlib
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import test_start
-from harness import PATIENCE, until
+from harness import PATIENCE, slow, until
 from martlet_client import CallError, Client, store, wire
 from test_start import Member, free_port
 
@@ -248,9 +249,113 @@ def a_backup_key_file_may_be_saved_by_any_editor(folder):
         run("store", "verify", backup, "--decrypt", key)
 
 
+def key_ids(node):
+    return [line.split()[-1] for line in node.key.read_text().splitlines() if line.startswith("#")]
+
+
+def three_members(folder):
+    nodes = [Node(folder, name) for name in ("m1", "m2", "m3")]
+    listed = ["--initial-cluster", ",".join(f"{node.name}={node.peer}" for node in nodes)]
+    for node in nodes:
+        node.start(*listed)
+    nodes[0].put("db", PLAIN)
+    until("all members have the key", lambda: all(node.key.exists() for node in nodes))
+    return nodes, listed
+
+
+def a_rotation_fails_no_request_and_reaches_a_member_that_was_down(folder):
+    (first, second, last), listed = three_members(folder)
+    backup, saved = pathlib.Path(folder, "backup"), pathlib.Path(folder, "saved.key")
+    first.call("store", "backup", backup)
+    first.call("secret", "save-key", saved)
+    old = key_ids(first)
+    last.kill()
+    first.put("busy", "0")
+    with Client(second.host, timeout=PATIENCE) as client, ThreadPoolExecutor() as pool:
+        revision = client.range(NAME).kvs[0].mod_revision
+        for number in range(150):
+            client.put(NAME + b"-%d" % number, b"%d" % number)
+        rotation = pool.submit(first.call, "secret", "rotate-key", "--json")
+
+        def is_rotated():
+            value = os.urandom(8)
+            client.put(b"\0secrets/busy", value)
+            assert client.range(b"\0secrets/busy").kvs[0].value == value
+            assert client.range(NAME).kvs[0].value == PLAIN.encode()
+            return rotation.done()
+
+        until("the key is rotated", is_rotated, pause=0.02)
+        result = json.loads(rotation.result().stdout)
+        assert (result["secrets"], result["absent_members"], result["resumed"]) == (152, ["m3"], False), result
+        assert key_ids(first) == key_ids(second) == [result["key"]] != old == key_ids(last)
+        assert all(pair.key == NAME + b"-" + pair.value for pair in client.range(NAME + b"-", NAME + b".").kvs)
+        try:
+            raise AssertionError(client.range(NAME, revision=revision))
+        except CallError as error:
+            assert error.code == wire.COMPACTED and "rotated" in str(error), error
+
+    first.call("secret", "load-key", saved)
+    last.start(*listed)
+    until("all drop the old key", lambda: all(key_ids(node) == [result["key"]] for node in (first, second, last)))
+    assert last.secret("db") == PLAIN
+
+    # The backup from before needs the key of its time, also where the new one is.
+    for node in (first, second, last):
+        node.kill()
+    shutil.rmtree(first.data)
+    run("store", "restore", backup, "--data-dir", first.data, "--name", "m1", "--secrets-key", saved)
+    assert first.start().secret("db") == PLAIN
+
+
+@slow
+def a_rotation_survives_crashes_and_leaves_out_a_removed_member(folder):
+    (first, second, removed), listed = three_members(folder)
+    old = key_ids(first)
+    until("m3 is removed", lambda: not first.call("store", "member", "remove", "m3", "--yes", code=None).returncode)
+    with Client(first.host, timeout=PATIENCE) as client:
+        with subprocess.Popen([CLI, "secret", "rotate-key", "--host", first.host]) as command:
+            until("the new key is active", lambda: client.range(b"\0keyring").kvs, pause=0.01)
+            for process in (command, first, second):
+                process.kill()
+    for node in (first, second):
+        node.start(*listed)
+    result = json.loads(second.call("secret", "rotate-key", "--json").stdout)
+    assert result["resumed"] and key_ids(first) == key_ids(second) == [result["key"]], result
+    assert key_ids(removed) == old != [result["key"]] and first.secret("db") == PLAIN
+    again = json.loads(second.call("secret", "rotate-key", "--json").stdout)
+    assert not again["resumed"] and key_ids(first) == [again["key"]] != [result["key"]], again
+
+    second.kill()
+    assert "cannot rotate" in first.call("secret", "rotate-key", timeout=2, code=1).stderr
+    assert key_ids(first) == [again["key"]]
+
+
+@slow
+def a_member_of_an_older_release_prevents_a_rotation(folder):
+    """$MARTLET_PREVIOUS_STORE is a martlet-store that encrypts secrets, but cannot rotate their key."""
+    previous = os.environ.get("MARTLET_PREVIOUS_STORE")
+    program = (previous,) if previous else (STORE, "--highest-version", "2")
+    nodes = [Node(folder, name) for name in ("m1", "m2")]
+    listed = ["--initial-cluster", ",".join(f"{node.name}={node.peer}" for node in nodes)]
+    new, old = nodes[0].start(*listed), nodes[1].start(*listed, program=program)
+    new.put("db", PLAIN)
+    for node in nodes:
+        refusal = node.call("secret", "rotate-key", code=1).stderr
+        assert ("upgrade all members" if previous else "version") in refusal, refusal
+    old.kill()
+    old.start(*listed).await_version(3)
+    new.call("secret", "rotate-key")
+    if previous:
+        old.kill()
+        assert old.start(*listed, program=program).secret("db") == PLAIN
+
+
 def main():
     tests = [clients_see_plain_text_and_files_do_not, a_restore_needs_the_key_for_secrets_only,
-             an_upgraded_cluster_migrates, a_backup_key_file_may_be_saved_by_any_editor]
+             an_upgraded_cluster_migrates, a_backup_key_file_may_be_saved_by_any_editor,
+             a_rotation_fails_no_request_and_reaches_a_member_that_was_down,
+             a_rotation_survives_crashes_and_leaves_out_a_removed_member,
+             a_member_of_an_older_release_prevents_a_rotation]
     test_start.run_all(tests)
 
 

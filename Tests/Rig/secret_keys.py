@@ -1,8 +1,13 @@
 #!/usr/bin/env python3
-"""Encrypted secrets on a cluster with TLS and access control, under the packaged units."""
+"""Encrypted secrets on a cluster with TLS and access control, under the packaged units.
 
-from nodes import node, until, write
-from secure_cluster import MEMBERS, WORKER, main, martlet, operator
+The last tests plant secrets wherever Martlet meets any, and search support bundles for them.
+"""
+
+import json
+
+from nodes import node, rig, slow, until, write
+from secure_cluster import FOLDER, MEMBERS, WORKER, cloud_config, main, martlet, operator, provision, show
 
 PLAIN = "swordfish-at-rest"
 SAVED = "/var/lib/martlet/operator/secrets.key"
@@ -49,6 +54,114 @@ def test_a_restore_as_root_leaves_a_key_that_the_member_can_read():
     operator("store", "restore", "/run/secrets.backup", "--data-dir", "/var/lib/martlet/store/other",
              "--secrets-key", SAVED)
     assert node("n3", "stat", "-c", "%a %U", key_file("other")).stdout == "600 martlet\n"
+
+
+@slow
+def test_a_rotation_restarts_no_unit_and_the_worker_still_gets_the_secret():
+    started = show(WORKER, "reader.service", "InvocationID")
+    operator("secret", "rotate-key")
+    (new,) = {node(name, "cat", key_file(name)).stdout for name in MEMBERS}
+    assert new.count("#") == 1 and new != node("n3", "cat", SAVED).stdout
+    assert show(WORKER, "reader.service", "InvocationID") == started
+    assert "root" in martlet(WORKER, "secret", "rotate-key", check=False).stderr
+    node(WORKER, "rm", "/run/password")
+    operator("unit", "restart", "reader.service")
+    until("the unit has the secret", lambda: node(WORKER, "cat", "/run/password", check=False).stdout == PLAIN)
+
+
+# --- support bundles --------------------------------------------------------------------------------
+
+PLACES = ["stored", "variable", "env-file", "file", "argument", "user", "query", "webhook", "bucket", "output"]
+PLANTED = {place: f"planted{number}{place.replace('-', '')}" for number, place in enumerate(PLACES)}
+LEAKY_UNIT = f"""[Service]
+Environment=MODE={PLANTED["variable"]}
+EnvironmentFile=/etc/leaky.env
+ExecStart=/bin/sh -c 'echo {PLANTED["output"]}; exec sleep 999' --password {PLANTED["argument"]}
+[X-Fleet]
+MachineID={WORKER}
+"""
+FILES = f"""write_files:
+  - {{path: /etc/leaky.conf, permissions: "0600", content: "key = {PLANTED["file"]}"}}
+"""
+SOURCE = f"http://ann:{PLANTED['user']}@127.0.0.1:9/releases?sig={PLANTED['query']}"
+QUOTED = [place for place in PLACES if place != "output"]
+
+
+def plant():
+    """Returns all that no bundle may contain."""
+    operator("secret", "put", "unused", stdin=PLANTED["stored"])
+    operator("secret", "put", "bucket", stdin=json.dumps({"location": f"s3://id:{PLANTED['bucket']}@bucket"}))
+    operator("webhook", "set", f"http://127.0.0.1:9/hooks/{PLANTED['webhook']}")
+    provision(WORKER, cloud_config("worker") + FILES)
+    write(WORKER, "/etc/leaky.env", f"KEY={PLANTED['env-file']}\n")
+    write(WORKER, "/etc/martlet/update.conf", f"source = {SOURCE}\n")
+    write("n3", "/run/leaky.service", LEAKY_UNIT)
+    operator("unit", "start", "/run/leaky.service")
+    token = node(WORKER, "sed", "-n", "s/^token = //p", "/etc/martlet/provision.conf").stdout.strip()
+    keys = node("n3", "cat", f"{FOLDER}/pki/ca.key", "/etc/martlet/pki/machine.key", key_file("n3")).stdout
+    # A unit with a daemon's name stands for a daemon that quotes them all.
+    words = [PLANTED[place] if place != "webhook" else f"hooks/{PLANTED[place]}" for place in QUOTED]
+    line = " ".join(["quoting", *words, PLAIN, token, SOURCE, "done"])
+    node(WORKER, "systemd-run", "--wait", "--unit=martlet-update-quote", "--description=Quote", "echo", line)
+    until("the journal has the line", lambda: "done" in node(WORKER, "journalctl", "-u", "martlet-update-quote").stdout)
+    lines = [line for line in keys.splitlines() if len(line) > 40 and line[0] not in "#-"]
+    return [*PLANTED.values(), PLAIN, token.strip('"').split(".")[-1], *lines]
+
+
+def unpack(result, secrets, machine="n3"):
+    """The bundle's files by name, after a search for the secrets."""
+    path = result["file"]
+    assert node(machine, "stat", "-c", "%a", path).stdout == "600\n"
+    script = 'mkdir "$1.d"; tar -xf "$1" -C "$1.d"; cd "$1.d/martlet-support"; grep -rZ "" .'
+    files = {}
+    for line in node(machine, "sh", "-ec", script, "sh", path).stdout.splitlines():
+        name, text = line.split("\0", 1)
+        files[name[2:]] = files.get(name[2:], "") + text + "\n"
+    found = [(name, secret) for name, text in files.items() for secret in secrets if secret in text]
+    assert not found, found
+    return files
+
+
+def check_worker_and_cluster(files):
+    quote = next(line for line in files["machines/n4/logs/martlet-update.log"].splitlines() if "quoting" in line)
+    assert quote.count("[redacted]") == len(QUOTED) + 3 and quote.endswith(" done"), quote
+    assert "role = worker" in files["machines/n4/config/provision.conf"]
+    assert "Id=martlet-scheduler.service" in files["machines/n4/daemons.txt"]
+    assert "machine.crt" in files["machines/n4/certificates.txt"]
+    assert "leaky.service" in files["cluster/events.jsonl"]
+    assert f"MachineID={WORKER}" in files["cluster/units/leaky.service"]
+    assert all(json.loads(line)["version"] for line in files["cluster/machines.jsonl"].splitlines())
+
+
+def test_a_support_bundle_has_every_machine_and_no_secret():
+    global SECRETS
+    SECRETS = plant()
+    result = json.loads(operator("support-bundle", "/run/whole.tar", "--json").stdout)
+    assert result["machines"] == [*MEMBERS, WORKER] and result["missing"] == [], result
+    files = unpack(result, SECRETS)
+    check_worker_and_cluster(files)
+    assert all("started" in files[f"machines/{name}/logs/martlet-store.log"] for name in MEMBERS)
+    assert "exists" in operator("support-bundle", "/run/whole.tar", check=False).stderr
+
+
+def test_only_the_certificate_of_root_gets_the_diagnostics_of_other_machines():
+    result = json.loads(martlet("n1", "support-bundle", "/run/own.tar", "--json").stdout)
+    refused = [row["item"] for row in result["missing"] if "user 'root'" in row["reason"]]
+    assert result["machines"] == ["n1"] and sorted(refused) == [f"machine 'n{n}'" for n in (2, 3, 4)], result
+    assert "machines/n1/logs/martlet-store.log" in unpack(result, SECRETS, "n1")
+
+
+def test_a_support_bundle_needs_no_quorum():
+    """The last test: two members stay down."""
+    for name in ("n1", "n2"):
+        rig("crash", name)
+    until("the quorum is lost", lambda: operator("secret", "list", "--timeout", "1s", check=False).returncode)
+    result = json.loads(operator("support-bundle", "/run/partial.tar", "--json").stdout)
+    assert result["machines"] == ["n3", WORKER], result
+    files = unpack(result, SECRETS)
+    check_worker_and_cluster(files)
+    assert all(words in files["missing.txt"] for words in ("machine 'n1'", "machine 'n2'", "no leader")), result
+    assert json.loads(files["cluster/health.json"])["problems"]
 
 
 if __name__ == "__main__":
