@@ -173,6 +173,12 @@ let package = Package(
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
+        library(
+            "cluster/Diagnostics",
+            [
+                "ClusterModel", "Timeline", "UnitFiles", "Client", "Daemon", "EventLoop", "TLS",
+                "YAML", "Wire", "Base",
+            ]),
         library("cluster/Placement", ["UnitFiles", "Base"]),
         library(
             "cluster/Records",
@@ -274,6 +280,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
+                "Diagnostics",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -354,9 +361,11 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
-                "Plans", "RPC", "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join", "Tickets",
+                "Plans", "RPC", "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join",
+                "Tickets",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "UserOperations",
                 "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
+
                 "Wire", "Base", argumentParser,
             ]),
         library(
@@ -387,6 +396,7 @@ let package = Package(
                 "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
                 "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
                 "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "Diagnostics",
                 "Timeline", "UnitFiles", "Client", "EventLoop", "RPC", "TLS", "Wire", "Base",
                 argumentParser,
             ]),
@@ -496,6 +506,7 @@ let package = Package(
                 "Secrets", argumentParser,
             ],
             resources: ["Golden"]),
+        tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
         tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),

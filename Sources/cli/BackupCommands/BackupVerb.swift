@@ -71,7 +71,8 @@ package struct BackupVerb: Verb {
     @Flag(help: "Overwrite the file if it exists.") package var force = false
     @Flag(
         help:
-            "Back up the contacted member's local state, which may be stale. Works without quorum.")
+            "Back up the contacted member's local state, which may be stale. Works without "
+            + "quorum, unless the member has log entries that it has not applied.")
     package var serializable = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -89,6 +90,7 @@ package struct BackupVerb: Verb {
             request.sinceRevision = base.revision
             request.changes = true
         }
+        if serializable { try BackupVerb.checkLog(session) }
         // Before there is anything that it would leave behind.
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
@@ -115,6 +117,19 @@ package struct BackupVerb: Verb {
     private func authorities(_ session: CommandContext) throws(CommandError) -> [PublicKey] {
         guard let file = try session.tlsFiles()?.caCertificate else { return [] }
         return try Certificate.read(path: file).compactMap(\.publicKey)
+    }
+
+    /// A backup holds what the member has applied, and must not pass for all that it has.
+    private static func checkLog(_ session: CommandContext) throws(CommandError) {
+        let status: StatusResponse = try session.call("read the member's status") {
+            $0.status(of: nil, session.retryPolicy, then: $1)
+        }
+        guard status.strandedEntries > 0 else { return }
+        throw .failed(
+            "cannot back up '\(status.name)': without a leader it cannot apply the last "
+                + "\(counted(status.strandedEntries, "entry", "entries")) of its log, which may hold "
+                + "acknowledged writes. 'martlet cluster recover' and 'martlet store "
+                + "force-new-cluster' apply them, and keep the data directory as it is")
     }
 
     private static func label(

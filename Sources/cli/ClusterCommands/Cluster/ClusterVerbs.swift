@@ -8,16 +8,6 @@ internal import Provisioner
 internal import Records
 internal import Wire
 
-package struct ClusterNoun: ParsableCommand {
-    package static var configuration: CommandConfiguration {
-        noun(
-            "cluster", "Create a cluster's credentials, cloud-configs and join tokens.",
-            [ClusterInitVerb.self, JoinTokenNoun.self, RotateCAVerb.self, ClusterForgetVerb.self])
-    }
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-}
-
 package struct ClusterInitVerb: Verb {
     package static let examples = [
         Example(
