@@ -2,6 +2,7 @@ internal import Archive
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterModel
 package import CommandBase
 internal import Disk
 internal import EventLoop
@@ -70,9 +71,9 @@ package struct BackupVerb: Verb {
     package var encrypt: String?
     @Flag(help: "Overwrite the file if it exists.") package var force = false
     @Flag(
-        help:
+        help: ArgumentHelp(
             "Back up the contacted member's local state, which may be stale. Works without "
-            + "quorum, unless the member has log entries that it has not applied.")
+                + "quorum, unless the member has log entries that it has not applied."))
     package var serializable = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}

@@ -111,7 +111,7 @@ package struct StoreReport: Equatable, Sendable {
     }
 
     private var division: String? {
-        let ids = endpoints.compactMap(\.header?.clusterID).withoutRepeats
+        let ids = Set(endpoints.compactMap(\.header?.clusterID)).sorted()
         guard ids.count > 1 else { return nil }
         return ids.map { id in
             let names = endpoints.filter { $0.header?.clusterID == id }.map(StoreReport.name)
