@@ -25,7 +25,7 @@ package enum Limits {
     static let parallelMachines = 64
     /// The newest entries of one log, and their bytes.
     static let logEntries = 2_000
-    static let logBytes = 256 << 10
+    static let logBytes = 240 << 10
     /// The files of one machine; they fit into a frame.
     static let machineBytes = 1_792 << 10
     /// The files of a bundle; later ones are left out.

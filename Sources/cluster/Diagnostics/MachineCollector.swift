@@ -22,6 +22,7 @@ package final class MachineCollector {
         ("martlet-discovery", "martlet-discovery.service"),
         ("martlet-update", "martlet-update*.service"),
         ("martlet-provision", "martlet-provision*.service"),
+        ("martlet-backup", "martlet-backup.service"),
     ]
     private static let unitProperties =
         "Id,ActiveState,SubState,Result,StatusText,NRestarts,ExecMainStatus,StateChangeTimestamp"
