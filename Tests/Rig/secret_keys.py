@@ -158,7 +158,7 @@ def plant():
     """Returns all that no bundle may contain."""
     operator("secret", "put", "unused", stdin=PLANTED["stored"])
     operator("secret", "put", "bucket", stdin=json.dumps({"location": f"s3://id:{PLANTED['bucket']}@bucket"}))
-    operator("webhook", "set", f"http://127.0.0.1:9/hooks/{PLANTED['webhook']}")
+    assert "is set" in operator("webhook", "set", f"http://127.0.0.1:9/hooks/{PLANTED['webhook']}", check=False).stderr
     provision(WORKER, cloud_config("worker") + FILES)
     write(WORKER, "/etc/leaky.env", f"KEY={PLANTED['env-file']}\n")
     write(WORKER, "/etc/martlet/update.conf", f"source = {SOURCE}\n")

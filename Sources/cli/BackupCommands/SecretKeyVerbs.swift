@@ -13,8 +13,8 @@ package struct SecretSaveKeyVerb: Verb {
         entry(
             "save-key", "Save the key that secrets are encrypted with to a file.",
             more: """
-                Backups contain secrets only in encrypted form, and never this key. Save it again \
-                after each rotation, and keep it apart from the backups. Pass it to 'martlet store \
+                A backup has this key only if it could be sealed with the CA key. For others, save it \
+                now and after each rotation, and keep it apart from the backups. Pass it to 'martlet store \
                 restore' with --secrets-key, or to 'martlet secret load-key'. Needs the role 'root'.
                 """)
     }

@@ -10,6 +10,7 @@ extension Redactor {
         let text = String(decoding: bytes, as: UTF8.self)
         if text.hasPrefix("#cloud-config") { return learn(cloudConfig: bytes) }
         learn(bytes)
+        learn(value: text[...])
         if let json = try? JSON(parsing: bytes) { return learn(json) }
         for line in text.split(whereSeparator: \.isNewline) {
             learnParts(ofURL: line)

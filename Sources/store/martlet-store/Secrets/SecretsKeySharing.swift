@@ -149,8 +149,8 @@ final class SecretsKeySharing {
             guard failure == nil else { return }
             shell.report(
                 .notice(
-                    "created the secrets key \(Hex.id(key.id)) in '\(file.path)'. Backups do not "
-                        + "contain it: save it with 'martlet secret save-key FILE'"))
+                    "created the secrets key \(Hex.id(key.id)) in '\(file.path)'. Not every backup "
+                        + "contains it: save it with 'martlet secret save-key FILE'"))
         }
     }
 
